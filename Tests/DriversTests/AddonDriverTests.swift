@@ -15,25 +15,25 @@ import Testing
     /// - Parameter loading: An image to load instead of applying the entries.
     private func bring(
         _ entries: [(name: String, text: String)], removing: [String] = [], deletes: [String] = [], loading: String? = nil
-    ) async throws -> StepBench {
+    ) async throws -> StepHarness {
         var state = Fixtures.state([])
         state.desired.spec.images = loading.map { [ImageSpec(name: $0, sha256: "abc")] }
         state.desired.spec.manifests = entries.map { ManifestSpec(name: $0.name, content: $0.text) }
-        let bench = StepBench(state)
+        let harness = StepHarness(state)
         let secretsCache = try Sample.secretsCache()
         let access = store.access
         let driver = ClusterDriver(
-            api: APIConnection(secretsCache: secretsCache, run: bench.clock.context, connect: { _ in access }),
-            machines: MachineLogin(hosts: FakeHosts(log: bench.log), secretsCache: secretsCache))
+            api: APIConnection(secretsCache: secretsCache, run: harness.clock.context, connect: { _ in access }),
+            machines: MachineLogin(hosts: FakeHosts(log: harness.log), secretsCache: secretsCache))
         let applied = loading == nil ? entries : [(name: Addon.imagesName, text: "")]
         let actions =
             applied.map { ($0.name, ClusterAction.applyAddon(digest: "\($0.text.hashValue)")) } + removing.map { ($0, .removeAddon) }
         for (name, action) in actions {
             var step = Sample.step(.addon, name, .cluster(action))
             step.deletes = deletes.map { DeletedObject($0, holdsData: true) }
-            _ = try await driver.perform(step, in: bench.context)
+            _ = try await driver.perform(step, in: harness.context)
         }
-        return bench
+        return harness
     }
 
     private func object(_ kind: String, _ name: String, _ more: String = "", metadata: String = "", apiVersion: String = "v1") -> String {
@@ -85,9 +85,9 @@ import Testing
         if wasInterrupted { store["Deployment shop/web"] = nil }
         store.pods.withLock { $0 = ["web", "web-admin"].map { pod(of: $0) { $0.isEnding = true } } }
         store.log.clear()
-        let bench = try await bring([], removing: ["shop"])
+        let harness = try await bring([], removing: ["shop"])
         #expect(store.changes.drop { $0 == "delete Deployment shop/web" } == ["force delete web-5d9-x", "delete ConfigMap shop/settings"])
-        #expect(bench.progress.first == "waiting for shop/web-5d9-x to terminate")
+        #expect(harness.progress.first == "waiting for shop/web-5d9-x to terminate")
     }
 
     /// Many charts set a namespace on cluster-scoped objects, and the API ignores it.
@@ -224,9 +224,9 @@ import Testing
         }
         let text = object("DaemonSet", "agent", apiVersion: "apps/v1")
         guard !isDone else {
-            let bench = try await bring([("agent", text)])
-            #expect(bench.clock.now.timeIntervalSince(start) > 1500)
-            return #expect(bench.progress.contains("11 of 12 pods are updated, 12 of 12 are ready"))
+            let harness = try await bring([("agent", text)])
+            #expect(harness.clock.now.timeIntervalSince(start) > 1500)
+            return #expect(harness.progress.contains("11 of 12 pods are updated, 12 of 12 are ready"))
         }
         let error = try await expectError(.failed) { _ = try await bring([("agent", text)]) }
         #expect(error.cause == "no progress for 180.0 seconds: 5 of 12 pods are updated, 12 of 12 are ready")
@@ -260,9 +260,9 @@ import Testing
     }
 
     @Test func daemonSetRollsOutPastUnresponsiveNode() async throws {
-        let bench = try await bring([("agent", stalledSet(lastNode: "Unknown", newPodsServe: true))])
+        let harness = try await bring([("agent", stalledSet(lastNode: "Unknown", newPodsServe: true))])
         #expect(store.changes == ["apply DaemonSet shop/agent", "evict agent-a", "evict agent-b"])
-        #expect(bench.progress.contains("not waiting for unresponsive nodes: c"))
+        #expect(harness.progress.contains("not waiting for unresponsive nodes: c"))
     }
 
     @Test func failingPodStopsRolloutPastUnresponsiveNode() async throws {

@@ -25,9 +25,9 @@ import Testing
     }
 
     @Test func intentIsRecordedBeforeTheCloudIsCalled() async throws {
-        let bench = StepBench(Fixtures.state([]))
+        let harness = StepHarness(Fixtures.state([]))
         let asked = Mutex<MachineRequest?>(nil)
-        let cloud = FakeCloud(log: bench.log) { stubs in
+        let cloud = FakeCloud(log: harness.log) { stubs in
             stubs.tagNetwork = { _, _ in }
             stubs.createMachine = { request in
                 asked.withLock { $0 = request }
@@ -35,10 +35,10 @@ import Testing
             }
         }
         let outcome = try await driver(cloud).perform(
-            Sample.step(.machine, design.name, .cloud(.createMachine(design: design))), in: bench.context)
+            Sample.step(.machine, design.name, .cloud(.createMachine(design: design))), in: harness.context)
         #expect(outcome == .changed)
         #expect(
-            bench.log.all == [
+            harness.log.all == [
                 "record machineIntended demo-nodes-a-3", "cloud.tagNetwork slipway.dev/highwater.nodes=3",
                 "cloud.createMachine demo-nodes-a-3",
                 "record machineMade demo-nodes-a-3",
@@ -56,13 +56,13 @@ import Testing
         #expect(request.wantedFiles["/opt/slipway/bin/kubelet"]?.sha256 == FakeAssets.digest("1.20.2/kubelet"))
         #expect(request.wantedNotes == ["/opt/slipway/bin/.version": "1.20.2\n"])
         #expect(request.authorizedKeys == [secrets.sshKey.authorizedKey(comment: "slipway-demo")])
-        let entry = try #require(bench.state.machines[design.name])
+        let entry = try #require(harness.state.machines[design.name])
         #expect(entry.providerID == "local:///demo-nodes-a-3" && entry.address == Fixtures.address("100.96.8.77"))
         #expect(entry.hostKeyFingerprint == request.tags[Tag.hostKey])
     }
 
     @Test(arguments: [CloudProvider.aws, .hosts]) func binariesAreNotDownloadedForRemoteMachines(provider: CloudProvider) async throws {
-        let bench = StepBench(Fixtures.state([]))
+        let harness = StepHarness(Fixtures.state([]))
         let cloud = FakeCloud { stubs in
             stubs.provider = provider
             stubs.tagNetwork = { _, _ in }
@@ -70,14 +70,14 @@ import Testing
         }
         let source = FakeAssets(versions: [Fixtures.version], isPublic: true)
         let driver = CloudDriver(cloud: cloud, secretsCache: try Sample.secretsCache(), assets: { _, _ in source }, store: "file:///store")
-        _ = try await driver.perform(Sample.step(.machine, design.name, .cloud(.createMachine(design: design))), in: bench.context)
+        _ = try await driver.perform(Sample.step(.machine, design.name, .cloud(.createMachine(design: design))), in: harness.context)
         #expect(source.log.all == [])
     }
 
     @Test func userKeysAreAuthorizedToo() async throws {
         var state = Fixtures.state([])
         state.desired.spec.access.sshPublicKeys = ["ssh-ed25519 AAAA me"]
-        let bench = StepBench(state)
+        let harness = StepHarness(state)
         let keys = Mutex<[String]>([])
         let cloud = FakeCloud { stubs in
             stubs.tagNetwork = { _, _ in }
@@ -86,7 +86,7 @@ import Testing
                 return record(request.name)
             }
         }
-        _ = try await driver(cloud).perform(Sample.step(.machine, design.name, .cloud(.createMachine(design: design))), in: bench.context)
+        _ = try await driver(cloud).perform(Sample.step(.machine, design.name, .cloud(.createMachine(design: design))), in: harness.context)
         #expect(keys.withLock { $0.last } == "ssh-ed25519 AAAA me")
         #expect(keys.withLock { $0.count } == 2)
     }
@@ -95,7 +95,7 @@ import Testing
     @Test(arguments: MachineRole.ofNodes, [true, false])
     func provisioningAndLoginUseTheSameToolsCheck(_ role: MachineRole, _ sharesAPIAddress: Bool) async throws {
         let machine = Fixtures.machine(role)
-        let bench = StepBench(Fixtures.state([machine]))
+        let harness = StepHarness(Fixtures.state([machine]))
         let handed = Mutex<String?>(nil)
         let cloud = FakeCloud { stubs in
             stubs.sharesAPIAddress = sharesAPIAddress
@@ -108,7 +108,7 @@ import Testing
         let new = MachineDesign(
             name: "demo-\(machine.pool)-a-2", pool: machine.pool, zone: "local-a", role: role, ordinal: 2, instanceType: "local.small",
             podCIDR: Fixtures.cidr("10.244.7.0/24"))
-        _ = try await driver(cloud).perform(Sample.step(.machine, new.name, .cloud(.createMachine(design: new))), in: bench.context)
+        _ = try await driver(cloud).perform(Sample.step(.machine, new.name, .cloud(.createMachine(design: new))), in: harness.context)
 
         let hosts = FakeHosts()
         hosts.on("conntrack")
@@ -117,32 +117,32 @@ import Testing
             login: MachineLogin(hosts: hosts, secretsCache: secretsCache), assets: { _, _ in FakeAssets() }, secretsCache: secretsCache,
             cloud: cloud,
             watchesBoots: false)
-        _ = try await machines.perform(Sample.step(.host, machine.name, .machine(.connect)), in: bench.context)
+        _ = try await machines.perform(Sample.step(.host, machine.name, .machine(.connect)), in: harness.context)
         #expect(hosts.calls.map(\.script) == [handed.withLock { $0 }])
     }
 
     @Test func intentStaysRecordedWhenTheCloudFails() async throws {
-        let bench = StepBench(Fixtures.state([]))
-        let cloud = FakeCloud(log: bench.log) { stubs in
+        let harness = StepHarness(Fixtures.state([]))
+        let cloud = FakeCloud(log: harness.log) { stubs in
             stubs.tagNetwork = { _, _ in }
             stubs.createMachine = { _ in throw Sample.transient("no answer") }
         }
         try await expectError(.unreachable) {
             _ = try await driver(cloud).perform(
-                Sample.step(.machine, design.name, .cloud(.createMachine(design: design))), in: bench.context)
+                Sample.step(.machine, design.name, .cloud(.createMachine(design: design))), in: harness.context)
         }
-        let entry = try #require(bench.state.machines[design.name])
+        let entry = try #require(harness.state.machines[design.name])
         #expect(entry.providerID == nil && entry.token == "0011aabb-demo-nodes-a-3")
-        #expect(bench.state.highWater["nodes"] == 3)
+        #expect(harness.state.highWater["nodes"] == 3)
     }
 
     @Test func machineIsNotCreatedWithoutSecrets() async throws {
-        let bench = StepBench(Fixtures.state([]))
+        let harness = StepHarness(Fixtures.state([]))
         try await expectError(.failed) {
-            _ = try await driver(FakeCloud(log: bench.log), secretsCache: Sample.emptySecrets).perform(
-                Sample.step(.machine, design.name, .cloud(.createMachine(design: design))), in: bench.context)
+            _ = try await driver(FakeCloud(log: harness.log), secretsCache: Sample.emptySecrets).perform(
+                Sample.step(.machine, design.name, .cloud(.createMachine(design: design))), in: harness.context)
         }
-        #expect(bench.log.all.isEmpty)
+        #expect(harness.log.all.isEmpty)
     }
 
     /// A kill between two intents must not leave a gap in the ordinals, because the next run continues from the highest one.
@@ -152,7 +152,7 @@ import Testing
                 name: "demo-nodes-a-\(ordinal)", pool: "nodes", zone: "local-a", role: .worker, ordinal: ordinal,
                 instanceType: "local.small", podCIDR: Fixtures.cidr("10.244.\(ordinal).0/24"))
         }
-        let bench = StepBench(Fixtures.state([]))
+        let harness = StepHarness(Fixtures.state([]))
         let cloud = FakeCloud { stubs in
             stubs.tagNetwork = { _, _ in }
             stubs.createMachine = { record($0.name) }
@@ -162,16 +162,16 @@ import Testing
             store: "file:///srv/slipway", machines: designs)
         for index in [1, 2, 0] {
             let design = designs[index]
-            _ = try await driver.perform(Sample.step(.machine, design.name, .cloud(.createMachine(design: design))), in: bench.context)
+            _ = try await driver.perform(Sample.step(.machine, design.name, .cloud(.createMachine(design: design))), in: harness.context)
         }
         #expect(
-            bench.log.all("record machineIntended") == designs.map { "record machineIntended \($0.name)" }, "each once, in order")
-        #expect(bench.state.machines.values.allSatisfy { $0.providerID != nil })
+            harness.log.all("record machineIntended") == designs.map { "record machineIntended \($0.name)" }, "each once, in order")
+        #expect(harness.state.machines.values.allSatisfy { $0.providerID != nil })
     }
 
     /// Machines are created concurrently, and the tag must never be overwritten with a lower value.
     @Test func highWaterTagNeverDecreases() async throws {
-        let bench = StepBench(Fixtures.state([]))
+        let harness = StepHarness(Fixtures.state([]))
         let tagged = Mutex<[Int]>([])
         let cloud = FakeCloud { stubs in
             stubs.tagNetwork = { _, tags in
@@ -189,7 +189,7 @@ import Testing
                         name: "demo-nodes-a-\(ordinal)", pool: "nodes", zone: "local-a", role: .worker, ordinal: ordinal,
                         instanceType: "local.small", podCIDR: Fixtures.cidr("10.244.\(ordinal).0/24"))
                     _ = try await driver.perform(
-                        Sample.step(.machine, design.name, .cloud(.createMachine(design: design))), in: bench.context)
+                        Sample.step(.machine, design.name, .cloud(.createMachine(design: design))), in: harness.context)
                 }
             }
             try await group.waitForAll()
@@ -199,8 +199,8 @@ import Testing
     }
 
     @Test func unchangedNetworkIsRecordedOnlyOnce() async throws {
-        let bench = StepBench()
-        let cloud = FakeCloud(log: bench.log) { stubs in
+        let harness = StepHarness()
+        let cloud = FakeCloud(log: harness.log) { stubs in
             stubs.ensureNetwork = { request in
                 #expect(request.tags == [Tag.cluster: "demo", Tag.clusterUID: "0011aabb", Tag.store: "file:///store"])
                 return Fixtures.network
@@ -209,29 +209,29 @@ import Testing
         let step = Sample.step(
             .network, "demo", .cloud(.ensureNetwork(cidr: nil, podCIDR: Fixtures.podCIDR, serviceCIDR: Fixtures.serviceCIDR)))
         let driver = try driver(cloud)
-        _ = try await driver.perform(step, in: bench.context)
-        _ = try await driver.perform(step, in: bench.context)
-        #expect(bench.log.all == ["cloud.ensureNetwork demo", "record network net-1", "cloud.ensureNetwork demo"])
-        #expect(bench.state.network == Fixtures.network)
+        _ = try await driver.perform(step, in: harness.context)
+        _ = try await driver.perform(step, in: harness.context)
+        #expect(harness.log.all == ["cloud.ensureNetwork demo", "record network net-1", "cloud.ensureNetwork demo"])
+        #expect(harness.state.network == Fixtures.network)
     }
 
     @Test func newAddressIsRecordedWhenMachineStarts() async throws {
-        let bench = StepBench(Fixtures.state([Fixtures.machine(.worker)]))
-        let cloud = FakeCloud(log: bench.log) { $0.startMachine = { _, name in record(name) } }
-        _ = try await driver(cloud).perform(Sample.step(.machine, Sample.worker, .cloud(.startMachine)), in: bench.context)
-        #expect(bench.state.machines[Sample.worker]?.address == Fixtures.address("100.96.8.77"))
+        let harness = StepHarness(Fixtures.state([Fixtures.machine(.worker)]))
+        let cloud = FakeCloud(log: harness.log) { $0.startMachine = { _, name in record(name) } }
+        _ = try await driver(cloud).perform(Sample.step(.machine, Sample.worker, .cloud(.startMachine)), in: harness.context)
+        #expect(harness.state.machines[Sample.worker]?.address == Fixtures.address("100.96.8.77"))
     }
 
     @Test func newInstanceTypeIsRecordedAfterTheResize() async throws {
         let machine = Fixtures.machine(.worker)
-        let bench = StepBench(Fixtures.state([machine]))
-        let cloud = FakeCloud(log: bench.log) { $0.resizeMachine = { _, _, _ in } }
+        let harness = StepHarness(Fixtures.state([machine]))
+        let cloud = FakeCloud(log: harness.log) { $0.resizeMachine = { _, _, _ in } }
         let step = Sample.step(.machine, machine.name, .cloud(.resizeMachine(instanceType: "local.large")))
-        #expect(try await driver(cloud).perform(step, in: bench.context) == .changed)
+        #expect(try await driver(cloud).perform(step, in: harness.context) == .changed)
         #expect(
-            bench.log.all == [
+            harness.log.all == [
                 "cloud.resizeMachine \(machine.name) local.large", "record machineResized \(machine.name) local.large",
-            ], "\(bench.log.all)")
+            ], "\(harness.log.all)")
     }
 
     /// Happens when a run is killed after the resize but before recording it.
@@ -239,31 +239,31 @@ import Testing
         let machine = Fixtures.machine(.worker)
         var started = record(machine.name)
         started.instanceType = "local.large"
-        let bench = StepBench(Fixtures.state([machine]))
-        let cloud = FakeCloud(log: bench.log) { [started] in $0.startMachine = { _, _ in started } }
-        _ = try await driver(cloud).perform(Sample.step(.machine, machine.name, .cloud(.startMachine)), in: bench.context)
-        #expect(bench.log.all.contains("record machineResized \(machine.name) local.large"), "\(bench.log.all)")
+        let harness = StepHarness(Fixtures.state([machine]))
+        let cloud = FakeCloud(log: harness.log) { [started] in $0.startMachine = { _, _ in started } }
+        _ = try await driver(cloud).perform(Sample.step(.machine, machine.name, .cloud(.startMachine)), in: harness.context)
+        #expect(harness.log.all.contains("record machineResized \(machine.name) local.large"), "\(harness.log.all)")
     }
 
     @Test func routeStepsArePassedToTheCloud() async throws {
-        let bench = StepBench(Fixtures.state([Fixtures.machine(.worker)]))
-        let cloud = FakeCloud(log: bench.log) { stubs in
+        let harness = StepHarness(Fixtures.state([Fixtures.machine(.worker)]))
+        let cloud = FakeCloud(log: harness.log) { stubs in
             stubs.setRoute = { _, _, _ in }
             stubs.deleteRoute = { _, _ in }
         }
         let driver = try driver(cloud)
         let range = Fixtures.cidr("10.244.21.0/24")
         _ = try await driver.perform(
-            Sample.step(.route, Sample.worker, .cloud(.setRoute(podCIDR: range, machine: Sample.worker))), in: bench.context)
-        _ = try await driver.perform(Sample.step(.route, Sample.worker, .cloud(.deleteRoute(podCIDR: range))), in: bench.context)
-        #expect(bench.log.all == ["cloud.setRoute 10.244.21.0/24 demo-nodes-a-1", "cloud.deleteRoute 10.244.21.0/24"])
+            Sample.step(.route, Sample.worker, .cloud(.setRoute(podCIDR: range, machine: Sample.worker))), in: harness.context)
+        _ = try await driver.perform(Sample.step(.route, Sample.worker, .cloud(.deleteRoute(podCIDR: range))), in: harness.context)
+        #expect(harness.log.all == ["cloud.setRoute 10.244.21.0/24 demo-nodes-a-1", "cloud.deleteRoute 10.244.21.0/24"])
     }
 
     // MARK: Ownership
 
-    private func observing(_ bench: StepBench, machineTags: [String: String]?, networkTags: [String: String]?) -> FakeCloud {
+    private func observing(_ harness: StepHarness, machineTags: [String: String]?, networkTags: [String: String]?) -> FakeCloud {
         let record = record(Sample.worker, tags: machineTags ?? [:])
-        return FakeCloud(log: bench.log) { stubs in
+        return FakeCloud(log: harness.log) { stubs in
             stubs.observe = { _ in
                 CloudObservation(
                     network: networkTags.map { .init(record: Fixtures.network, isUp: true, tags: $0) },
@@ -275,44 +275,44 @@ import Testing
     }
 
     @Test(arguments: [[Tag.clusterUID: "someone"], [:]]) func deleteRefusesForeignResources(_ tags: [String: String]) async throws {
-        let bench = StepBench(Fixtures.state([Fixtures.machine(.worker)]))
-        let driver = try driver(observing(bench, machineTags: tags, networkTags: tags))
+        let harness = StepHarness(Fixtures.state([Fixtures.machine(.worker)]))
+        let driver = try driver(observing(harness, machineTags: tags, networkTags: tags))
         let machine = try await expectError(.refused) {
             _ = try await driver.perform(
-                Sample.step(.machine, Sample.worker, .cloud(.deleteMachine), guards: [.ownership]), in: bench.context)
+                Sample.step(.machine, Sample.worker, .cloud(.deleteMachine), guards: [.ownership]), in: harness.context)
         }
         #expect(machine.address == Address(.machine, Sample.worker) && machine.cause.contains(tags.isEmpty ? "absent" : "someone"))
         try await expectError(.refused) {
-            _ = try await driver.perform(Sample.step(.network, "demo", .cloud(.deleteNetwork), guards: [.ownership]), in: bench.context)
+            _ = try await driver.perform(Sample.step(.network, "demo", .cloud(.deleteNetwork), guards: [.ownership]), in: harness.context)
         }
-        #expect(bench.log.all == ["cloud.observe demo", "cloud.observe demo"], "nothing is deleted from the cloud or the state")
+        #expect(harness.log.all == ["cloud.observe demo", "cloud.observe demo"], "nothing is deleted from the cloud or the state")
     }
 
     @Test func ownedResourcesAreDeleted() async throws {
-        let bench = StepBench(Fixtures.state([Fixtures.machine(.worker)]))
+        let harness = StepHarness(Fixtures.state([Fixtures.machine(.worker)]))
         let ours = [Tag.clusterUID: "0011aabb"]
-        let driver = try driver(observing(bench, machineTags: ours, networkTags: ours))
-        _ = try await driver.perform(Sample.step(.machine, Sample.worker, .cloud(.deleteMachine), guards: [.ownership]), in: bench.context)
-        _ = try await driver.perform(Sample.step(.network, "demo", .cloud(.deleteNetwork), guards: [.ownership]), in: bench.context)
+        let driver = try driver(observing(harness, machineTags: ours, networkTags: ours))
+        _ = try await driver.perform(Sample.step(.machine, Sample.worker, .cloud(.deleteMachine), guards: [.ownership]), in: harness.context)
+        _ = try await driver.perform(Sample.step(.network, "demo", .cloud(.deleteNetwork), guards: [.ownership]), in: harness.context)
         #expect(
-            bench.log.all == [
+            harness.log.all == [
                 "cloud.observe demo", "cloud.deleteMachine demo-nodes-a-1", "record machineGone demo-nodes-a-1", "cloud.observe demo",
                 "cloud.deleteNetwork demo", "record network none",
             ])
-        #expect(bench.state.machines.isEmpty && bench.state.network == nil)
+        #expect(harness.state.machines.isEmpty && harness.state.network == nil)
     }
 
     @Test func alreadyDeletedResourcesAreRemovedFromTheState() async throws {
-        let bench = StepBench(Fixtures.state([Fixtures.machine(.worker)]))
-        let driver = try driver(observing(bench, machineTags: nil, networkTags: nil))
-        _ = try await driver.perform(Sample.step(.machine, Sample.worker, .cloud(.deleteMachine), guards: [.ownership]), in: bench.context)
-        _ = try await driver.perform(Sample.step(.network, "demo", .cloud(.deleteNetwork), guards: [.ownership]), in: bench.context)
-        #expect(bench.state.machines.isEmpty && bench.state.network == nil)
+        let harness = StepHarness(Fixtures.state([Fixtures.machine(.worker)]))
+        let driver = try driver(observing(harness, machineTags: nil, networkTags: nil))
+        _ = try await driver.perform(Sample.step(.machine, Sample.worker, .cloud(.deleteMachine), guards: [.ownership]), in: harness.context)
+        _ = try await driver.perform(Sample.step(.network, "demo", .cloud(.deleteNetwork), guards: [.ownership]), in: harness.context)
+        #expect(harness.state.machines.isEmpty && harness.state.network == nil)
     }
 
     @Test func actionForAnotherDriverIsABug() async throws {
         try await expectError(.bug) {
-            _ = try await driver(FakeCloud()).perform(Sample.step(.host, Sample.worker, .machine(.connect)), in: StepBench().context)
+            _ = try await driver(FakeCloud()).perform(Sample.step(.host, Sample.worker, .machine(.connect)), in: StepHarness().context)
         }
     }
 }

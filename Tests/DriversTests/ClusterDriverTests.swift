@@ -41,12 +41,12 @@ import Testing
     }
 
     private struct Scene {
-        let bench = StepBench(Fixtures.state([Fixtures.machine(.controlPlane), Fixtures.machine(.worker)]))
+        let harness = StepHarness(Fixtures.state([Fixtures.machine(.controlPlane), Fixtures.machine(.worker)]))
         let hosts: FakeHosts
         let nodes: Nodes
 
         init(_ nodes: [NodeObservation]) {
-            hosts = FakeHosts(log: bench.log)
+            hosts = FakeHosts(log: harness.log)
             self.nodes = Nodes(nodes)
         }
 
@@ -56,14 +56,14 @@ import Testing
         ) throws -> ClusterDriver {
             let secretsCache = try Sample.secretsCache()
             let nodes = nodes
-            let access = FakeClusterAccess(log: bench.log) { stubs in
+            let access = FakeClusterAccess(log: harness.log) { stubs in
                 stubs.nodes = { nodes.all.withLock { $0 } }
                 stubs.patchNode = { name, patch in try nodes.patch(name, patch) }
                 stubs.get = { _ in .object([:]) }
                 prepare(&stubs)
             }
             return ClusterDriver(
-                api: APIConnection(secretsCache: secretsCache, run: bench.clock.context, connect: { _ in access }),
+                api: APIConnection(secretsCache: secretsCache, run: harness.clock.context, connect: { _ in access }),
                 machines: MachineLogin(hosts: hosts, secretsCache: secretsCache), problems: problems)
         }
     }
@@ -84,9 +84,9 @@ import Testing
                 return ["status": ["conditions": [["type": "Ready", "lastHeartbeatTime": "2026-01-01T00:00:10Z"]]]]
             }
         }
-        #expect(try await driver.perform(step, in: scene.bench.context) == .changed)
+        #expect(try await driver.perform(step, in: scene.harness.context) == .changed)
         #expect(queries.withLock { $0 } == 0, "a new node has no stale heartbeat")
-        #expect(try await driver.perform(step, in: scene.bench.context) == .unchanged)
+        #expect(try await driver.perform(step, in: scene.harness.context) == .unchanged)
         #expect((queries.withLock { $0 } == 2) == isNews)
     }
 
@@ -102,13 +102,13 @@ import Testing
                 return node
             }
         }
-        #expect(try await driver.perform(step, in: scene.bench.context) == .changed)
+        #expect(try await driver.perform(step, in: scene.harness.context) == .changed)
         let seen = states.withLock { $0 }
         #expect(seen.count == 2)
         #expect(seen[0].podCIDR == "10.244.21.0/24" && seen[0].labels == ["slipway.dev/pool": "nodes"])
         #expect(Set(seen[0].taints) == [NodeDesign.startupTaint, ClusterDriverTests.design.taints[0]])
         #expect(seen[1].taints == ClusterDriverTests.design.taints)
-        let calls = scene.bench.log.all.filter { $0 != "api.nodes" }
+        let calls = scene.harness.log.all.filter { $0 != "api.nodes" }
         #expect(
             calls == [
                 "api.get /apis/storage.k8s.io/v1/csinodes/demo-nodes-a-1", "api.patchNode demo-nodes-a-1",
@@ -124,8 +124,8 @@ import Testing
         let scene = Scene([node])
         scene.hosts.on("kubelet main sync loop", status: status)
         scene.hosts.on("ping -c 1 -W 2 10.244.21.1 ")
-        #expect(try await scene.driver().perform(step, in: scene.bench.context) == .changed)
-        let calls = scene.bench.log.all.filter { $0 != "api.nodes" }
+        #expect(try await scene.driver().perform(step, in: scene.harness.context) == .changed)
+        let calls = scene.harness.log.all.filter { $0 != "api.nodes" }
         #expect(Array(calls.dropFirst().prefix(2)) == ["demo-nodes-a-1: kubelet main sync loop", "api.patchNode demo-nodes-a-1"])
     }
 
@@ -137,7 +137,7 @@ import Testing
         if isOpened { scene.hosts.on("ping -c 1") }
         let driver = try scene.driver()
         do {
-            _ = try await driver.perform(step, in: scene.bench.context)
+            _ = try await driver.perform(step, in: scene.harness.context)
         } catch let error as SlipwayError {
             #expect(error.cause == "nothing at 10.244.21.1 answered within 60.0 seconds")
         }
@@ -149,7 +149,7 @@ import Testing
         scene.hosts.on("ping -c 1")
         let own = Taint(key: "node.kubernetes.io/not-ready", effect: .noSchedule)
         scene.nodes.all.withLock { $0[0].taints.append(own) }
-        let (start, nodes, clock) = (scene.bench.clock.now, scene.nodes, scene.bench.clock)
+        let (start, nodes, clock) = (scene.harness.clock.now, scene.nodes, scene.harness.clock)
         let driver = try scene.driver { stubs in
             stubs.nodes = {
                 nodes.all.withLock { nodes in
@@ -159,9 +159,9 @@ import Testing
                 }
             }
         }
-        _ = try await driver.perform(step, in: scene.bench.context)
+        _ = try await driver.perform(step, in: scene.harness.context)
         #expect(scene.nodes.worker?.taints == ClusterDriverTests.design.taints)
-        #expect((20...25).contains(scene.bench.clock.now.timeIntervalSince(start)))
+        #expect((20...25).contains(scene.harness.clock.now.timeIntervalSince(start)))
     }
 
     @Test func reappearedStartupTaintIsRemovedAgain() async throws {
@@ -170,39 +170,39 @@ import Testing
         let driver = try scene.driver(problems: { _ in
             nodes.worker?.taints.contains(NodeDesign.startupTaint) == true ? ["the startup taint is there"] : []
         })
-        _ = try await driver.perform(Sample.step(.node, Sample.worker, .cluster(.validateNode)), in: scene.bench.context)
+        _ = try await driver.perform(Sample.step(.node, Sample.worker, .cluster(.validateNode)), in: scene.harness.context)
         #expect(scene.nodes.worker?.taints == [])
     }
 
     @Test(arguments: [Int32(0), 1]) func upgradeFinishesEvenIfBinaryCleanupFails(status: Int32) async throws {
         let scene = Scene([ClusterDriverTests.registered()])
         scene.hosts.on(NodeBinaries.cleanupScript, status: status)
-        try await scene.bench.context.record(.machineUpgrading(name: Sample.worker))
-        _ = try await scene.driver().perform(Sample.step(.node, Sample.worker, .cluster(.validateNode)), in: scene.bench.context)
-        let isTold = scene.bench.progress.contains { $0.hasPrefix("keeping the old binaries") }
+        try await scene.harness.context.record(.machineUpgrading(name: Sample.worker))
+        _ = try await scene.driver().perform(Sample.step(.node, Sample.worker, .cluster(.validateNode)), in: scene.harness.context)
+        let isTold = scene.harness.progress.contains { $0.hasPrefix("keeping the old binaries") }
         #expect(scene.hosts.unused.isEmpty)
         #expect(isTold == (status != 0))
-        #expect(scene.bench.state.machines[Sample.worker]?.isUpgrading == nil)
+        #expect(scene.harness.state.machines[Sample.worker]?.isUpgrading == nil)
     }
 
     @Test func missingCSINodeDelaysAdmissionOnlyBriefly() async throws {
         let scene = Scene([ClusterDriverTests.registered()])
         scene.hosts.on("ping -c 1")
-        let start = scene.bench.clock.now
+        let start = scene.harness.clock.now
         let driver = try scene.driver { $0.get = { _ in nil } }
-        #expect(try await driver.perform(step, in: scene.bench.context) == .changed)
-        #expect((5...6).contains(scene.bench.clock.now.timeIntervalSince(start)))
+        #expect(try await driver.perform(step, in: scene.harness.context) == .changed)
+        #expect((5...6).contains(scene.harness.clock.now.timeIntervalSince(start)))
     }
 
     @Test func admittedNodeIsVerifiedButNotPatched() async throws {
         let scene = Scene([ClusterDriverTests.registered()])
         scene.hosts.on("ping -c 1")
         let driver = try scene.driver()
-        _ = try await driver.perform(step, in: scene.bench.context)
-        scene.bench.log.clear()
-        #expect(try await driver.perform(step, in: scene.bench.context) == .unchanged)
-        #expect(scene.bench.log.all.contains { $0.contains("ping -c 1") }, "the pod range is checked again")
-        #expect(!scene.bench.log.all.contains { $0.contains("patch") })
+        _ = try await driver.perform(step, in: scene.harness.context)
+        scene.harness.log.clear()
+        #expect(try await driver.perform(step, in: scene.harness.context) == .unchanged)
+        #expect(scene.harness.log.all.contains { $0.contains("ping -c 1") }, "the pod range is checked again")
+        #expect(!scene.harness.log.all.contains { $0.contains("patch") })
     }
 
     @Test func admissionWaitsForRegistrationAndReadiness() async throws {
@@ -226,9 +226,9 @@ import Testing
                 return nodes.all.withLock { $0 }
             }
         }
-        _ = try await driver.perform(step, in: scene.bench.context)
+        _ = try await driver.perform(step, in: scene.harness.context)
         #expect(
-            scene.bench.progress == [
+            scene.harness.progress == [
                 "waiting for the node to register", "connection reset", "not ready yet: container runtime network not ready",
             ])
         #expect(scene.nodes.worker?.taints == ClusterDriverTests.design.taints)
@@ -255,7 +255,7 @@ import Testing
                 return try nodes.patch(name, patch)
             }
         }
-        _ = try await driver.perform(step, in: scene.bench.context)
+        _ = try await driver.perform(step, in: scene.harness.context)
         #expect(
             Set(scene.nodes.worker?.taints ?? []) == [
                 ClusterDriverTests.design.taints[0], Taint(key: "node.kubernetes.io/not-ready", effect: .noExecute),
@@ -265,23 +265,23 @@ import Testing
     @Test func nodeWithForeignProviderIDIsRefused() async throws {
         for foreign in ["aws:///i-123", nil] {
             let scene = Scene([ClusterDriverTests.registered(providerID: foreign)])
-            let error = try await expectError(.refused) { _ = try await scene.driver().perform(step, in: scene.bench.context) }
+            let error = try await expectError(.refused) { _ = try await scene.driver().perform(step, in: scene.harness.context) }
             #expect(error.cause.contains(foreign ?? "absent"))
-            #expect(scene.bench.log.all("api.patchNode").isEmpty)
+            #expect(scene.harness.log.all("api.patchNode").isEmpty)
         }
     }
 
     @Test func unreachableNodeKeepsItsStartupTaint() async throws {
         let scene = Scene([ClusterDriverTests.registered()])
         scene.hosts.on("ping -c 1", status: 1)
-        try await expectError(.failed) { _ = try await scene.driver().perform(step, in: scene.bench.context) }
+        try await expectError(.failed) { _ = try await scene.driver().perform(step, in: scene.harness.context) }
         #expect(scene.nodes.worker?.taints.contains(NodeDesign.startupTaint) == true)
     }
 
     @Test func notReadyErrorIncludesKubeletLog() async throws {
         let scene = Scene([ClusterDriverTests.registered(ready: "False")])
         scene.hosts.on("journalctl", says: "cni plugin not initialized\n")
-        let error = try await expectError(.failed) { _ = try await scene.driver().perform(step, in: scene.bench.context) }
+        let error = try await expectError(.failed) { _ = try await scene.driver().perform(step, in: scene.harness.context) }
         #expect(error.log == ["cni plugin not initialized"] && error.doing.contains("ready"))
         #expect(scene.nodes.worker?.taints.contains(NodeDesign.startupTaint) == true)
     }
@@ -309,8 +309,8 @@ import Testing
             nodes.all.withLock { $0.append(ClusterDriverTests.registered()) }
             return HostResult(exitStatus: 0, output: [], errorOutput: [])
         }
-        _ = try await scene.driver().perform(step, in: scene.bench.context)
-        #expect(scene.bench.progress.contains("the node is not registered: restarting kubelet"))
+        _ = try await scene.driver().perform(step, in: scene.harness.context)
+        #expect(scene.harness.progress.contains("the node is not registered: restarting kubelet"))
     }
 
     // MARK: Other steps
@@ -328,8 +328,8 @@ import Testing
                 return count < 5 ? APIHealth(status: .notReady, details: ["poststarthook/rbac/bootstrap-roles"]) : APIHealth(status: .ready)
             }
         }
-        #expect(try await driver.perform(Sample.step(.cluster, "demo", .cluster(.waitForAPI)), in: scene.bench.context) == .changed)
-        #expect(scene.bench.progress == ["connection refused", "poststarthook/rbac/bootstrap-roles"])
+        #expect(try await driver.perform(Sample.step(.cluster, "demo", .cluster(.waitForAPI)), in: scene.harness.context) == .changed)
+        #expect(scene.harness.progress == ["connection refused", "poststarthook/rbac/bootstrap-roles"])
     }
 
     @Test func apiTimeoutErrorIncludesServerLog() async throws {
@@ -337,7 +337,7 @@ import Testing
         scene.hosts.on("journalctl", says: "bind: address already in use\n")
         let driver = try scene.driver { $0.health = { APIHealth(status: .unreachable, details: ["connection refused", "more"]) } }
         let error = try await expectError(.failed) {
-            _ = try await driver.perform(Sample.step(.cluster, "demo", .cluster(.waitForAPI)), in: scene.bench.context)
+            _ = try await driver.perform(Sample.step(.cluster, "demo", .cluster(.waitForAPI)), in: scene.harness.context)
         }
         #expect(error.cause == "connection refused; more" && error.log == ["bind: address already in use"])
         #expect(scene.hosts.calls.map(\.machine) == [Sample.controlPlaneNode])
@@ -346,8 +346,8 @@ import Testing
     @Test func manifestsAreAppliedWithTheRecordLast() async throws {
         let scene = Scene([])
         let driver = try scene.driver { $0.apply = { _ in } }
-        _ = try await driver.perform(Sample.step(.manifests, "demo", .cluster(.applyManifests(digest: "d"))), in: scene.bench.context)
-        let applied = scene.bench.log.all("api.apply")
+        _ = try await driver.perform(Sample.step(.manifests, "demo", .cluster(.applyManifests(digest: "d"))), in: scene.harness.context)
+        let applied = scene.harness.log.all("api.apply")
         #expect(applied.last == "api.apply ConfigMap/slipway" && applied.count >= 3)
     }
 
@@ -355,9 +355,9 @@ import Testing
         let scene = Scene([])
         let driver = try scene.driver { $0.apply = { _ in throw Sample.transient("no answer") } }
         try await expectError(.unreachable) {
-            _ = try await driver.perform(Sample.step(.manifests, "demo", .cluster(.applyManifests(digest: "d"))), in: scene.bench.context)
+            _ = try await driver.perform(Sample.step(.manifests, "demo", .cluster(.applyManifests(digest: "d"))), in: scene.harness.context)
         }
-        #expect(scene.bench.log.all("api.apply").count == 1)
+        #expect(scene.harness.log.all("api.apply").count == 1)
     }
 
     /// Otherwise Services would route to the pods until Kubernetes notices that the node is gone.
@@ -370,8 +370,8 @@ import Testing
             $0.podsOnNode = { _ in [pod] }
             $0.deletePod = { _ in }
         }
-        _ = try await driver.perform(Sample.step(.node, "demo-nodes-a-9", .cluster(.deleteNode)), in: scene.bench.context)
-        #expect(scene.bench.log.all == ["api.deleteNode demo-nodes-a-9", "api.pods on demo-nodes-a-9", "api.deletePod web-1"])
+        _ = try await driver.perform(Sample.step(.node, "demo-nodes-a-9", .cluster(.deleteNode)), in: scene.harness.context)
+        #expect(scene.harness.log.all == ["api.deleteNode demo-nodes-a-9", "api.pods on demo-nodes-a-9", "api.deletePod web-1"])
     }
 }
 

@@ -12,15 +12,15 @@ import Testing
 
     /// Three control plane nodes, some with unhealthy services.
     private struct Scene {
-        let bench = StepBench(Fixtures.state((1...3).map { Fixtures.machine(.controlPlane, $0) }, etcd: .initialised(token: "t")))
+        let harness = StepHarness(Fixtures.state((1...3).map { Fixtures.machine(.controlPlane, $0) }, etcd: .initialised(token: "t")))
         let hosts: FakeHosts
         let turn: ControlPlaneTurn
 
         /// - Parameter stopped: Stopped services. They count as unhealthy unless the check covers only running services.
         init(sick: [String: [NodeService]] = [:], stopped: [String: [NodeService]] = [:], hasQuorum: Bool = true) throws {
-            hosts = FakeHosts(log: bench.log)
+            hosts = FakeHosts(log: harness.log)
             turn = ControlPlaneTurn(
-                login: MachineLogin(hosts: hosts, secretsCache: try Sample.secretsCache()), machine: names[0], state: bench.state)
+                login: MachineLogin(hosts: hosts, secretsCache: try Sample.secretsCache()), machine: names[0], state: harness.state)
             hosts.on("for turn in") { call in
                 let resting = call.script.contains("grep -q =inactive") ? [] : stopped[call.machine] ?? []
                 let asked = ((sick[call.machine] ?? []) + resting).filter { call.script.contains("$sick \($0.rawValue)\"") }
@@ -33,35 +33,35 @@ import Testing
 
     @Test func changeIsAllowedWhenOtherNodesAreHealthy() async throws {
         let scene = try Scene()
-        try await scene.turn.begin(scene.bench.context)
+        try await scene.turn.begin(scene.harness.context)
         #expect(Set(scene.hosts.calls.map(\.machine)) == Set(Self.names))
     }
 
     @Test func changeIsRefusedWhileAnotherNodeIsUnhealthy() async throws {
         let scene = try Scene(sick: [Self.names[2]: [.apiserver]])
-        let error = try await expectError(.refused) { try await scene.turn.begin(scene.bench.context) }
+        let error = try await expectError(.refused) { try await scene.turn.begin(scene.harness.context) }
         #expect(error.cause.contains("kube-apiserver on \(Self.names[2]) is not healthy"), "\(error)")
     }
 
     /// The change may fix the node, so it's allowed as long as etcd keeps its quorum.
     @Test func unhealthyNodeOnlyNeedsQuorumToBeChanged() async throws {
         let others = try Scene(sick: [Self.names[0]: [.apiserver], Self.names[2]: [.apiserver]])
-        try await others.turn.begin(others.bench.context)
+        try await others.turn.begin(others.harness.context)
         let quorum = try Scene(sick: [Self.names[0]: [.apiserver], Self.names[2]: [.etcd]])
-        try await expectError(.refused) { try await quorum.turn.begin(quorum.bench.context) }
+        try await expectError(.refused) { try await quorum.turn.begin(quorum.harness.context) }
         let etcd = try Scene(sick: [Self.names[0]: [.etcd], Self.names[2]: [.etcd]])
-        try await etcd.turn.begin(etcd.bench.context)
+        try await etcd.turn.begin(etcd.harness.context)
     }
 
     /// Happens after a kill between joining etcd and starting the API servers.
     @Test func nodesThatNeverStartedDoNotBlockEachOther() async throws {
         let scene = try Scene(stopped: [Self.names[0]: [.apiserver], Self.names[1]: [.apiserver]])
-        try await scene.turn.begin(scene.bench.context)
+        try await scene.turn.begin(scene.harness.context)
     }
 
     @Test func changeIsAllowedWhenQuorumIsAlreadyLost() async throws {
         let scene = try Scene(sick: [Self.names[1]: [.apiserver]], hasQuorum: false)
-        try await scene.turn.begin(scene.bench.context)
+        try await scene.turn.begin(scene.harness.context)
     }
 
     @Test func nodeNeededForQuorumIsNotStopped() async throws {

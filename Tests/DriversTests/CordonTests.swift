@@ -34,12 +34,12 @@ import Testing
         case notReady, cordoned, starting
     }
 
-    private let bench = StepBench(Fixtures.state(CordonTests.machines))
+    private let harness = StepHarness(Fixtures.state(CordonTests.machines))
     private let nodes = Nodes(CordonTests.machines.map(\.name))
 
     private func makeDriver() throws -> ClusterDriver {
         let secretsCache = try Sample.secretsCache()
-        let access = FakeClusterAccess(log: bench.log) { [nodes] stubs in
+        let access = FakeClusterAccess(log: harness.log) { [nodes] stubs in
             stubs.nodes = { nodes.all }
             stubs.patchNode = { name, patch in
                 // Give a concurrent cordon time to count this node, in case cordons aren't serialized.
@@ -49,13 +49,13 @@ import Testing
             }
         }
         return ClusterDriver(
-            api: APIConnection(secretsCache: secretsCache, run: bench.clock.context, connect: { _ in access }),
-            machines: MachineLogin(hosts: FakeHosts(log: bench.log), secretsCache: secretsCache))
+            api: APIConnection(secretsCache: secretsCache, run: harness.clock.context, connect: { _ in access }),
+            machines: MachineLogin(hosts: FakeHosts(log: harness.log), secretsCache: secretsCache))
     }
 
     private func cordon(_ name: String, by driver: ClusterDriver) async throws {
         let step = Sample.step(.node, name, .cluster(.cordonNode), guards: [.poolAvailable(pool: "nodes", least: 2)])
-        _ = try await driver.perform(step, in: bench.context)
+        _ = try await driver.perform(step, in: harness.context)
     }
 
     @Test(arguments: Unavailability.allCases) func cordonIsRefusedBelowPoolMinimum(_ absence: Unavailability) async throws {
@@ -69,7 +69,7 @@ import Testing
         let driver = try makeDriver()
         let error = try await expectError(.refused) { try await cordon(Sample.worker, by: driver) }
         #expect(error.cause == "fewer than 2 other nodes of pool 'nodes' are ready to take pods")
-        #expect(bench.log.all("api.patchNode").isEmpty)
+        #expect(harness.log.all("api.patchNode").isEmpty)
     }
 
     @Test func unavailableNodeCanAlwaysBeCordoned() async throws {

@@ -12,10 +12,10 @@ import Testing
         .service, "\(Sample.controlPlaneNode)/api", .machine(.startServices(services: [.apiAddress, .apiserver])))
 
     private func perform(
-        _ step: Step, _ bench: StepBench, _ hosts: FakeHosts, _ prepare: (inout FakeCloud.Stubs) -> Void
+        _ step: Step, _ harness: StepHarness, _ hosts: FakeHosts, _ prepare: (inout FakeCloud.Stubs) -> Void
     ) async throws {
         let secretsCache = try Sample.secretsCache()
-        let cloud = FakeCloud(log: bench.log) { stubs in
+        let cloud = FakeCloud(log: harness.log) { stubs in
             stubs.sharesAPIAddress = false
             prepare(&stubs)
         }
@@ -23,18 +23,18 @@ import Testing
             login: MachineLogin(hosts: hosts, secretsCache: secretsCache), assets: { _, _ in FakeAssets() }, secretsCache: secretsCache,
             cloud: cloud,
             watchesBoots: false)
-        _ = try await driver.perform(step, in: bench.context)
+        _ = try await driver.perform(step, in: harness.context)
     }
 
-    private func bench() -> StepBench { StepBench(Fixtures.state([Fixtures.machine(.controlPlane)])) }
+    private func harness() -> StepHarness { StepHarness(Fixtures.state([Fixtures.machine(.controlPlane)])) }
 
     @Test func controlPlaneNodeJoinsEndpointAndWaitsForRouting() async throws {
-        let bench = bench()
-        let hosts = FakeHosts(log: bench.log)
+        let harness = harness()
+        let hosts = FakeHosts(log: harness.log)
         hosts.on("systemctl start --no-block kube-apiserver.service")
         hosts.on("for turn in")
         let asked = Mutex(0)
-        try await perform(services, bench, hosts) { stubs in
+        try await perform(services, harness, hosts) { stubs in
             stubs.joinEndpoint = { _, _ in }
             stubs.observe = { _ in
                 let turn = asked.withLock { turn in
@@ -45,20 +45,20 @@ import Testing
                 return CloudObservation(endpointMachines: turn == 4 ? [Sample.controlPlaneNode] : [])
             }
         }
-        #expect(bench.log.all.first == "cloud.joinEndpoint \(Sample.controlPlaneNode)")
-        #expect(bench.log.all.last == "cloud.observe demo" && asked.withLock { $0 } == 4)
+        #expect(harness.log.all.first == "cloud.joinEndpoint \(Sample.controlPlaneNode)")
+        #expect(harness.log.all.last == "cloud.observe demo" && asked.withLock { $0 } == 4)
         #expect(!hosts.calls.contains { $0.script.contains("slipway-api-address") }, "there is no such unit")
-        #expect(bench.progress.contains("waiting for the API endpoint to route to the machine"))
+        #expect(harness.progress.contains("waiting for the API endpoint to route to the machine"))
     }
 
     @Test func endpointThatNeverRoutesToTheNodeIsAnError() async throws {
-        let bench = bench()
-        let hosts = FakeHosts(log: bench.log)
+        let harness = harness()
+        let hosts = FakeHosts(log: harness.log)
         hosts.on("systemctl start --no-block kube-apiserver.service")
         hosts.on("for turn in")
         hosts.on("journalctl ", says: "no etcd\n")
         let error = try await expectError(.failed) {
-            try await perform(services, bench, hosts) { stubs in
+            try await perform(services, harness, hosts) { stubs in
                 stubs.joinEndpoint = { _, _ in }
                 stubs.observe = { _ in CloudObservation(endpointMachines: ["another"]) }
             }
@@ -67,53 +67,53 @@ import Testing
     }
 
     @Test func nodeLeavesEndpointBeforeServicesStop() async throws {
-        let bench = bench()
-        let hosts = FakeHosts(log: bench.log)
+        let harness = harness()
+        let hosts = FakeHosts(log: harness.log)
         hosts.on("systemctl stop kube-apiserver.service kube-scheduler.service")
         let stop = Sample.step(
             .service, "\(Sample.controlPlaneNode)/control-plane", .machine(.stopServices(services: [.apiAddress, .apiserver, .scheduler])))
-        try await perform(stop, bench, hosts) { $0.leaveEndpoint = { _, _ in } }
-        #expect(bench.log.all.first == "cloud.leaveEndpoint \(Sample.controlPlaneNode)")
+        try await perform(stop, harness, hosts) { $0.leaveEndpoint = { _, _ in } }
+        #expect(harness.log.all.first == "cloud.leaveEndpoint \(Sample.controlPlaneNode)")
         #expect(hosts.calls.count == 1 && !hosts.calls[0].script.contains("slipway-api-address"))
         let only = Sample.step(.service, "\(Sample.controlPlaneNode)/control-plane", .machine(.stopServices(services: [.apiAddress])))
-        try await perform(only, bench, hosts) { $0.leaveEndpoint = { _, _ in } }
+        try await perform(only, harness, hosts) { $0.leaveEndpoint = { _, _ in } }
         #expect(hosts.calls.count == 1, "no other service had to be stopped")
     }
 
     /// Load balancers deregister the node one after another.
     @Test func apiServerRunsUntilConnectionsAreDrained() async throws {
-        let bench = bench()
-        let hosts = FakeHosts(log: bench.log)
+        let harness = harness()
+        let hosts = FakeHosts(log: harness.log)
         hosts.on("systemctl stop kube-apiserver.service")
         let stop = Sample.step(
             .service, "\(Sample.controlPlaneNode)/control-plane", .machine(.stopServices(services: [.apiAddress, .apiserver])))
-        let start = bench.clock.now
-        try await perform(stop, bench, hosts) { stubs in
+        let start = harness.clock.now
+        try await perform(stop, harness, hosts) { stubs in
             stubs.leaveEndpoint = { _, _ in }
-            stubs.targets = { [clock = bench.clock] _ in
+            stubs.targets = { [clock = harness.clock] _ in
                 clock.now.timeIntervalSince(start) < 150 ? [Sample.controlPlaneNode: .draining] : [:]
             }
         }
-        #expect((150...155).contains(bench.clock.now.timeIntervalSince(start)))
-        #expect(bench.log.all.suffix(2).first == "cloud.targets demo" && hosts.calls.count == 1, "the server stops after the last poll")
+        #expect((150...155).contains(harness.clock.now.timeIntervalSince(start)))
+        #expect(harness.log.all.suffix(2).first == "cloud.targets demo" && hosts.calls.count == 1, "the server stops after the last poll")
     }
 
     @Test func otherServicesStartWithoutCloudCalls() async throws {
-        let bench = bench()
-        let hosts = FakeHosts(log: bench.log)
+        let harness = harness()
+        let hosts = FakeHosts(log: harness.log)
         hosts.on("systemctl start --no-block kube-scheduler.service")
         hosts.on("for turn in")
         try await perform(
-            Sample.step(.service, "\(Sample.controlPlaneNode)/x", .machine(.startServices(services: [.scheduler]))), bench, hosts
+            Sample.step(.service, "\(Sample.controlPlaneNode)/x", .machine(.startServices(services: [.scheduler]))), harness, hosts
         ) { _ in }
-        #expect(!bench.log.all.contains { $0.hasPrefix("cloud.") })
+        #expect(!harness.log.all.contains { $0.hasPrefix("cloud.") })
     }
 
     @Test func keepalivedIsNotRequired() async throws {
-        let bench = bench()
-        let hosts = FakeHosts(log: bench.log)
+        let harness = harness()
+        let hosts = FakeHosts(log: harness.log)
         hosts.on("conntrack")
-        try await perform(Sample.step(.host, Sample.controlPlaneNode, .machine(.connect)), bench, hosts) { _ in }
+        try await perform(Sample.step(.host, Sample.controlPlaneNode, .machine(.connect)), harness, hosts) { _ in }
         #expect(hosts.calls[0].script.contains("etcdctl") && !hosts.calls[0].script.contains("keepalived"))
     }
 

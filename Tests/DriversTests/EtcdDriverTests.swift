@@ -13,12 +13,12 @@ import Testing
     private static let forming = EtcdMark.initialising(token: "t", members: members)
     private let step = Sample.step(.etcd, "demo", .etcd(.formEtcd(token: "t", members: members)), guards: [.neverInitialised])
 
-    private func bench(_ mark: EtcdMark = forming) -> StepBench {
-        StepBench(Fixtures.state((1...3).map { Fixtures.machine(.controlPlane, $0) }, etcd: mark))
+    private func harness(_ mark: EtcdMark = forming) -> StepHarness {
+        StepHarness(Fixtures.state((1...3).map { Fixtures.machine(.controlPlane, $0) }, etcd: mark))
     }
 
-    private func cloud(_ bench: StepBench, tag: String?) -> FakeCloud {
-        FakeCloud(log: bench.log) { stubs in
+    private func cloud(_ harness: StepHarness, tag: String?) -> FakeCloud {
+        FakeCloud(log: harness.log) { stubs in
             stubs.observe = { _ in
                 CloudObservation(
                     network: .init(record: Fixtures.network, isUp: true, tags: tag.map { [Tag.etcdMark: $0] } ?? [:]))
@@ -26,8 +26,8 @@ import Testing
         }
     }
 
-    private func driver(_ bench: StepBench, _ hosts: FakeHosts, tag: String? = forming.tag) throws -> EtcdDriver {
-        EtcdDriver(login: MachineLogin(hosts: hosts, secretsCache: try Sample.secretsCache()), cloud: cloud(bench, tag: tag))
+    private func driver(_ harness: StepHarness, _ hosts: FakeHosts, tag: String? = forming.tag) throws -> EtcdDriver {
+        EtcdDriver(login: MachineLogin(hosts: hosts, secretsCache: try Sample.secretsCache()), cloud: cloud(harness, tag: tag))
     }
 
     private static let start = "systemctl start --no-block etcd.service"
@@ -45,58 +45,58 @@ import Testing
             (.initialising(token: "t", members: ["demo-control-plane-a-1"]), forming.tag),
         ] as [(EtcdMark, String?)])
     func bootstrapIsRefusedUnlessStateAndTagBothAllowIt(_ mark: EtcdMark, _ tag: String?) async throws {
-        let bench = bench(mark)
-        let hosts = FakeHosts(log: bench.log)
-        let error = try await expectError(.refused) { _ = try await driver(bench, hosts, tag: tag).perform(step, in: bench.context) }
+        let harness = harness(mark)
+        let hosts = FakeHosts(log: harness.log)
+        let error = try await expectError(.refused) { _ = try await driver(harness, hosts, tag: tag).perform(step, in: harness.context) }
         #expect(error.cause.contains(tag == "nonsense" ? "network none" : tag ?? "network none"))
         #expect(hosts.calls.isEmpty)
     }
 
     /// Simulates an eventually consistent cloud that returns stale tags for a few seconds.
     @Test(arguments: [0.5, 20]) func bootstrapWaitsForLaggingTag(_ lag: Double) async throws {
-        let (bench, world) = try await lagging(by: lag)
-        try await world.tagNetwork(bench.state.identity, tags: [Tag.etcdMark: try #require(Self.forming.tag)])
-        let hosts = FakeHosts(log: bench.log)
+        let (harness, world) = try await lagging(by: lag)
+        try await world.tagNetwork(harness.state.identity, tags: [Tag.etcdMark: try #require(Self.forming.tag)])
+        let hosts = FakeHosts(log: harness.log)
         hosts.on("endpoint health")
         hosts.on("member list", says: Self.listing(Self.members))
         hosts.on(EtcdFormation.finishScript)
         let driver = EtcdDriver(login: MachineLogin(hosts: hosts, secretsCache: try Sample.secretsCache()), cloud: world)
-        let start = bench.clock.now
-        #expect(try await driver.perform(step, in: bench.context) == .changed)
-        #expect((lag...lag + 1).contains(bench.clock.now.timeIntervalSince(start)))
-        #expect(bench.progress.count == 2, "the wait is reported once: \(bench.progress)")
+        let start = harness.clock.now
+        #expect(try await driver.perform(step, in: harness.context) == .changed)
+        #expect((lag...lag + 1).contains(harness.clock.now.timeIntervalSince(start)))
+        #expect(harness.progress.count == 2, "the wait is reported once: \(harness.progress)")
     }
 
     @Test func bootstrapIsRefusedIfTagIsMissingOrInitialised() async throws {
-        let (bench, world) = try await lagging(by: 0.5)
-        let hosts = FakeHosts(log: bench.log)
+        let (harness, world) = try await lagging(by: 0.5)
+        let hosts = FakeHosts(log: harness.log)
         let driver = EtcdDriver(login: MachineLogin(hosts: hosts, secretsCache: try Sample.secretsCache()), cloud: world)
-        let start = bench.clock.now
-        try await expectError(.refused) { _ = try await driver.perform(step, in: bench.context) }
-        #expect(bench.clock.now.timeIntervalSince(start) >= 60)
+        let start = harness.clock.now
+        try await expectError(.refused) { _ = try await driver.perform(step, in: harness.context) }
+        #expect(harness.clock.now.timeIntervalSince(start) >= 60)
 
-        try await world.tagNetwork(bench.state.identity, tags: [Tag.etcdMark: "initialised t"])
-        try await bench.clock.context.sleep(.seconds(1))
-        let second = bench.clock.now
-        let error = try await expectError(.refused) { _ = try await driver.perform(step, in: bench.context) }
+        try await world.tagNetwork(harness.state.identity, tags: [Tag.etcdMark: "initialised t"])
+        try await harness.clock.context.sleep(.seconds(1))
+        let second = harness.clock.now
+        let error = try await expectError(.refused) { _ = try await driver.perform(step, in: harness.context) }
         #expect(error.cause.contains("network initialised t"))
-        #expect(bench.clock.now == second, "'initialised' is final, so there is no wait")
+        #expect(harness.clock.now == second, "'initialised' is final, so there is no wait")
         #expect(hosts.calls.isEmpty)
     }
 
-    private func lagging(by lag: Double) async throws -> (StepBench, SimulatedWorld) {
-        let bench = bench()
-        let world = SimulatedWorld(run: bench.clock.context, conditions: Conditions(lag: lag))
+    private func lagging(by lag: Double) async throws -> (StepHarness, SimulatedWorld) {
+        let harness = harness()
+        let world = SimulatedWorld(run: harness.clock.context, conditions: Conditions(lag: lag))
         _ = try await world.ensureNetwork(
             NetworkRequest(
-                cluster: bench.state.identity, cidr: nil, podCIDR: Fixtures.podCIDR, serviceCIDR: Fixtures.serviceCIDR, tags: [:]))
-        try await bench.clock.context.sleep(.seconds(lag + 1))
-        return (bench, world)
+                cluster: harness.state.identity, cidr: nil, podCIDR: Fixtures.podCIDR, serviceCIDR: Fixtures.serviceCIDR, tags: [:]))
+        try await harness.clock.context.sleep(.seconds(lag + 1))
+        return (harness, world)
     }
 
     @Test func membersAreWipedThenStartedThenFinalized() async throws {
-        let bench = bench()
-        let hosts = FakeHosts(log: bench.log)
+        let harness = harness()
+        let hosts = FakeHosts(log: harness.log)
         let started = Mutex<Set<String>>([])
         hosts.on("endpoint health") { call in
             HostResult(exitStatus: started.withLock { $0.count == 3 } ? 0 : 1, output: [], errorOutput: [])
@@ -107,11 +107,11 @@ import Testing
             return HostResult(exitStatus: 0, output: [], errorOutput: [])
         }
         hosts.on(EtcdFormation.finishScript)
-        #expect(try await driver(bench, hosts).perform(step, in: bench.context) == .changed)
+        #expect(try await driver(harness, hosts).perform(step, in: harness.context) == .changed)
         #expect(hosts.unused.isEmpty)
 
         func places(_ fragment: String) -> [Int] {
-            bench.log.all.indices.filter { bench.log.all[$0].contains(fragment) }
+            harness.log.all.indices.filter { harness.log.all[$0].contains(fragment) }
         }
         let wipes = places("rm -rf /var/lib/etcd/member")
         let starts = places(EtcdDriverTests.start)
@@ -128,60 +128,60 @@ import Testing
     }
 
     @Test func healthyEtcdIsNeverWipedAgain() async throws {
-        let bench = bench()
-        let hosts = FakeHosts(log: bench.log)
+        let harness = harness()
+        let hosts = FakeHosts(log: harness.log)
         hosts.on("endpoint health")
         hosts.on("member list", says: Self.listing(Self.members))
         hosts.on(EtcdFormation.finishScript)
-        #expect(try await driver(bench, hosts).perform(step, in: bench.context) == .changed)
-        #expect(bench.progress == ["all members are healthy already"])
+        #expect(try await driver(harness, hosts).perform(step, in: harness.context) == .changed)
+        #expect(harness.progress == ["all members are healthy already"])
         #expect(hosts.calls.count == 7)
     }
 
     /// A create with five members was killed before etcd was marked as initialised, and is resumed with three.
     @Test func healthyEtcdWithExtraMembersIsBootstrappedAgain() async throws {
-        let bench = bench()
-        let hosts = FakeHosts(log: bench.log)
+        let harness = harness()
+        let hosts = FakeHosts(log: harness.log)
         hosts.on("endpoint health")
         hosts.on("member list", says: Self.listing(Self.members + ["demo-control-plane-a-4", "demo-control-plane-a-5"]))
         hosts.on("rm -rf /var/lib/etcd/member")
         hosts.on(EtcdDriverTests.start)
         hosts.on(EtcdFormation.finishScript)
-        #expect(try await driver(bench, hosts).perform(step, in: bench.context) == .changed)
+        #expect(try await driver(harness, hosts).perform(step, in: harness.context) == .changed)
         #expect(hosts.unused.isEmpty)
     }
 
     @Test func bootstrapTimeoutErrorIncludesEtcdLog() async throws {
-        let bench = bench()
-        let hosts = FakeHosts(log: bench.log)
+        let harness = harness()
+        let hosts = FakeHosts(log: harness.log)
         hosts.on("endpoint health", status: 1)
         hosts.on("rm -rf /var/lib/etcd/member")
         hosts.on(EtcdDriverTests.start)
         hosts.on("journalctl", says: "member has already been bootstrapped\n")
-        let start = bench.clock.now
-        let error = try await expectError(.failed) { _ = try await driver(bench, hosts).perform(step, in: bench.context) }
+        let start = harness.clock.now
+        let error = try await expectError(.failed) { _ = try await driver(harness, hosts).perform(step, in: harness.context) }
         #expect(error.log == ["member has already been bootstrapped"])
         #expect(error.hint?.contains("run the same command again") == true)
-        #expect(bench.clock.now.timeIntervalSince(start) >= 180)
+        #expect(harness.clock.now.timeIntervalSince(start) >= 180)
         #expect(!hosts.calls.contains { $0.script == EtcdFormation.finishScript }, "the next run must be able to bootstrap again")
     }
 
     @Test func errorNamesTheFailingMachine() async throws {
-        let bench = bench()
-        let hosts = FakeHosts(log: bench.log)
+        let harness = harness()
+        let hosts = FakeHosts(log: harness.log)
         hosts.on("endpoint health", status: 1)
         hosts.on("rm -rf /var/lib/etcd/member") { call in
             HostResult(exitStatus: call.machine.hasSuffix("2") ? 1 : 0, output: [], errorOutput: Array("rm: busy\n".utf8))
         }
-        let error = try await expectError(.failed) { _ = try await driver(bench, hosts).perform(step, in: bench.context) }
+        let error = try await expectError(.failed) { _ = try await driver(harness, hosts).perform(step, in: harness.context) }
         #expect(error.address == Address(.host, "demo-control-plane-a-2") && error.log == ["rm: busy"])
     }
 
     @Test func errorNamesTheMemberWithoutAnAddress() async throws {
-        var state = bench().state
+        var state = harness().state
         state.machines["demo-control-plane-a-2"]?.address = nil
-        let bench = StepBench(state)
-        let error = try await expectError(.failed) { _ = try await driver(bench, FakeHosts()).perform(step, in: bench.context) }
+        let harness = StepHarness(state)
+        let error = try await expectError(.failed) { _ = try await driver(harness, FakeHosts()).perform(step, in: harness.context) }
         #expect(error.address == Address(.machine, "demo-control-plane-a-2"))
     }
 }

@@ -20,13 +20,13 @@ import Testing
             var isLearner = false
         }
 
-        let bench = StepBench(Fixtures.state((1...3).map { Fixtures.machine(.controlPlane, $0) }, etcd: .initialised(token: "t")))
+        let harness = StepHarness(Fixtures.state((1...3).map { Fixtures.machine(.controlPlane, $0) }, etcd: .initialised(token: "t")))
         let hosts: FakeHosts
         let members: Mutex<[Member]>
         let healthy: Mutex<Set<String>>
 
         init(members: [Member], healthy: [String]) {
-            hosts = FakeHosts(log: bench.log)
+            hosts = FakeHosts(log: harness.log)
             self.members = Mutex(members)
             self.healthy = Mutex(Set(healthy))
             hosts.on("endpoint health") { [self] call in result(isHealthy(call.machine)) }
@@ -48,8 +48,8 @@ import Testing
 
         func perform(_ action: Action, on name: String) async throws -> StepOutcome {
             let driver = EtcdDriver(
-                login: MachineLogin(hosts: hosts, secretsCache: try Sample.secretsCache()), cloud: FakeCloud(log: bench.log) { _ in })
-            return try await driver.perform(Sample.step(.etcd, name, action, guards: [.etcdQuorum]), in: bench.context)
+                login: MachineLogin(hosts: hosts, secretsCache: try Sample.secretsCache()), cloud: FakeCloud(log: harness.log) { _ in })
+            return try await driver.perform(Sample.step(.etcd, name, action, guards: [.etcdQuorum]), in: harness.context)
         }
 
         func ran(_ fragment: String) -> Bool { hosts.calls.contains { $0.script.contains(fragment) } }
@@ -130,7 +130,7 @@ import Testing
         }
         #expect(try await scene.perform(.etcd(.joinEtcd), on: Self.names[2]) == .changed)
         #expect(!scene.ran("member add"))
-        #expect(scene.bench.progress.contains { $0.contains("in sync") }, "the reason for the wait is reported")
+        #expect(scene.harness.progress.contains { $0.contains("in sync") }, "the reason for the wait is reported")
     }
 
     @Test func newMemberStartsAsLearnerWithFullMemberList() async throws {

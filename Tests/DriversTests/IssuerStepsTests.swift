@@ -11,7 +11,7 @@ import Testing
         var aws = AWSCloudSpec(region: "us-east-1")
         aws.issuerStore = "s3://tokens"
         state.desired.spec.cloud = CloudSpec(provider: .aws, aws: aws)
-        let bench = StepBench(state)
+        let harness = StepHarness(state)
         let cloud = FakeCloud { stubs in
             stubs.lackOfIssuer = { _ in
                 guard mayLook else { throw SlipwayError(.unreachable, doing: "checking", cause: "permission denied") }
@@ -19,8 +19,8 @@ import Testing
             }
         }
         let secrets = try await Sample.secretsCache().secrets()
-        let outcome = try? await IssuerSteps(cloud: cloud, context: bench.context).publish(secrets)
-        let note = await bench.context.state().issuerNote
+        let outcome = try? await IssuerSteps(cloud: cloud, context: harness.context).publish(secrets)
+        let note = await harness.context.state().issuerNote
         let count: Int = mayLook ? 1 : 0
         #expect((outcome != nil) == mayLook)
         #expect(note.providers.count == count && note.stores.count == count)

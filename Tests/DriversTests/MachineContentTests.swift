@@ -14,7 +14,7 @@ import Testing
         /// A fragment that only occurs in the script that records the delivered files.
         static let finish = ContentManifest.path + ".new"
 
-        let bench = StepBench(Fixtures.state([Fixtures.machine(.controlPlane), Fixtures.machine(.worker)]))
+        let harness = StepHarness(Fixtures.state([Fixtures.machine(.controlPlane), Fixtures.machine(.worker)]))
         let hosts: FakeHosts
         let content: NodeContent
         let secrets: ClusterSecrets
@@ -23,8 +23,8 @@ import Testing
 
         init(_ machine: String = Sample.worker) throws {
             secrets = try Sample.secrets.get()
-            hosts = FakeHosts(log: bench.log)
-            content = try NodeContent.render(NodeContents.input(machine, state: bench.state, secretsVersion: secrets.versionID))
+            hosts = FakeHosts(log: harness.log)
+            content = try NodeContent.render(NodeContents.input(machine, state: harness.state, secretsVersion: secrets.versionID))
             let secretsCache = try Sample.secretsCache()
             driver = MachineDriver(
                 login: MachineLogin(hosts: hosts, secretsCache: secretsCache), assets: { _, _ in FakeAssets() }, secretsCache: secretsCache)
@@ -60,7 +60,7 @@ import Testing
             hosts.on(NodeDelivery.script(), says: changed.map { $0 + "\n" }.joined())
         }
 
-        func run() async throws -> StepOutcome { try await driver.perform(step, in: bench.context) }
+        func run() async throws -> StepOutcome { try await driver.perform(step, in: harness.context) }
 
         var archive: String { String(decoding: hosts.calls.first { $0.script == NodeDelivery.script() }?.input ?? [], as: UTF8.self) }
         /// Returns true if the file was in the delivered archive.
@@ -129,7 +129,7 @@ import Testing
         for call in scene.hosts.calls {
             #expect(!call.script.contains("PRIVATE KEY") && !call.script.contains(encryption))
         }
-        #expect(!scene.bench.progress.joined().contains("PRIVATE"))
+        #expect(!scene.harness.progress.joined().contains("PRIVATE"))
         // The certificates expire with their CA, and the kubelet renews its own.
         let request = try #require(scene.content.certificates.first).request
         let end = try scene.secrets.issue(request, now: Sample.start, lifetime: CertificateAuthority.lifetime).notAfter
@@ -197,7 +197,7 @@ import Testing
         _ = try await scene.run()
         let effect = try #require(scene.call("try-restart")).script
         #expect(!effect.contains("kubelet") && !effect.contains("daemon-reload"))
-        #expect(scene.bench.progress == ["applying: kube-proxy"])
+        #expect(scene.harness.progress == ["applying: kube-proxy"])
     }
 
     @Test func failedReloadLeavesDeliveryUnrecorded() async throws {
@@ -214,13 +214,13 @@ import Testing
     @Test func installFailsWithoutANetwork() async throws {
         var state = Fixtures.state([Fixtures.machine(.worker)])
         state.network = nil
-        let bench = StepBench(state)
+        let harness = StepHarness(state)
         let secretsCache = try Sample.secretsCache()
         let driver = MachineDriver(
             login: MachineLogin(hosts: FakeHosts(), secretsCache: secretsCache), assets: { _, _ in FakeAssets() },
             secretsCache: secretsCache)
         let error = try await expectError(.failed) {
-            _ = try await driver.perform(Sample.step(.host, Sample.worker, .machine(.installContent(specDigest: ""))), in: bench.context)
+            _ = try await driver.perform(Sample.step(.host, Sample.worker, .machine(.installContent(specDigest: ""))), in: harness.context)
         }
         #expect(error.address == Address(.host, Sample.worker))
     }

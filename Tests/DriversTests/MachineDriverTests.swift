@@ -56,10 +56,10 @@ import Testing
         hosts.on("ping -c 1 -W 2 10.244.11.1 ")
         hosts.on("ping -c 1 -W 2 10.244.21.1 ")
         let login = MachineLogin(hosts: hosts, secretsCache: try Sample.secretsCache())
-        let bench = StepBench(Fixtures.state(machines))
+        let harness = StepHarness(Fixtures.state(machines))
         for machine in [machines[0], machines[2]] {
             try await login.waitUntilReachable(
-                machine.name, podCIDR: machine.podCIDR, state: Fixtures.state(machines), context: bench.context)
+                machine.name, podCIDR: machine.podCIDR, state: Fixtures.state(machines), context: harness.context)
         }
         #expect(hosts.calls.map(\.machine) == ["demo-control-plane-a-2", "demo-control-plane-a-1"])
     }
@@ -73,13 +73,13 @@ import Testing
         let login = MachineLogin(hosts: hosts, secretsCache: try Sample.secretsCache())
         let state = Fixtures.state(machines)
         try await login.waitUntilReachable(
-            machines[1].name, podCIDR: machines[1].podCIDR, state: state, context: StepBench(state).context)
+            machines[1].name, podCIDR: machines[1].podCIDR, state: state, context: StepHarness(state).context)
         #expect(hosts.calls.map(\.machine) == ["demo-control-plane-a-1", "demo-control-plane-a-2"])
     }
 }
 
 @Suite struct MachineDriverTests {
-    private func bench(_ role: MachineRole = .worker) -> StepBench { StepBench(Fixtures.state([Fixtures.machine(role)])) }
+    private func harness(_ role: MachineRole = .worker) -> StepHarness { StepHarness(Fixtures.state([Fixtures.machine(role)])) }
 
     private func driver(_ hosts: FakeHosts, assets: FakeAssets = FakeAssets()) throws -> MachineDriver {
         let secretsCache = try Sample.secretsCache()
@@ -90,34 +90,34 @@ import Testing
     // MARK: Connect
 
     @Test func connectWaitsForBootingMachine() async throws {
-        let bench = bench()
+        let harness = harness()
         let hosts = FakeHosts()
         hosts.on("conntrack", times: 3) { _ in throw Sample.transient("connection refused") }
         hosts.on("conntrack", times: 2) { _ in throw Sample.transient("no route to host") }
         hosts.on("conntrack")
-        #expect(try await driver(hosts).perform(Sample.step(.host, Sample.worker, .machine(.connect)), in: bench.context) == .changed)
+        #expect(try await driver(hosts).perform(Sample.step(.host, Sample.worker, .machine(.connect)), in: harness.context) == .changed)
         #expect(hosts.calls.count == 6)
-        #expect(bench.progress == ["connection refused", "no route to host"], "each cause once")
+        #expect(harness.progress == ["connection refused", "no route to host"], "each cause once")
     }
 
     @Test func machineThatNeverRespondsIsUnreachable() async throws {
-        let bench = bench()
+        let harness = harness()
         let hosts = FakeHosts()
         hosts.on("conntrack") { _ in throw Sample.transient("connection refused") }
-        let start = bench.clock.now
+        let start = harness.clock.now
         let error = try await expectError(.unreachable) {
-            _ = try await driver(hosts).perform(Sample.step(.host, Sample.worker, .machine(.connect)), in: bench.context)
+            _ = try await driver(hosts).perform(Sample.step(.host, Sample.worker, .machine(.connect)), in: harness.context)
         }
         #expect(error.cause.contains("100.96.8.21"))
-        #expect(bench.clock.now.timeIntervalSince(start) >= 180)
+        #expect(harness.clock.now.timeIntervalSince(start) >= 180)
     }
 
     @Test func wrongHostKeyFailsImmediately() async throws {
-        let bench = bench()
+        let harness = harness()
         let hosts = FakeHosts()
         hosts.on("conntrack") { _ in throw SlipwayError(.refused, doing: "connecting", cause: "it has another host key") }
         try await expectError(.refused) {
-            _ = try await driver(hosts).perform(Sample.step(.host, Sample.worker, .machine(.connect)), in: bench.context)
+            _ = try await driver(hosts).perform(Sample.step(.host, Sample.worker, .machine(.connect)), in: harness.context)
         }
         #expect(hosts.calls.count == 1)
     }
@@ -127,7 +127,7 @@ import Testing
         hosts.on("conntrack", status: 1, says: "socat socat\n/usr/bin/containerd containerd\n")
         hosts.on("slipway-packages", status: 100, error: "E: Unable to locate package socat\n")
         let error = try await expectError(.failed) {
-            _ = try await driver(hosts).perform(Sample.step(.host, Sample.worker, .machine(.connect)), in: bench().context)
+            _ = try await driver(hosts).perform(Sample.step(.host, Sample.worker, .machine(.connect)), in: harness().context)
         }
         #expect(error.cause == "missing: socat (package socat), /usr/bin/containerd (package containerd)")
         #expect(error.log == ["E: Unable to locate package socat"])
@@ -135,15 +135,15 @@ import Testing
 
     /// Happens when the package repository was unreachable during the first boot.
     @Test func missingPackagesAreInstalled() async throws {
-        let bench = bench()
+        let harness = harness()
         let hosts = FakeHosts()
         hosts.on("conntrack", times: 1, status: 1, says: "socat socat\nctr containerd\n/usr/bin/containerd containerd\n")
         hosts.on("slipway-packages")
         hosts.on("conntrack")
-        #expect(try await driver(hosts).perform(Sample.step(.host, Sample.worker, .machine(.connect)), in: bench.context) == .changed)
+        #expect(try await driver(hosts).perform(Sample.step(.host, Sample.worker, .machine(.connect)), in: harness.context) == .changed)
         #expect(hosts.calls.count == 3 && hosts.calls[0].script == hosts.calls[2].script)
         #expect(hosts.calls[1].script == "[ ! -x /usr/local/sbin/slipway-packages ] || /usr/local/sbin/slipway-packages containerd socat")
-        #expect(bench.progress == ["installing containerd, socat"])
+        #expect(harness.progress == ["installing containerd, socat"])
     }
 
     @Test func onlyControlPlaneNodesNeedEtcd() async throws {
@@ -151,7 +151,7 @@ import Testing
             let hosts = FakeHosts()
             hosts.on("conntrack")
             let name = role == .worker ? Sample.worker : Sample.controlPlaneNode
-            _ = try await driver(hosts).perform(Sample.step(.host, name, .machine(.connect)), in: bench(role).context)
+            _ = try await driver(hosts).perform(Sample.step(.host, name, .machine(.connect)), in: harness(role).context)
             #expect(hosts.calls[0].script.contains("etcdctl") == (role == .controlPlane))
         }
     }
@@ -163,24 +163,24 @@ import Testing
     @Test func binariesOfThisVersionAreLeftAlone() async throws {
         let hosts = FakeHosts()
         hosts.on("cat /opt/slipway/bin/.version", says: "1.20.2\n")
-        #expect(try await driver(hosts).perform(install, in: bench().context) == .unchanged)
+        #expect(try await driver(hosts).perform(install, in: harness().context) == .unchanged)
         #expect(hosts.calls.count == 1)
     }
 
     @Test(arguments: ["", "1.20.1\n", "rubbish"]) func versionFileIsWrittenLast(_ present: String) async throws {
-        let bench = bench()
-        let hosts = FakeHosts(log: bench.log)
+        let harness = harness()
+        let hosts = FakeHosts(log: harness.log)
         hosts.on("cat /opt/slipway/bin/.version", says: present)
         hosts.on("sha256 /opt/slipway/bin/kube-proxy /opt/slipway/bin/kubelet; else", says: "0000 */opt/slipway/bin/kubelet\n")
         hosts.on("check /opt/slipway/bin/")
         hosts.allowUploads()
-        #expect(try await driver(hosts, assets: FakeAssets(versions: [Fixtures.version])).perform(install, in: bench.context) == .changed)
+        #expect(try await driver(hosts, assets: FakeAssets(versions: [Fixtures.version])).perform(install, in: harness.context) == .changed)
         #expect(
             hosts.uploads.map(\.path) == ["/opt/slipway/bin/kube-proxy", "/opt/slipway/bin/kubelet", "/opt/slipway/bin/.version"])
         #expect(hosts.uploads.map(\.mode) == [0o755, 0o755, 0o644])
         guard case .bytes(let bytes) = hosts.uploads[2].content else { return #expect(Bool(false), "the version is text") }
         #expect(String(decoding: bytes, as: UTF8.self) == "1.20.2\n")
-        #expect(bench.progress == ["kube-proxy, 100 MB (1 of 2)", "kubelet, 100 MB (2 of 2)"])
+        #expect(harness.progress == ["kube-proxy, 100 MB (1 of 2)", "kubelet, 100 MB (2 of 2)"])
     }
 
     /// Covers the output formats of both sha256sum and openssl.
@@ -190,7 +190,7 @@ import Testing
         hosts.on("sha256sum", says: "\(FakeAssets.digest("1.20.2/kubelet"))\(mark)/opt/slipway/bin/kubelet\n")
         hosts.on("check /opt/slipway/bin/")
         hosts.allowUploads()
-        _ = try await driver(hosts, assets: FakeAssets(versions: [Fixtures.version])).perform(install, in: bench().context)
+        _ = try await driver(hosts, assets: FakeAssets(versions: [Fixtures.version])).perform(install, in: harness().context)
         #expect(hosts.uploads.map(\.path) == ["/opt/slipway/bin/kube-proxy", "/opt/slipway/bin/.version"])
     }
 
@@ -201,7 +201,7 @@ import Testing
         hosts.on("check /opt/slipway/bin/")
         hosts.allowUploads()
         let step = Sample.step(.host, Sample.controlPlaneNode, .machine(.installBinaries(version: Fixtures.version)))
-        _ = try await driver(hosts, assets: FakeAssets(versions: [Fixtures.version])).perform(step, in: bench(.controlPlane).context)
+        _ = try await driver(hosts, assets: FakeAssets(versions: [Fixtures.version])).perform(step, in: harness(.controlPlane).context)
         #expect(Set(hosts.uploads.map(\.path)).count == 6)
     }
 
@@ -220,7 +220,7 @@ import Testing
                 asked.add("\(source) \(architecture)")
                 return FakeAssets(versions: [Fixtures.version])
             }, secretsCache: secretsCache, cloud: FakeCloud { $0.architectures = ["local.small": other] }, watchesBoots: false)
-        _ = try await driver.perform(install, in: bench().context)
+        _ = try await driver.perform(install, in: harness().context)
         #expect(asked.all == ["\(Fixtures.cluster().spec.assets.source) \(other)"])
     }
 
@@ -240,10 +240,10 @@ import Testing
         hosts.on("check /opt/slipway/bin/")
         hosts.on("https://releases.example/1.20.2/kube-proxy")
         hosts.allowUploads()
-        let bench = bench()
-        _ = try await fetching(hosts).perform(install, in: bench.context)
+        let harness = harness()
+        _ = try await fetching(hosts).perform(install, in: harness.context)
         #expect(hosts.uploads.map(\.path) == ["/opt/slipway/bin/.version"])
-        #expect(bench.progress == ["the machine fetches kube-proxy (1 of 1)"])
+        #expect(harness.progress == ["the machine fetches kube-proxy (1 of 1)"])
     }
 
     @Test func binariesAreUploadedIfTheSourceIsUnreachable() async throws {
@@ -253,7 +253,7 @@ import Testing
         hosts.on("check /opt/slipway/bin/")
         hosts.on("https://releases.example/1.20.2/kube-proxy", status: BinaryFetch.isOutOfReach)
         hosts.allowUploads()
-        _ = try await fetching(hosts).perform(install, in: bench().context)
+        _ = try await fetching(hosts).perform(install, in: harness().context)
         #expect(hosts.uploads.map(\.path) == ["kube-proxy", "kubelet", ".version"].map { "/opt/slipway/bin/\($0)" })
     }
 
@@ -277,7 +277,7 @@ import Testing
         hosts.on("sha256sum")
         hosts.on("check /opt/slipway/bin/")
         hosts.allowUploads()
-        await #expect(throws: UnexpectedCall.self) { _ = try await driver(hosts).perform(install, in: bench().context) }
+        await #expect(throws: UnexpectedCall.self) { _ = try await driver(hosts).perform(install, in: harness().context) }
         #expect(hosts.uploads.isEmpty)
     }
 
@@ -285,12 +285,12 @@ import Testing
         let hosts = FakeHosts()
         hosts.on("systemctl stop kube-proxy.service kubelet.service")
         let step = Sample.step(.service, "\(Sample.worker)/node", .machine(.stopServices(services: [.proxy, .kubelet])))
-        #expect(try await driver(hosts).perform(step, in: bench().context) == .changed)
+        #expect(try await driver(hosts).perform(step, in: harness().context) == .changed)
     }
 
     @Test func actionForAnotherDriverIsABug() async throws {
         try await expectError(.bug) {
-            _ = try await driver(FakeHosts()).perform(Sample.step(.cluster, "demo", .cluster(.waitForAPI)), in: bench().context)
+            _ = try await driver(FakeHosts()).perform(Sample.step(.cluster, "demo", .cluster(.waitForAPI)), in: harness().context)
         }
     }
 }

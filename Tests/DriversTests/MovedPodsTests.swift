@@ -10,12 +10,12 @@ import Testing
     /// A scheduled pod may be pulling its image over a slow link, so it gets more time than an unschedulable one.
     @Test(arguments: [("demo-nodes-2", true), (nil, false)]) func scheduledPodGetsMoreTimeToStart(node: String?, isDone: Bool) async throws
     {
-        let bench = StepBench(Fixtures.state([]))
-        let start = bench.clock.now
+        let harness = StepHarness(Fixtures.state([]))
+        let start = harness.clock.now
         let controller = PodObservation.Controller(kind: "ReplicaSet", name: "web")
-        let access = FakeClusterAccess(log: bench.log) { stubs in
+        let access = FakeClusterAccess(log: harness.log) { stubs in
             stubs.get = { _ in
-                let isReady = bench.clock.now.timeIntervalSince(start) > 700
+                let isReady = harness.clock.now.timeIntervalSince(start) > 700
                 return ["kind": "ReplicaSet", "spec": ["replicas": 1], "status": ["availableReplicas": isReady ? 1 : 0]]
             }
             stubs.pods = { _ in
@@ -30,12 +30,12 @@ import Testing
         }
         let secretsCache = try Sample.secretsCache()
         let driver = ClusterDriver(
-            api: APIConnection(secretsCache: secretsCache, run: bench.clock.context, connect: { _ in access }),
-            machines: MachineLogin(hosts: FakeHosts(log: bench.log), secretsCache: secretsCache))
+            api: APIConnection(secretsCache: secretsCache, run: harness.clock.context, connect: { _ in access }),
+            machines: MachineLogin(hosts: FakeHosts(log: harness.log), secretsCache: secretsCache))
         let moved = [MovedPods(namespace: "shop", controller: controller, ready: 1)]
-        guard !isDone else { return try await driver.waitForPods(moved, state: Fixtures.state, cluster: access, context: bench.context) }
+        guard !isDone else { return try await driver.waitForPods(moved, state: Fixtures.state, cluster: access, context: harness.context) }
         let error = try await expectError(.refused) {
-            try await driver.waitForPods(moved, state: Fixtures.state, cluster: access, context: bench.context)
+            try await driver.waitForPods(moved, state: Fixtures.state, cluster: access, context: harness.context)
         }
         #expect(error.cause.hasPrefix("0 of 1 pods of shop/web are ready"))
     }

@@ -9,7 +9,7 @@ import Testing
 
 /// Tests draining one node against an in-memory API.
 @Suite struct NodeDrainTests {
-    private let bench = StepBench(Fixtures.state([Fixtures.machine(.controlPlane), Fixtures.machine(.worker)]))
+    private let harness = StepHarness(Fixtures.state([Fixtures.machine(.controlPlane), Fixtures.machine(.worker)]))
 
     /// The pods on the node.
     private final class Pods: Sendable {
@@ -37,7 +37,7 @@ import Testing
         _ pods: Pods, _ options: DrainOptions, _ prepare: (inout FakeClusterAccess.Stubs) -> Void
     ) async throws {
         let secretsCache = try Sample.secretsCache()
-        let access = FakeClusterAccess(log: bench.log) { [node] stubs in
+        let access = FakeClusterAccess(log: harness.log) { [node] stubs in
             stubs.nodes = { [node.value] }
             stubs.patchNode = { _, patch in
                 node.change { $0.merge(patch) }
@@ -53,9 +53,9 @@ import Testing
             prepare(&stubs)
         }
         let driver = ClusterDriver(
-            api: APIConnection(secretsCache: secretsCache, run: bench.clock.context, connect: { _ in access }),
-            machines: MachineLogin(hosts: FakeHosts(log: bench.log), secretsCache: secretsCache))
-        _ = try await driver.perform(Sample.step(.node, Sample.worker, .cluster(.drainNode(options: options))), in: bench.context)
+            api: APIConnection(secretsCache: secretsCache, run: harness.clock.context, connect: { _ in access }),
+            machines: MachineLogin(hosts: FakeHosts(log: harness.log), secretsCache: secretsCache))
+        _ = try await driver.perform(Sample.step(.node, Sample.worker, .cluster(.drainNode(options: options))), in: harness.context)
     }
 
     @Test func brokenWebhookIsReportedAndDoesNotBlockOtherPods() async throws {
@@ -72,14 +72,14 @@ import Testing
         }
         #expect(error.cause.contains("the pod shop/web-1 cannot be evicted: \(answer)"), "\(error)")
         #expect(pods.all.map(\.name) == ["web-1"])
-        #expect(bench.log.all("api.evict web-1").count <= 13, "the eviction is retried every five seconds")
+        #expect(harness.log.all("api.evict web-1").count <= 13, "the eviction is retried every five seconds")
     }
 
     /// Volumes of other nodes are ignored, and a volume that never detaches doesn't block the drain forever.
     @Test(arguments: [3, 1000]) func drainWaitsForVolumesToDetach(looks: Int) async throws {
         let pods = Pods([Self.pod("db-0")])
         let queries = Mutex(0)
-        let start = bench.clock.now
+        let start = harness.clock.now
         try await drain(pods, DrainOptions(timeout: Seconds(60))) { stubs in
             stubs.get = { path in
                 guard path.hasSuffix("/volumeattachments") else {
@@ -95,7 +95,7 @@ import Testing
                 return ["items": [attachment("other", "demo-nodes-a-9"), attachment("own", Sample.worker)]]
             }
         }
-        let time = bench.clock.now.timeIntervalSince(start)
+        let time = harness.clock.now.timeIntervalSince(start)
         #expect(looks == 3 ? queries.withLock { $0 } == 3 : (120...130).contains(time), "\(time)")
     }
 

@@ -20,55 +20,55 @@ import Testing
     }
 
     @Test func etcdStatusIsRecordedBeforeTheNetworkIsTagged() async throws {
-        let bench = StepBench(Fixtures.state([], etcd: .none))
-        let cloud = FakeCloud(log: bench.log) { $0.tagNetwork = { _, _ in } }
+        let harness = StepHarness(Fixtures.state([], etcd: .none))
+        let cloud = FakeCloud(log: harness.log) { $0.tagNetwork = { _, _ in } }
         let driver = driver(cloud)
         for mark in [forming, formed] {
-            _ = try await driver.perform(Sample.step(.state, "etcd", .record(.markEtcd(mark: mark))), in: bench.context)
+            _ = try await driver.perform(Sample.step(.state, "etcd", .record(.markEtcd(mark: mark))), in: harness.context)
         }
         #expect(
-            bench.log.all == [
+            harness.log.all == [
                 "record etcd initialising t demo-control-plane-a-1",
                 "cloud.tagNetwork slipway.dev/etcd=initialising t demo-control-plane-a-1",
                 "record etcd initialised t", "cloud.tagNetwork slipway.dev/etcd=initialised t",
             ])
-        #expect(bench.state.etcd == formed)
+        #expect(harness.state.etcd == formed)
     }
 
     @Test func failedTagIsWrittenOnRetry() async throws {
-        let bench = StepBench(Fixtures.state([], etcd: .none))
+        let harness = StepHarness(Fixtures.state([], etcd: .none))
         let fails = Mutex(true)
-        let cloud = FakeCloud(log: bench.log) { stubs in
+        let cloud = FakeCloud(log: harness.log) { stubs in
             stubs.tagNetwork = { _, _ in if fails.withLock({ $0 }) { throw Sample.transient("no answer") } }
         }
         let step = Sample.step(.state, "etcd", .record(.markEtcd(mark: forming)))
-        try await expectError(.unreachable) { _ = try await driver(cloud).perform(step, in: bench.context) }
-        #expect(bench.state.etcd == forming)
+        try await expectError(.unreachable) { _ = try await driver(cloud).perform(step, in: harness.context) }
+        #expect(harness.state.etcd == forming)
         fails.withLock { $0 = false }
-        bench.log.clear()
-        _ = try await driver(cloud).perform(step, in: bench.context)
-        #expect(bench.log.all == ["cloud.tagNetwork slipway.dev/etcd=initialising t demo-control-plane-a-1"])
+        harness.log.clear()
+        _ = try await driver(cloud).perform(step, in: harness.context)
+        #expect(harness.log.all == ["cloud.tagNetwork slipway.dev/etcd=initialising t demo-control-plane-a-1"])
     }
 
     /// A stale or wrong plan must not undo `initialised`, or etcd could be bootstrapped again.
     @Test func etcdStatusNeverGoesBack() async throws {
-        let bench = StepBench(Fixtures.state([], etcd: formed))
-        let cloud = FakeCloud(log: bench.log) { $0.tagNetwork = { _, _ in } }
+        let harness = StepHarness(Fixtures.state([], etcd: formed))
+        let cloud = FakeCloud(log: harness.log) { $0.tagNetwork = { _, _ in } }
         try await expectError(.refused) {
-            _ = try await driver(cloud).perform(Sample.step(.state, "etcd", .record(.markEtcd(mark: forming))), in: bench.context)
+            _ = try await driver(cloud).perform(Sample.step(.state, "etcd", .record(.markEtcd(mark: forming))), in: harness.context)
         }
-        #expect(bench.state.etcd == formed)
-        #expect(bench.log.all.isEmpty, "the network's tag is unchanged too")
+        #expect(harness.state.etcd == formed)
+        #expect(harness.log.all.isEmpty, "the network's tag is unchanged too")
     }
 
     @Test func secretsAreGeneratedOnceAndSavedBeforeUse() async throws {
         let saved = Mutex<[[String: Secret]]>([])
         let secretsCache = SecretsCache(load: { saved.withLock { $0.last } }, save: { secrets in saved.withLock { $0.append(secrets) } })
         let driver = driver(FakeCloud(), secretsCache: secretsCache)
-        let bench = StepBench()
+        let harness = StepHarness()
         let step = Sample.step(.secrets, "demo", .record(.ensureSecrets))
-        #expect(try await driver.perform(step, in: bench.context) == .changed)
-        #expect(try await driver.perform(step, in: bench.context) == .unchanged)
+        #expect(try await driver.perform(step, in: harness.context) == .changed)
+        #expect(try await driver.perform(step, in: harness.context) == .unchanged)
         let all = saved.withLock { $0 }
         #expect(all.count == 1)
         let inUse = try await secretsCache.secrets().encoded()
@@ -78,22 +78,22 @@ import Testing
     @Test func secretsThatCannotBeSavedAreNotUsed() async throws {
         let driver = driver(FakeCloud(), secretsCache: Sample.emptySecrets)
         await #expect(throws: UnexpectedCall.self) {
-            _ = try await driver.perform(Sample.step(.secrets, "demo", .record(.ensureSecrets)), in: StepBench().context)
+            _ = try await driver.perform(Sample.step(.secrets, "demo", .record(.ensureSecrets)), in: StepHarness().context)
         }
     }
 
     @Test func deleteStepsMarkAndForgetTheCluster() async throws {
-        let bench = StepBench()
-        let driver = driver(FakeCloud(), log: bench.log)
-        _ = try await driver.perform(Sample.step(.state, "deleting", .record(.markDeleting)), in: bench.context)
-        _ = try await driver.perform(Sample.step(.state, "demo", .record(.forgetCluster)), in: bench.context)
-        #expect(bench.log.all == ["record deleting", "forget"])
-        #expect(bench.state.deleting)
+        let harness = StepHarness()
+        let driver = driver(FakeCloud(), log: harness.log)
+        _ = try await driver.perform(Sample.step(.state, "deleting", .record(.markDeleting)), in: harness.context)
+        _ = try await driver.perform(Sample.step(.state, "demo", .record(.forgetCluster)), in: harness.context)
+        #expect(harness.log.all == ["record deleting", "forget"])
+        #expect(harness.state.deleting)
     }
 
     @Test func actionForAnotherDriverIsABug() async throws {
         try await expectError(.bug) {
-            _ = try await driver(FakeCloud()).perform(Sample.step(.host, "m", .machine(.connect)), in: StepBench().context)
+            _ = try await driver(FakeCloud()).perform(Sample.step(.host, "m", .machine(.connect)), in: StepHarness().context)
         }
     }
 }

@@ -8,7 +8,7 @@ import Testing
 @testable import Drivers
 
 @Suite struct RecoveryKitTests {
-    private let bench = StepBench(Fixtures.state([Fixtures.machine(.controlPlane)]))
+    private let harness = StepHarness(Fixtures.state([Fixtures.machine(.controlPlane)]))
     private let hosts = FakeHosts()
 
     private func run() async throws -> StepOutcome {
@@ -16,12 +16,12 @@ import Testing
         let driver = MachineDriver(
             login: MachineLogin(hosts: hosts, secretsCache: secretsCache), assets: { _, _ in FakeAssets() }, secretsCache: secretsCache)
         return try await driver.perform(
-            Sample.step(.host, Sample.controlPlaneNode, .machine(.keepRecoveryKit(digest: "planned"))), in: bench.context)
+            Sample.step(.host, Sample.controlPlaneNode, .machine(.keepRecoveryKit(digest: "planned"))), in: harness.context)
     }
 
     private func digest() throws -> String {
         RecoveryKit.digest(
-            cluster: bench.state.identity, desired: bench.state.desired,
+            cluster: harness.state.identity, desired: harness.state.desired,
             secretsVersion: try Sample.secrets.get().versionID)
     }
 
@@ -32,7 +32,7 @@ import Testing
         let call = try #require(hosts.calls.last)
         let kit = try RecoveryKit(Secret(call.input))
         let secrets = try Sample.secrets.get()
-        #expect(kit.cluster == bench.state.identity && kit.desired == bench.state.desired && kit.serial == bench.state.serial)
+        #expect(kit.cluster == harness.state.identity && kit.desired == harness.state.desired && kit.serial == harness.state.serial)
         #expect(kit.secrets == secrets.encoded())
         #expect(call.script == kit.storeScript(digest: try digest()))
         for secret in kit.secrets.values where secret.reveal().count > 32 {

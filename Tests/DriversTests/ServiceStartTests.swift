@@ -7,23 +7,23 @@ import Testing
 
 @Suite struct ServiceStartTests {
     private func start(
-        _ services: [NodeService], on machine: String, bench: StepBench, hosts: FakeHosts, assets: FakeAssets = FakeAssets()
+        _ services: [NodeService], on machine: String, harness: StepHarness, hosts: FakeHosts, assets: FakeAssets = FakeAssets()
     ) async throws -> StepOutcome {
         let secretsCache = try Sample.secretsCache()
         let driver = MachineDriver(
             login: MachineLogin(hosts: hosts, secretsCache: secretsCache), assets: { _, _ in assets }, secretsCache: secretsCache)
         return try await driver.perform(
-            Sample.step(.service, "\(machine)/part", .machine(.startServices(services: services))), in: bench.context)
+            Sample.step(.service, "\(machine)/part", .machine(.startServices(services: services))), in: harness.context)
     }
 
-    private func bench(_ role: MachineRole) -> StepBench { StepBench(Fixtures.state([Fixtures.machine(role)])) }
+    private func harness(_ role: MachineRole) -> StepHarness { StepHarness(Fixtures.state([Fixtures.machine(role)])) }
 
     @Test func etcdThatLostItsDataIsNeverStarted() async throws {
-        let bench = bench(.controlPlane)
-        let hosts = FakeHosts(log: bench.log)
+        let harness = harness(.controlPlane)
+        let hosts = FakeHosts(log: harness.log)
         hosts.on("test -d /var/lib/etcd/member", status: 1)
         let error = try await expectError(.refused) {
-            _ = try await start([.etcd], on: Sample.controlPlaneNode, bench: bench, hosts: hosts)
+            _ = try await start([.etcd], on: Sample.controlPlaneNode, harness: harness, hosts: hosts)
         }
         #expect(error.cause.contains("/var/lib/etcd/member") && error.hint != nil)
         #expect(hosts.calls.count == 1, "nothing was started")
@@ -31,8 +31,8 @@ import Testing
 
     /// A machine that never joined etcd is no reason for a restore.
     @Test func etcdWithoutDataIsSkippedUntilMembersAreKnown() async throws {
-        let (bench, hosts) = try await startingEtcd { hosts in hosts.on("test -d /var/lib/etcd/member", status: 1) }
-        #expect(hosts.calls.count == 1 && bench.progress.first?.contains("joins once the members are known") == true)
+        let (harness, hosts) = try await startingEtcd { hosts in hosts.on("test -d /var/lib/etcd/member", status: 1) }
+        #expect(hosts.calls.count == 1 && harness.progress.first?.contains("joins once the members are known") == true)
     }
 
     /// A single member can't become healthy without its peers.
@@ -48,48 +48,48 @@ import Testing
         #expect(hosts.unused.isEmpty)
     }
 
-    private func startingEtcd(_ expect: (FakeHosts) -> Void) async throws -> (StepBench, FakeHosts) {
-        let bench = StepBench(Fixtures.state((1...2).map { Fixtures.machine(.controlPlane, $0) }))
-        let hosts = FakeHosts(log: bench.log)
+    private func startingEtcd(_ expect: (FakeHosts) -> Void) async throws -> (StepHarness, FakeHosts) {
+        let harness = StepHarness(Fixtures.state((1...2).map { Fixtures.machine(.controlPlane, $0) }))
+        let hosts = FakeHosts(log: harness.log)
         expect(hosts)
         let secretsCache = try Sample.secretsCache()
         let driver = MachineDriver(
             login: MachineLogin(hosts: hosts, secretsCache: secretsCache), assets: { _, _ in FakeAssets() }, secretsCache: secretsCache)
         _ = try await driver.perform(
-            Sample.step(.service, "\(Sample.controlPlaneNode)/etcd", .machine(.startEtcd)), in: bench.context)
-        return (bench, hosts)
+            Sample.step(.service, "\(Sample.controlPlaneNode)/etcd", .machine(.startEtcd)), in: harness.context)
+        return (harness, hosts)
     }
 
     @Test func etcdWithDataIsStarted() async throws {
-        let bench = bench(.controlPlane)
-        let hosts = FakeHosts(log: bench.log)
+        let harness = harness(.controlPlane)
+        let hosts = FakeHosts(log: harness.log)
         hosts.on("test -d /var/lib/etcd/member")
         hosts.on("systemctl start --no-block etcd.service")
         hosts.on("for turn in", times: 2, says: "etcd\n")
         hosts.on("for turn in")
-        #expect(try await start([.etcd], on: Sample.controlPlaneNode, bench: bench, hosts: hosts) == .changed)
-        #expect(bench.progress == ["starting etcd", "waiting for etcd"])
+        #expect(try await start([.etcd], on: Sample.controlPlaneNode, harness: harness, hosts: hosts) == .changed)
+        #expect(harness.progress == ["starting etcd", "waiting for etcd"])
     }
 
     @Test func servicesStartTogetherAndAreEnabled() async throws {
-        let bench = bench(.controlPlane)
-        let hosts = FakeHosts(log: bench.log)
+        let harness = harness(.controlPlane)
+        let hosts = FakeHosts(log: harness.log)
         hosts.on("systemctl start --no-block slipway-api-address.service kube-apiserver.service")
         hosts.on("for turn in", times: 1, says: "slipway-api-address kube-apiserver\n")
         hosts.on("for turn in", times: 1, says: "kube-apiserver\n")
         hosts.on("for turn in")
-        _ = try await start([.apiAddress, .apiserver], on: Sample.controlPlaneNode, bench: bench, hosts: hosts)
+        _ = try await start([.apiAddress, .apiserver], on: Sample.controlPlaneNode, harness: harness, hosts: hosts)
         #expect(hosts.calls[0].script.contains("systemctl enable --no-reload --quiet slipway-api-address.service kube-apiserver.service"))
         #expect(
-            bench.progress == [
+            harness.progress == [
                 "starting slipway-api-address, kube-apiserver", "waiting for slipway-api-address, kube-apiserver",
                 "waiting for kube-apiserver",
             ])
     }
 
     @Test func kubeletWaitsForTheSandboxImage() async throws {
-        let bench = bench(.worker)
-        let hosts = FakeHosts(log: bench.log)
+        let harness = harness(.worker)
+        let hosts = FakeHosts(log: harness.log)
         hosts.on("systemctl start --no-block slipway-pod-bridge.service containerd.service\u{0}")
         hosts.on("systemctl start --no-block slipway-pod-bridge.service containerd.service")
         hosts.on("images ls -q", status: 1)
@@ -98,8 +98,8 @@ import Testing
         hosts.on("for turn in")
         hosts.allowUploads()
         _ = try await start(
-            NodeService.node, on: Sample.worker, bench: bench, hosts: hosts, assets: FakeAssets(versions: [Fixtures.version]))
-        let order = bench.log.all.map { $0.replacing("demo-nodes-a-1: ", with: "") }
+            NodeService.node, on: Sample.worker, harness: harness, hosts: hosts, assets: FakeAssets(versions: [Fixtures.version]))
+        let order = harness.log.all.map { $0.replacing("demo-nodes-a-1: ", with: "") }
         #expect(
             order == [
                 "systemctl start --no-block slipway-pod-bridge.service containerd.service", "for turn in", "images ls -q",
@@ -110,15 +110,15 @@ import Testing
 
     /// Happens when a run is killed before it uploads the image.
     @Test func sandboxImageIsUploadedEvenIfContainerdAlreadyRuns() async throws {
-        let bench = bench(.worker)
-        let hosts = FakeHosts(log: bench.log)
+        let harness = harness(.worker)
+        let hosts = FakeHosts(log: harness.log)
         hosts.on("images ls -q", status: 1)
         hosts.on("images import /opt/slipway/pause.tar")
         hosts.on("systemctl start --no-block kubelet.service")
         hosts.on("for turn in")
         hosts.allowUploads()
-        _ = try await start([.kubelet], on: Sample.worker, bench: bench, hosts: hosts, assets: FakeAssets(versions: [Fixtures.version]))
-        let order = bench.log.all.map { $0.replacing("demo-nodes-a-1: ", with: "") }
+        _ = try await start([.kubelet], on: Sample.worker, harness: harness, hosts: hosts, assets: FakeAssets(versions: [Fixtures.version]))
+        let order = harness.log.all.map { $0.replacing("demo-nodes-a-1: ", with: "") }
         #expect(
             order == [
                 "images ls -q", "upload /opt/slipway/pause.tar", "images import /opt/slipway/pause.tar",
@@ -127,38 +127,38 @@ import Testing
     }
 
     @Test func existingImageIsNotUploadedAgain() async throws {
-        let bench = bench(.worker)
-        let hosts = FakeHosts(log: bench.log)
+        let harness = harness(.worker)
+        let hosts = FakeHosts(log: harness.log)
         hosts.on("systemctl start --no-block")
         hosts.on("images ls -q")
         hosts.on("for turn in")
-        _ = try await start([.containerd, .kubelet], on: Sample.worker, bench: bench, hosts: hosts)
+        _ = try await start([.containerd, .kubelet], on: Sample.worker, harness: harness, hosts: hosts)
         #expect(hosts.uploads.isEmpty)
     }
 
     @Test func failedServiceErrorIncludesItsLog() async throws {
-        let bench = bench(.controlPlane)
-        let hosts = FakeHosts(log: bench.log)
+        let harness = harness(.controlPlane)
+        let hosts = FakeHosts(log: harness.log)
         hosts.on("systemctl start --no-block")
         hosts.on("for turn in", says: "kube-apiserver\n")
         hosts.on("--unit='kube-apiserver.service'", says: "Error: unknown flag: --frob\n")
         hosts.on("journalctl", says: "Error: unknown flag: --frob\n")
-        let start = bench.clock.now
+        let start = harness.clock.now
         let error = try await expectError(.failed) {
-            _ = try await self.start([.apiAddress, .apiserver], on: Sample.controlPlaneNode, bench: bench, hosts: hosts)
+            _ = try await self.start([.apiAddress, .apiserver], on: Sample.controlPlaneNode, harness: harness, hosts: hosts)
         }
         #expect(error.doing == "starting kube-apiserver")
         #expect(error.log == ["Error: unknown flag: --frob"])
         #expect(error.hint == "slipway ssh demo demo-control-plane-a-1 -- journalctl -u kube-apiserver -n 50")
-        #expect(bench.clock.now.timeIntervalSince(start) >= 180)
+        #expect(harness.clock.now.timeIntervalSince(start) >= 180)
     }
 
     @Test func unitRejectedBySystemdFailsImmediately() async throws {
-        let bench = bench(.worker)
-        let hosts = FakeHosts(log: bench.log)
+        let harness = harness(.worker)
+        let hosts = FakeHosts(log: harness.log)
         hosts.on("systemctl start --no-block", status: 5, error: "Failed to start kube-proxy.service: Unit not found.\n")
         let error = try await expectError(.failed) {
-            _ = try await start([.proxy], on: Sample.worker, bench: bench, hosts: hosts)
+            _ = try await start([.proxy], on: Sample.worker, harness: harness, hosts: hosts)
         }
         #expect(error.log == ["Failed to start kube-proxy.service: Unit not found."])
         #expect(hosts.calls.count == 1)

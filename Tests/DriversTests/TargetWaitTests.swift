@@ -9,7 +9,7 @@ import Testing
 /// Tests workers behind load balancers that take minutes to register and deregister a machine.
 @Suite struct TargetWaitTests {
     private static let other = "demo-nodes-a-2"
-    private let bench = StepBench(
+    private let harness = StepHarness(
         Fixtures.state([Fixtures.machine(.controlPlane), Fixtures.machine(.worker), Fixtures.machine(.worker, 2)]))
 
     private static func node(_ name: String, _ labels: [String: String] = [:]) -> NodeObservation {
@@ -21,11 +21,11 @@ import Testing
     private func perform(
         _ action: ClusterAction, nodes: [NodeObservation], _ targets: @escaping @Sendable (Double) -> [String: TargetState]
     ) async throws -> (seconds: Double, patches: [JSONValue], evicted: Double) {
-        let clock = bench.clock
+        let clock = harness.clock
         let start = clock.now
         let patches = Mutex<[JSONValue]>([])
         let evicted = Mutex<Double?>(nil)
-        let access = FakeClusterAccess(log: bench.log) { stubs in
+        let access = FakeClusterAccess(log: harness.log) { stubs in
             stubs.nodes = { nodes }
             stubs.boundVolumes = { _ in [] }
             stubs.podsOnNode = { _ in
@@ -41,9 +41,9 @@ import Testing
         let secretsCache = try Sample.secretsCache()
         let driver = ClusterDriver(
             api: APIConnection(secretsCache: secretsCache, run: clock.context, connect: { _ in access }),
-            machines: MachineLogin(hosts: FakeHosts(log: bench.log), secretsCache: secretsCache),
-            cloud: FakeCloud(log: bench.log) { $0.targets = { _ in targets(clock.now.timeIntervalSince(start)) } })
-        _ = try await driver.perform(Sample.step(.node, Sample.worker, .cluster(action)), in: bench.context)
+            machines: MachineLogin(hosts: FakeHosts(log: harness.log), secretsCache: secretsCache),
+            cloud: FakeCloud(log: harness.log) { $0.targets = { _ in targets(clock.now.timeIntervalSince(start)) } })
+        _ = try await driver.perform(Sample.step(.node, Sample.worker, .cluster(action)), in: harness.context)
         return (clock.now.timeIntervalSince(start), patches.withLock { $0 }, evicted.withLock { $0 ?? 0 })
     }
 
@@ -54,7 +54,7 @@ import Testing
         }
         #expect((60...65).contains(done.seconds), "\(done.seconds)")
         #expect(done.patches.map { $0["metadata"]?["labels"] } == [[NodeDesign.unbalancedLabel: "leaving"]])
-        #expect(bench.progress == ["waiting until load balancers route to demo-nodes-a-2"])
+        #expect(harness.progress == ["waiting until load balancers route to demo-nodes-a-2"])
     }
 
     /// The only other node is a control plane node, which is permanently excluded.
@@ -77,7 +77,7 @@ import Testing
         let last =
             runsController
             ? "waiting until load balancers have deregistered it" : "nothing deregisters it from its load balancers: continuing"
-        #expect(bench.progress.last == last)
+        #expect(harness.progress.last == last)
     }
 
     @Test func drainDoesNotWaitIfNodeWasNotExcluded() async throws {
@@ -89,8 +89,8 @@ import Testing
 
     @Test func deregistrationStartingDuringEvictionsIsAwaited() async throws {
         let leaving = Self.node(Sample.worker, [NodeDesign.unbalancedLabel: NodeDesign.leavingValue])
-        let done = try await perform(.drainNode(options: DrainOptions(timeout: Seconds(60))), nodes: [leaving]) { [bench] time in
-            guard bench.progress.contains(where: { $0.hasPrefix("nothing deregisters") }) else { return [Sample.worker: .registered] }
+        let done = try await perform(.drainNode(options: DrainOptions(timeout: Seconds(60))), nodes: [leaving]) { [harness] time in
+            guard harness.progress.contains(where: { $0.hasPrefix("nothing deregisters") }) else { return [Sample.worker: .registered] }
             return time < 400 ? [Sample.worker: .draining] : [:]
         }
         #expect(done.seconds >= 400)

@@ -5,7 +5,7 @@ import Testing
 
 /// The main AWS scenario, on real machines behind a network that only allows the traffic configured through the API.
 @Suite(
-    "AWSClusterTests", .serialized, .bench("aws-cluster"),
+    "AWSClusterTests", .serialized, .harness("aws-cluster"),
     .enabled(if: AWSWorld.mayRun, Comment(rawValue: AWSWorld.missing ?? "")))
 struct AWSClusterTests {
     static let name = "demo"
@@ -13,9 +13,9 @@ struct AWSClusterTests {
 
     @Test("a cluster is created, rolled without a failed request, repaired and deleted, leaving the account empty")
     func clusterLifecycleLeavesAccountEmpty() async throws {
-        try await onBench { bench in
-            try await AWSWorld.with(bench) { world in
-                let cluster = AWSCluster(store: Store(bench: bench, name: "state-aws", world: world), world: world)
+        try await withHarness { harness in
+            try await AWSWorld.with(harness) { world in
+                let cluster = AWSCluster(store: Store(harness: harness, name: "state-aws", world: world), world: world)
                 let before = try await cluster.listing()
                 try await cluster.create()
                 try await cluster.expectFirstKeysDead()
@@ -33,8 +33,8 @@ struct AWSClusterTests {
 
     @Test("the host is left unchanged")
     func hostIsLeftUnchanged() async throws {
-        try await onBench { bench in
-            let differences = try await bench.hostDifferences()
+        try await withHarness { harness in
+            let differences = try await harness.hostDifferences()
             try check(differences.isEmpty, "the host has changed:\n\(differences.joined(separator: "\n"))")
         }
     }

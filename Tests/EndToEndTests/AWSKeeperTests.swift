@@ -4,7 +4,7 @@ import Testing
 
 /// Tests `spec.keeper` on AWS, using only the control plane's IAM role. Part of `make test-long`.
 @Suite(
-    "AWSKeeperTests", .serialized, .bench("aws-keeper"),
+    "AWSKeeperTests", .serialized, .harness("aws-keeper"),
     .enabled(if: AWSWorld.mayRun, Comment(rawValue: AWSWorld.missing ?? "")))
 struct AWSKeeperTests {
     private static let name = AWSCluster.name
@@ -12,9 +12,9 @@ struct AWSKeeperTests {
 
     @Test("the keeper on the control plane replaces a terminated worker by itself, and a delete leaves only logs and the lock")
     func keeperReplacesTerminatedWorker() async throws {
-        try await onBench { bench in
-            let digest = try await bench.offerPackage()
-            try await AWSWorld.with(bench) { world in
+        try await withHarness { harness in
+            let digest = try await harness.offerPackage()
+            try await AWSWorld.with(harness) { world in
                 do {
                     try await story(world, digest: digest)
                 } catch {
@@ -27,14 +27,14 @@ struct AWSKeeperTests {
     }
 
     private func story(_ world: AWSWorld, digest: String) async throws {
-        var store = Store(bench: world.bench, name: "state-keeper", world: world)
+        var store = Store(harness: world.harness, name: "state-keeper", world: world)
         let key: String = try await makeBucketAndKey(AWSCluster(store: store, world: world))
         store.variables = ["SLIPWAY_STATE": Self.location, "SLIPWAY_KMS_KEY": key, "AWS_REGION": "us-east-1"]
         let cluster = AWSCluster(store: store, world: world)
         let before = try await cluster.listing()
 
-        let assets = try await world.publish(world.bench.mirror)
-        let files = try await world.publish("\(world.bench.folder)/files")
+        let assets = try await world.publish(world.harness.mirror)
+        let files = try await world.publish("\(world.harness.folder)/files")
         try await cluster.create(
             """
             apiVersion: slipway.dev/v1alpha1
@@ -100,7 +100,7 @@ struct AWSKeeperTests {
             #"jsonpath={range .items[*]}{.metadata.name} {.status.conditions[?(@.type=="Ready")].status} {end}"#)
         let words: [String] = nodes.split(separator: " ").map { String($0) }
         try check(words.count == 2 && words[0] != lost.name && words[1] == "True", "the pool's nodes are: \(nodes)")
-        world.bench.say("from a terminated worker to a ready node: \(text(took))")
+        world.harness.say("from a terminated worker to a ready node: \(text(took))")
     }
 
     private struct Clusters: Decodable {
@@ -153,20 +153,20 @@ struct AWSKeeperTests {
     }
 
     private func tellWhy(_ world: AWSWorld) async {
-        let bench = world.bench
+        let harness = world.harness
         let instances: [String: Instance] = (try? await world.query("machines", as: [String: Instance].self)) ?? [:]
-        try? FileManager.default.createDirectory(atPath: bench.artifacts, withIntermediateDirectories: true)
+        try? FileManager.default.createDirectory(atPath: harness.artifacts, withIntermediateDirectories: true)
         for (id, instance) in instances where instance.real == "running" {
             guard let said = try? await journal(of: id, in: world), !said.isEmpty else { continue }
-            let path = "\(bench.artifacts)/keeper-\(id).journal"
+            let path = "\(harness.artifacts)/keeper-\(id).journal"
             try? Data(said.utf8).write(to: URL(filePath: path))
-            bench.say("the keeper's journal on \(id), saved in full to \(path):")
-            for line in said.split(separator: "\n").suffix(60) { bench.say("| \(line)") }
+            harness.say("the keeper's journal on \(id), saved in full to \(path):")
+            for line in said.split(separator: "\n").suffix(60) { harness.say("| \(line)") }
         }
         for verb in ["denials", "problems"] {
             let lines: [String] = (try? await world.query(verb, as: [String].self)) ?? ["the mock does not respond"]
-            bench.say("the mock's \(verb): \(lines.count)")
-            for line in lines { bench.say("| \(line)") }
+            harness.say("the mock's \(verb): \(lines.count)")
+            for line in lines { harness.say("| \(line)") }
         }
     }
 }

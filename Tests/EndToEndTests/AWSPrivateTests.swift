@@ -3,14 +3,14 @@ import Testing
 
 /// Machines without public addresses, in a VPC that Slipway doesn't own.
 @Suite(
-    "AWSPrivateTests", .serialized, .bench("aws-private"),
+    "AWSPrivateTests", .serialized, .harness("aws-private"),
     .enabled(if: AWSWorld.mayRun, Comment(rawValue: AWSWorld.missing ?? "")))
 struct AWSPrivateTests {
     @Test("a cluster runs behind a bastion and a NAT gateway, and leaves the existing VPC unchanged")
     func privateClusterRunsInExistingVPC() async throws {
-        try await onBench { bench in
-            try await AWSWorld.with(bench) { world in
-                let cluster = AWSCluster(store: Store(bench: bench, name: "state-private", world: world), world: world)
+        try await withHarness { harness in
+            try await AWSWorld.with(harness) { world in
+                let cluster = AWSCluster(store: Store(harness: harness, name: "state-private", world: world), world: world)
                 let vpc = try await cluster.makeForeignParts()
                 let before = (try await cluster.listing(), try await cluster.records())
                 try await cluster.create(cluster.privateSpecification(in: vpc))
@@ -30,9 +30,9 @@ struct AWSPrivateTests {
 
     @Test("a cluster runs in existing subnets, and pod traffic uses their route tables")
     func clusterRunsInExistingSubnets() async throws {
-        try await onBench { bench in
-            try await AWSWorld.with(bench) { world in
-                let cluster = AWSCluster(store: Store(bench: bench, name: "state-subnets", world: world), world: world)
+        try await withHarness { harness in
+            try await AWSWorld.with(harness) { world in
+                let cluster = AWSCluster(store: Store(harness: harness, name: "state-subnets", world: world), world: world)
                 let output = try await cluster.makeForeignSubnets()
                 let before = try await cluster.listing()
                 try await cluster.createBesideTerraform(output)

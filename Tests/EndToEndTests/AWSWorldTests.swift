@@ -5,16 +5,16 @@ import Testing
 
 /// Tests the AWS mock itself. If it allowed traffic that it should block, the other tests would prove nothing.
 @Suite(
-    "AWSWorldTests", .serialized, .bench("aws-world"),
+    "AWSWorldTests", .serialized, .harness("aws-world"),
     .enabled(if: AWSWorld.mayRun, Comment(rawValue: AWSWorld.missing ?? "")))
 struct AWSWorldTests {
     @Test("machines, groups, routes, addresses, load balancers and faults follow the API calls")
     func mockPassesItsSelfTest() async throws {
-        try await onBench { bench in
+        try await withHarness { harness in
             let environment = ["PATH": "/usr/sbin:/usr/bin:/sbin:/bin"]
-            let result = try await bench.run(
+            let result = try await harness.run(
                 try AWSWorld.python, ["-B", AWSWorld.selftest], environment: environment)
-            for line in result.output.split(separator: "\n") { bench.say(String(line)) }
+            for line in result.output.split(separator: "\n") { harness.say(String(line)) }
             let failed = result.output.split(separator: "\n").filter { $0.hasPrefix("FAILED") }.joined(separator: "\n")
             try check(failed.isEmpty, failed)
             try result.expect(0)
@@ -25,8 +25,8 @@ struct AWSWorldTests {
 
     @Test("killing the mock stops its machines, and the next one removes the rest")
     func killedMockLeavesNothingBehind() async throws {
-        try await onBench { bench in
-            let killed = try await AWSWorld.start(bench)
+        try await withHarness { harness in
+            let killed = try await AWSWorld.start(harness)
             do {
                 let client = """
                     import boto3
@@ -42,7 +42,7 @@ struct AWSWorldTests {
             }
             killed.kill()
             _ = try await until("the mock's machines have stopped") { Self.machines().isEmpty ? true : nil }
-            try await AWSWorld.with(bench) { world in
+            try await AWSWorld.with(harness) { world in
                 let machines = try await world.query("machines", as: [String: Machine].self)
                 try check(machines.isEmpty, "the next mock starts with \(machines)")
             }
@@ -52,8 +52,8 @@ struct AWSWorldTests {
 
     @Test("the host is left unchanged")
     func hostIsLeftUnchanged() async throws {
-        try await onBench { bench in
-            let differences = try await bench.hostDifferences()
+        try await withHarness { harness in
+            let differences = try await harness.hostDifferences()
             try check(differences.isEmpty, "the host has changed:\n\(differences.joined(separator: "\n"))")
         }
     }

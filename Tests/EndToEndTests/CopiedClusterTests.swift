@@ -2,13 +2,13 @@ import TestSupport
 import Testing
 
 /// Creates a second cluster from the backup of a running one. Part of `make test-long`.
-@Suite("CopiedClusterTests", .serialized, .bench("copied"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+@Suite("CopiedClusterTests", .serialized, .harness("copied"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct CopiedClusterTests {
     @Test("a copy has the first cluster's objects and Secrets but its own nodes, and each is deleted independently")
     func restoredCopyIsIndependent() async throws {
-        try await onBench { bench in
-            let store = bench.store("state")
-            try await store.slipway("create", "cluster", "first", "--assets", bench.mirror, "--yes").expect(0)
+        try await withHarness { harness in
+            let store = harness.store("state")
+            try await store.slipway("create", "cluster", "first", "--assets", harness.mirror, "--yes").expect(0)
             _ = try await store.kubectl("first", "create", "secret", "generic", "password", "--from-literal=is=hidden")
             try await store.slipway("backup", "cluster", "first").expect(0)
             try await store.slipway("restore", "cluster", "second", "--from", "first", "--yes").expect(0)

@@ -12,7 +12,7 @@ extension EndToEndTests {
             let node = try BenchmarkNode(isControlPlane: machine.role == "control-plane", minor: minor, report: report)
             let found = Benchmark.checks.flatMap { $0.problems(on: node) }
             let looked = Benchmark.checks.filter { $0.concerns(node) }.count
-            standing.bench.say("\(machine.name): \(looked) of \(Benchmark.checks.count) checks of the benchmark, \(found.count) problems")
+            standing.harness.say("\(machine.name): \(looked) of \(Benchmark.checks.count) checks of the benchmark, \(found.count) problems")
             problems += found.map { "\(machine.name): \($0)" }
         }
         try check(problems.isEmpty, problems.joined(separator: "\n"))
@@ -34,7 +34,7 @@ extension EndToEndTests {
             "get", "clusterroles,roles", "--all-namespaces", "-l", "app.kubernetes.io/managed-by=slipway", "-o", "name")
         try check(roles.isEmpty, "Slipway created \(roles)")
         for (verb, resource) in [("get", "secrets"), ("list", "secrets"), ("create", "pods"), ("get", "nodes/proxy")] {
-            let answer = try await standing.bench.run(
+            let answer = try await standing.harness.run(
                 "kubectl",
                 [
                     "--context", Standing.name, "auth", "can-i", verb, resource, "--all-namespaces", "--as=somebody",
@@ -48,7 +48,7 @@ extension EndToEndTests {
     static func expectAuditLog(_ standing: Standing) async throws {
         let (name, word) = ("audited-\(getpid())", "hidden-\(UUID().uuidString)")
         for kind in [["secret", "generic"], ["configmap"]] {
-            _ = try await standing.bench.run(
+            _ = try await standing.harness.run(
                 "kubectl", ["--context", Standing.name, "create"] + kind + [name, "--from-literal=word=\(word)"]
             ).expect(0)
             _ = try await standing.kubectl("get", kind[0], name, "-o", "yaml")
@@ -74,7 +74,7 @@ extension EndToEndTests {
         try check(entries("rolebindings", "create").contains { $0.responseObject != nil }, "an RBAC change is logged without its response")
         let noise = log.noise
         try check(noise.isEmpty, "the audit log has \(noise.count) lines of noise, such as \(noise.prefix(5))")
-        standing.bench.say("read \(log.entries.count) lines of the audit log")
+        standing.harness.say("read \(log.entries.count) lines of the audit log")
         _ = try await standing.kubectl("delete", "secret,configmap,serviceaccount,rolebinding", name)
     }
 }

@@ -2,18 +2,18 @@ import Foundation
 
 extension EndToEndTests {
     /// Checks that the kubeconfig has exactly these contexts, and that only its owner can read it.
-    static func expectKubeconfig(_ bench: Bench, contexts: [String]) async throws {
-        let found = try await bench.run("kubectl", ["config", "get-contexts", "-o", "name"]).expect(0).output
+    static func expectKubeconfig(_ harness: Harness, contexts: [String]) async throws {
+        let found = try await harness.run("kubectl", ["config", "get-contexts", "-o", "name"]).expect(0).output
         try check(found.split(separator: "\n").sorted().map(String.init) == contexts.sorted(), "the kubeconfig's contexts are: \(found)")
-        let text = try String(contentsOfFile: bench.kubeconfig, encoding: .utf8)
+        let text = try String(contentsOfFile: harness.kubeconfig, encoding: .utf8)
         try check(text.contains("not-a-secret") && text.contains("https://192.0.2.1:6443"), "the kubeconfig lost its earlier entries")
-        let mode = try FileManager.default.attributesOfItem(atPath: bench.kubeconfig)[.posixPermissions] as? Int
+        let mode = try FileManager.default.attributesOfItem(atPath: harness.kubeconfig)[.posixPermissions] as? Int
         try check(mode == 0o600, "the kubeconfig has mode \(String(mode ?? 0, radix: 8))")
     }
 
     /// Returns the kubeconfig's contexts for clusters with this name.
-    static func contexts(of cluster: String, _ bench: Bench) async throws -> [String] {
-        try await bench.run("kubectl", ["config", "get-contexts", "-o", "name"]).expect(0).output.split(separator: "\n").map(String.init)
+    static func contexts(of cluster: String, _ harness: Harness) async throws -> [String] {
+        try await harness.run("kubectl", ["config", "get-contexts", "-o", "name"]).expect(0).output.split(separator: "\n").map(String.init)
             .filter { $0 == cluster || $0.hasPrefix("slipway-\(cluster)-") || $0.hasPrefix("\(cluster)-") }
     }
 
@@ -42,12 +42,12 @@ extension EndToEndTests {
     }
 
     /// Checks that nothing of the cluster remains on the host.
-    static func expectNothing(_ host: HostMachines, _ bench: Bench) async throws {
+    static func expectNothing(_ host: HostMachines, _ harness: Harness) async throws {
         // The kernel removes namespaces and links asynchronously.
         _ = try? await until(within: .seconds(60), "nothing is left") { host.traces().isEmpty ? true : nil }
         let left = host.traces()
         try check(left.isEmpty, "the delete left:\n\(left.joined(separator: "\n"))")
-        try check(!FileManager.default.fileExists(atPath: host.folder(in: bench)), "the delete left \(host.folder(in: bench))")
+        try check(!FileManager.default.fileExists(atPath: host.folder(in: harness)), "the delete left \(host.folder(in: harness))")
     }
 
     static func expectStopped(_ machine: Store.Machine, of store: Store) async throws {

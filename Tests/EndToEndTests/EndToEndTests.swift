@@ -7,18 +7,18 @@ import Testing
 /// Runs the built binary on real machines, as a user would. The tests run in source order and share clusters. Each requests the cluster it
 /// needs and gets it healthy, whatever the previous test did to it.
 @Suite(
-    "EndToEndTests", .serialized, .bench("end-to-end"),
+    "EndToEndTests", .serialized, .harness("end-to-end"),
     .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct EndToEndTests {
     // MARK: Cluster lifecycle
 
     @Test("create builds a healthy cluster with one control plane node and one worker")
     func createBuildsHealthyCluster() async throws {
-        try await onBench { bench in
-            let store = bench.standingStore
-            let create = Store.createArguments(Standing.name, mirror: bench.mirror) + ["-o", "json"]
-            let created = try await bench.arguments.run(create, in: store)
-            bench.say("\(text(created.seconds))  0  slipway create cluster \(Standing.name)")
+        try await withHarness { harness in
+            let store = harness.standingStore
+            let create = Store.createArguments(Standing.name, mirror: harness.mirror) + ["-o", "json"]
+            let created = try await harness.arguments.run(create, in: store)
+            harness.say("\(text(created.seconds))  0  slipway create cluster \(Standing.name)")
             try await store.expectHealthy(Standing.name)
             let machines = try await store.machines(Standing.name)
             try check(machines.map(\.role).sorted() == ["control-plane", "worker"], "the machines are \(machines)")
@@ -27,14 +27,14 @@ struct EndToEndTests {
                 Standing.name, "get", "nodes", "-o", "jsonpath={range .items[*]}{.metadata.name} {.spec.providerID}{\"\\n\"}{end}")
             let expected = machines.map { "\($0.name) \($0.providerID ?? "")" }.sorted().joined(separator: "\n")
             try check(nodes.split(separator: "\n").sorted().joined(separator: "\n") == expected, "the nodes are not the machines: \(nodes)")
-            try await Self.expectKubeconfig(bench, contexts: ["elsewhere", Standing.name])
+            try await Self.expectKubeconfig(harness, contexts: ["elsewhere", Standing.name])
         }
     }
 
     @Test("a web site in two pods on the worker answers through its Service, inside and outside")
     func webSiteIsReachableThroughItsService() async throws {
-        try await onBench { bench in
-            let standing = try await bench.standing()
+        try await withHarness { harness in
+            let standing = try await harness.standing()
             let site = WebSite(standing: standing)
             try await site.deploy()
             let places = try await standing.kubectl("get", "pods", "-l", "app=web", "-o", "jsonpath={.items[*].spec.nodeName}")
@@ -47,8 +47,8 @@ struct EndToEndTests {
 
     @Test("the manual's ingress example matches its Service")
     func manualIngressExampleMatchesService() async throws {
-        try await onBench { bench in
-            let standing = try await bench.standing()
+        try await withHarness { harness in
+            let standing = try await harness.standing()
             let site = WebSite(standing: standing)
             try await site.deploy()
             let example = try Manual.examples("yaml", in: "docs/guides/aws-applications.md", under: "Publish an application").joined(
@@ -65,14 +65,14 @@ struct EndToEndTests {
 
     @Test("create again and update --yes change nothing and make no mutating call")
     func secondRunChangesNothing() async throws {
-        try await onBench { bench in
-            let standing = try await bench.standing()
+        try await withHarness { harness in
+            let standing = try await harness.standing()
             let before = try await Stillness(standing)
             let created = try await standing.store.create(Standing.name).expect(0)
             try check(created.output.contains("\"steps\":[]"), "create has something to do:\n\(created.output.prefix(2000))")
-            for arguments in [Store.createArguments(Standing.name, mirror: bench.mirror), ["update", "cluster", Standing.name, "--yes"]] {
-                let result = try await bench.run(bench.binary, arguments, environment: standing.store.environment).expect(0)
-                bench.say("\(text(result.seconds))  \(result.status)  slipway \(arguments.prefix(3).joined(separator: " ")), again")
+            for arguments in [Store.createArguments(Standing.name, mirror: harness.mirror), ["update", "cluster", Standing.name, "--yes"]] {
+                let result = try await harness.run(harness.binary, arguments, environment: standing.store.environment).expect(0)
+                harness.say("\(text(result.seconds))  \(result.status)  slipway \(arguments.prefix(3).joined(separator: " ")), again")
                 try check((result.output + result.errors).contains("no changes"), "it does not say 'no changes':\(result.lastWords)")
             }
             try await standing.store.slipway("plan", "cluster", Standing.name, "--detailed-exit-code").expect(0)
@@ -90,11 +90,11 @@ struct EndToEndTests {
 
     @Test("create with a different spec for an existing name exits 73 and shows the difference")
     func createWithDifferentSpecIsRefused() async throws {
-        try await onBench { bench in
-            let standing = try await bench.standing()
+        try await withHarness { harness in
+            let standing = try await harness.standing()
             let result = try await standing.store.slipway(
                 "create", "cluster", Standing.name, "--cloud", "local", "--zones", "local-a", "--control-plane-count", "1", "--node-count",
-                "2", "--assets", bench.mirror, "--yes")
+                "2", "--assets", harness.mirror, "--yes")
             try result.expect(73).expectErrors(contain: "exists with a different spec", "count")
             try check(result.errors.contains(/1 ->\s+2/), "the difference is not shown:\(result.lastWords)")
             try await standing.store.expectHealthy(Standing.name)
@@ -103,18 +103,18 @@ struct EndToEndTests {
 
     @Test("an instance type larger than the host is refused with alternatives; an oversized total is only a warning")
     func instanceTypeLargerThanHostIsRefused() async throws {
-        try await onBench { bench in
-            let store = bench.store("state-small")
+        try await withHarness { harness in
+            let store = harness.store("state-small")
             // Make the program see a host with 3 GiB of memory.
-            let meminfo = "\(bench.folder)/meminfo"
+            let meminfo = "\(harness.folder)/meminfo"
             let text = HostMachines.text("/proc/meminfo").replacing(/MemTotal: +[0-9]+/, with: "MemTotal: 3145728")
             try Data(text.utf8).write(to: URL(filePath: meminfo))
             func slipway(_ arguments: [String]) async throws -> ProgramResult {
                 let script = "mount -n --bind \"$1\" /proc/meminfo && shift && exec \"$@\""
-                return try await bench.run(
-                    "unshare", ["--mount", "sh", "-c", script, "sh", meminfo, bench.binary] + arguments, environment: store.environment)
+                return try await harness.run(
+                    "unshare", ["--mount", "sh", "-c", script, "sh", meminfo, harness.binary] + arguments, environment: store.environment)
             }
-            let create = ["create", "cluster", "tiny", "--cloud", "local", "--assets", bench.mirror]
+            let create = ["create", "cluster", "tiny", "--cloud", "local", "--assets", harness.mirror]
             let refused = try await slipway(create + ["--node-size", "local.large", "--yes"])
             try refused.expect(77).expectErrors(
                 contain: "this host has", "3 GiB of memory: too little for local.large", "use a type that fits this host: local.small")
@@ -134,11 +134,11 @@ struct EndToEndTests {
 
     @Test("an unknown cluster exits 66")
     func unknownClusterIsNotFound() async throws {
-        try await onBench { bench in
-            let store = bench.standingStore
+        try await withHarness { harness in
+            let store = harness.standingStore
             for verb in [["validate"], ["update"], ["update", "--yes"], ["delete", "--yes"], ["get"]] {
-                let result = try await bench.run(
-                    bench.binary, [verb[0], "cluster", "nobody"] + verb.dropFirst(), environment: store.environment)
+                let result = try await harness.run(
+                    harness.binary, [verb[0], "cluster", "nobody"] + verb.dropFirst(), environment: store.environment)
                 try result.expect(66).expectErrors(contain: "nobody")
             }
             try await store.slipway("export", "kubeconfig", "nobody").expect(66)
@@ -149,17 +149,17 @@ struct EndToEndTests {
 
     @Test("a locked cluster exits 75 and names the holder, time and operation; the lock is released when its process dies")
     func lockErrorNamesHolder() async throws {
-        try await onBench { bench in
-            let store = bench.standingStore
+        try await withHarness { harness in
+            let store = harness.standingStore
             let first = try await store.create("locked") { holder in
                 try await holder.reach(Moment("the run starts") { $0.kind == .runStarted })
                 holder.send(SIGSTOP)
-                let second = try await bench.run(
-                    bench.binary, ["update", "cluster", "locked", "--yes"], environment: store.environment)
-                bench.say("\(text(second.seconds))  \(second.status)  slipway update cluster locked, while another holds it")
+                let second = try await harness.run(
+                    harness.binary, ["update", "cluster", "locked", "--yes"], environment: store.environment)
+                harness.say("\(text(second.seconds))  \(second.status)  slipway update cluster locked, while another holds it")
                 try second.expect(75).expectErrors(contain: "process \(holder.pid)", "create cluster locked", "since")
-                let waiting = try await bench.run(
-                    bench.binary, ["update", "cluster", "locked", "--yes", "--lock-timeout", "1s"], environment: store.environment)
+                let waiting = try await harness.run(
+                    harness.binary, ["update", "cluster", "locked", "--yes", "--lock-timeout", "1s"], environment: store.environment)
                 try waiting.expect(75)
                 try check(waiting.seconds >= 1, "it did not wait for the lock: \(text(waiting.seconds))")
                 holder.send(SIGKILL)
@@ -173,8 +173,8 @@ struct EndToEndTests {
 
     @Test("kubectl and the Python client use the exported kubeconfig")
     func kubectlAndPythonUseTheKubeconfig() async throws {
-        try await onBench { bench in
-            let standing = try await bench.standing()
+        try await withHarness { harness in
+            let standing = try await harness.standing()
             let site = WebSite(standing: standing)
             try await site.deploy()
             try await standing.store.slipway("export", "kubeconfig", Standing.name, "--admin-ttl", "1h").expect(0)
@@ -185,7 +185,7 @@ struct EndToEndTests {
                     "jsonpath={range .items[*]}{.status.podIP} {.metadata.namespace} {.metadata.name}{\"\\n\"}{end}")
                 return all.split(separator: "\n").count == 2 ? all : nil
             }
-            let pods = try await bench.run("python3", ["-c", Self.listPods]).expect(0).output
+            let pods = try await harness.run("python3", ["-c", Self.listPods]).expect(0).output
             let lines = pods.split(separator: "\n").sorted()
             try check(lines.count == 2, "the Python client lists: \(pods)")
             try check(lines == listed.split(separator: "\n").sorted(), "kubectl lists:\n\(listed)\nand the Python client:\n\(pods)")
@@ -194,20 +194,20 @@ struct EndToEndTests {
             try check(
                 try await standing.kubectl("get", "pods", "-o", "name").contains("pod/web"), "kubectl lists no pods with the auth plugin")
             try check(
-                try await bench.run("python3", ["-c", Self.listPods]).expect(0).output == pods, "the Python client lists different pods")
+                try await harness.run("python3", ["-c", Self.listPods]).expect(0).output == pods, "the Python client lists different pods")
             // Otherwise every kubectl call in later tests would start Slipway too.
             try await standing.store.slipway("export", "kubeconfig", Standing.name).expect(0)
-            try await Self.expectKubeconfig(bench, contexts: ["elsewhere", Standing.name])
+            try await Self.expectKubeconfig(harness, contexts: ["elsewhere", Standing.name])
         }
     }
 
     @Test("the DNS add-on is installed from the mirror with its image, resolves names, and is removed again")
     func dnsAddonIsInstalledAndRemoved() async throws {
-        try await onBench { bench in
-            let standing = try await bench.standing()
+        try await withHarness { harness in
+            let standing = try await harness.standing()
             let spec = try await standing.store.slipway("get", "spec", Standing.name).expect(0).output
             try await standing.update(
-                spec.replacing(bench.mirror, with: try await PodImage.mirrorWithAddons(bench)) + "  addons: [{name: dns}]\n")
+                spec.replacing(harness.mirror, with: try await PodImage.mirrorWithAddons(harness)) + "  addons: [{name: dns}]\n")
             let report = try await standing.store.validate(Standing.name, wait: "8m")
             try check(report.isHealthy && report.conditions.contains { $0.name == "addons" }, "with DNS the cluster is:\(report.text)")
             try await WebSite(standing: standing).deploy()
@@ -234,11 +234,11 @@ struct EndToEndTests {
 
     @Test("a loaded image is available to pods without a registry, and is pinned")
     func loadedImagesArePinned() async throws {
-        try await onBench { bench in
-            let standing = try await bench.standing()
+        try await withHarness { harness in
+            let standing = try await harness.standing()
             let spec = try await standing.store.slipway("get", "spec", Standing.name).expect(0).output
-            let (archive, image) = ("\(bench.folder)/loaded.tar", "docker.io/library/loaded:1")
-            try await PodImage.make("loaded:1", of: bench.busybox, into: archive, bench)
+            let (archive, image) = ("\(harness.folder)/loaded.tar", "docker.io/library/loaded:1")
+            try await PodImage.make("loaded:1", of: harness.busybox, into: archive, harness)
             try await standing.store.slipway("load", "image", Standing.name, archive, "--yes").expect(0)
             // Kubelet keeps pinned images when the disk is full.
             let there = try await standing.on(
@@ -252,12 +252,12 @@ struct EndToEndTests {
 
     @Test("a claim gets the default class, and all machines share its volume's folder")
     func volumeIsSharedByAllMachines() async throws {
-        try await onBench { bench in
-            let standing = try await bench.standing()
+        try await withHarness { harness in
+            let standing = try await harness.standing()
             try await WebSite(standing: standing).deploy()
             let spec = try await standing.store.slipway("get", "spec", Standing.name).expect(0).output
             try await standing.update(
-                spec.replacing(bench.mirror, with: try await PodImage.mirrorWithAddons(bench)).replacing("  addons: []\n", with: "")
+                spec.replacing(harness.mirror, with: try await PodImage.mirrorWithAddons(harness)).replacing("  addons: []\n", with: "")
                     + "  addons: [{name: storage}]\n")
             _ = try await standing.kubectl("apply", "-f", "-", input: Self.writer)
             _ = try await until("the pod has written to its volume") {
@@ -268,7 +268,7 @@ struct EndToEndTests {
                 let there = try await standing.on(machine, "cat \(folder)/file")
                 try check(there == "precious\n", "\(machine.name) has: \(there)")
             }
-            let mode = try await bench.run("stat", ["--format=%a", "\(bench.localRoot)/volumes"]).expect(0).output
+            let mode = try await harness.run("stat", ["--format=%a", "\(harness.localRoot)/volumes"]).expect(0).output
             try check(mode == "700\n", "every user of the host may enter the volumes: \(mode)")
             let preview = try await standing.store.slipway("delete", "cluster", Standing.name).expect(0).output
             try check(
@@ -306,11 +306,11 @@ struct EndToEndTests {
 
     @Test("the user's manifests are applied, repaired and removed with the cluster's spec, including custom resources")
     func userManifestsAreAppliedAndRemoved() async throws {
-        try await onBench { bench in
-            let standing = try await bench.standing()
+        try await withHarness { harness in
+            let standing = try await harness.standing()
             try await WebSite(standing: standing).deploy()
             let spec = try await standing.store.slipway("get", "spec", Standing.name).expect(0).output
-            let folder = "\(bench.folder)/shop"
+            let folder = "\(harness.folder)/shop"
             try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
             func release(_ number: Int) throws {
                 try Data(Self.shop(release: number).utf8).write(to: URL(filePath: "\(folder)/shop.yaml"))
@@ -333,7 +333,7 @@ struct EndToEndTests {
             let health = try await standing.store.slipway("validate", "cluster", Standing.name).expect(2).output
             try check(health.contains("objects were deleted: Cart shop/first"), "validate says: \(health)")
             try release(2)
-            let file = "\(bench.folder)/wanted.yaml"
+            let file = "\(harness.folder)/wanted.yaml"
             try Data(wanted.utf8).write(to: URL(filePath: file))
             let preview = try await standing.store.slipway("update", "cluster", Standing.name, "-f", file).expect(0).output
             for line in [
@@ -358,8 +358,8 @@ struct EndToEndTests {
 
     @Test("Helm's starter chart is installed by Helm itself, and by Slipway as a manifest")
     func helmChartIsInstalled() async throws {
-        try await onBench { bench in
-            let standing = try await bench.standing()
+        try await withHarness { harness in
+            let standing = try await harness.standing()
             try await WebSite(standing: standing).deploy()
             try await HelmChart(standing: standing).installBothWays()
         }
@@ -420,8 +420,8 @@ struct EndToEndTests {
 
     @Test("an image is pulled through the registry's mirror, with the stored login")
     func imageIsPulledThroughMirror() async throws {
-        try await onBench { bench in
-            let standing = try await bench.standing()
+        try await withHarness { harness in
+            let standing = try await harness.standing()
             try await WebSite(standing: standing).deploy()
             let spec = try await standing.store.slipway("get", "spec", Standing.name).expect(0).output
             try await ImageRegistry.serving(standing) { registry in
@@ -437,7 +437,7 @@ struct EndToEndTests {
                     standing.worker,
                     "ctr -n k8s.io images pull --hosts-dir /etc/containerd/certs.d --user '\(ImageRegistry.user):\(ImageRegistry.password)' "
                         + "localhost:5000/web:1")
-                let password = "\(bench.folder)/password"
+                let password = "\(harness.folder)/password"
                 try Data(ImageRegistry.password.utf8).write(to: URL(filePath: password))
                 chmod(password, 0o600)
                 try await standing.store.slipway(
@@ -468,18 +468,18 @@ struct EndToEndTests {
 
     @Test("a user in the spec has their role's permissions until they are removed")
     func userAccessFollowsSpec() async throws {
-        try await onBench { bench in
-            let standing = try await bench.standing()
+        try await withHarness { harness in
+            let standing = try await harness.standing()
             let spec = try await standing.store.slipway("get", "spec", Standing.name).expect(0).output
             try await standing.store.slipway("set", "cluster", Standing.name, "access.people=[{name: ana, role: view}]").expect(0)
             try await standing.store.slipway("update", "cluster", Standing.name, "--yes").expect(0)
-            let kubeconfig = "\(bench.folder)/ana.yaml"
-            try await bench.run(
-                bench.binary, ["export", "kubeconfig", Standing.name, "--as", "ana"],
+            let kubeconfig = "\(harness.folder)/ana.yaml"
+            try await harness.run(
+                harness.binary, ["export", "kubeconfig", Standing.name, "--as", "ana"],
                 environment: standing.store.environment.merging(["KUBECONFIG": kubeconfig]) { $1 }
             ).expect(0)
             func mayAna(_ verb: String, _ what: String) async throws -> Bool {
-                try await bench.run("kubectl", ["--kubeconfig", kubeconfig, "auth", "can-i", verb, what]).output.hasPrefix("yes")
+                try await harness.run("kubectl", ["--kubeconfig", kubeconfig, "auth", "can-i", verb, what]).output.hasPrefix("yes")
             }
             // The API server sees a binding shortly after it is stored.
             _ = try await until("she may list pods") { try await mayAna("list", "pods") ? true : nil }
@@ -496,13 +496,13 @@ struct EndToEndTests {
 
     @Test("kubectl logs and exec work with verified serving certificates")
     func logsAndExecWorkWithVerifiedCertificates() async throws {
-        try await onBench { bench in
-            let standing = try await bench.standing()
+        try await withHarness { harness in
+            let standing = try await harness.standing()
             try await WebSite(standing: standing).deploy()
             // Without this flag, the API server would accept any kubelet certificate.
             let arguments = try await standing.on(standing.control, "tr '\\0' '\\n' </proc/$(pidof kube-apiserver)/cmdline")
             try check(arguments.contains("--kubelet-certificate-authority="), "the API server does not verify kubelets")
-            let kubeconfig = try String(contentsOfFile: bench.kubeconfig, encoding: .utf8)
+            let kubeconfig = try String(contentsOfFile: harness.kubeconfig, encoding: .utf8)
             try check(!kubeconfig.contains("insecure"), "the kubeconfig disables verification")
             let logs = try await standing.kubectl("logs", "deployment/web")
             try check(logs.contains(WebSite.firstWords), "the log is: \(logs)")
@@ -515,8 +515,8 @@ struct EndToEndTests {
 
     @Test("validate reports a stopped kubelet, and passes once it runs again")
     func validateReportsStoppedKubelet() async throws {
-        try await onBench { bench in
-            let standing = try await bench.standing()
+        try await withHarness { harness in
+            let standing = try await harness.standing()
             let worker = try standing.worker
             try await standing.on(worker, "systemctl stop kubelet")
             try await standing.store.expectProblem(Standing.name, at: "service/\(worker.name)/kubelet")
@@ -527,8 +527,8 @@ struct EndToEndTests {
 
     @Test("validate reports a stopped etcd, and update --yes restarts it")
     func validateReportsStoppedEtcd() async throws {
-        try await onBench { bench in
-            let standing = try await bench.standing()
+        try await withHarness { harness in
+            let standing = try await harness.standing()
             let control = try standing.control
             try await standing.on(control, "systemctl stop etcd")
             try await standing.store.expectProblem(Standing.name, at: "etcd/\(control.name)")
@@ -539,29 +539,29 @@ struct EndToEndTests {
 
     @Test("no secret is in a plan, log, event, argument or file of the store, nor readable by others")
     func secretsAreNotLeaked() async throws {
-        try await onBench { bench in
-            let standing = try await bench.standing()
+        try await withHarness { harness in
+            let standing = try await harness.standing()
             let search = try await SecretSearch(standing)
             // Produce a full plan, as text and as JSON.
-            let arguments = Store.createArguments("preview", mirror: bench.mirror).dropLast()
+            let arguments = Store.createArguments("preview", mirror: harness.mirror).dropLast()
             for output in ["table", "json"] {
-                try await bench.run(bench.binary, arguments + ["-o", output], environment: standing.store.environment).expect(0)
+                try await harness.run(harness.binary, arguments + ["-o", output], environment: standing.store.environment).expect(0)
             }
             var texts: [(place: String, bytes: Data)] = []
-            for folder in [standing.store.path, bench.outputs] {
+            for folder in [standing.store.path, harness.outputs] {
                 for path in try FileManager.default.subpathsOfDirectory(atPath: folder).map({ "\(folder)/\($0)" }) {
                     guard let data = try? Data(contentsOf: URL(filePath: path)), !Self.isRequestedSecret(data) else { continue }
                     texts.append((path, data))
                 }
             }
             let places = texts.count
-            let commands = await bench.arguments.seen
+            let commands = await harness.arguments.seen
             try check(commands.count > 50, "only \(commands.count) processes were seen while the cluster was created")
             for line in commands { texts.append(("the arguments of \(line.prefix(80))", Data(line.utf8))) }
             let found = search.found(in: texts)
             try check(found.isEmpty, found.joined(separator: "\n"))
-            bench.say("searched \(places) files and \(commands.count) command lines for \(search.count) secrets")
-            for path in ["\(standing.store.folder(of: Standing.name))/secrets.enc", bench.keyFile, bench.kubeconfig] {
+            harness.say("searched \(places) files and \(commands.count) command lines for \(search.count) secrets")
+            for path in ["\(standing.store.folder(of: Standing.name))/secrets.enc", harness.keyFile, harness.kubeconfig] {
                 let mode = try FileManager.default.attributesOfItem(atPath: path)[.posixPermissions] as? Int
                 try check(mode == 0o600, "\(path) has mode \(String(mode ?? 0, radix: 8))")
             }
@@ -576,8 +576,8 @@ struct EndToEndTests {
 
     @Test("running nodes pass the security benchmark; the audit log has no noise and no secrets")
     func nodesPassSecurityBenchmark() async throws {
-        try await onBench { bench in
-            let standing = try await bench.standing()
+        try await withHarness { harness in
+            let standing = try await harness.standing()
             try await Self.expectBenchmark(standing)
             try await Self.expectFewRights(standing)
             try await Self.expectAuditLog(standing)
@@ -586,15 +586,15 @@ struct EndToEndTests {
 
     @Test("rotating the CAs and the encryption key invalidates old credentials")
     func rotationInvalidatesOldCredentials() async throws {
-        try await onBench { bench in
-            let standing = try await bench.standing()
+        try await withHarness { harness in
+            let standing = try await harness.standing()
             let store = standing.store
             let name = "kept-\(getpid())"
             // The site's image is only on this worker, and a roll would wait for its pods to run elsewhere.
             _ = try await standing.kubectl("delete", "deployment/web", "--ignore-not-found")
             _ = try await standing.kubectl("create", "secret", "generic", name, "--from-literal=word=kept")
-            let old = "\(bench.folder)/kubeconfig-from-before"
-            try FileManager.default.copyItem(atPath: bench.kubeconfig, toPath: old)
+            let old = "\(harness.folder)/kubeconfig-from-before"
+            try FileManager.default.copyItem(atPath: harness.kubeconfig, toPath: old)
 
             try await store.slipway("rotate", "cluster", Standing.name, "--authorities", "--encryption-key", "--yes").expect(0)
             try await store.expectHealthy(Standing.name, wait: "8m")
@@ -602,7 +602,7 @@ struct EndToEndTests {
             try check(plan.contains("no changes"), "there is still something to do: \(plan)")
             let word = try await standing.kubectl("get", "secret", name, "-o", "jsonpath={.data.word}")
             try check(word == Data("kept".utf8).base64EncodedString(), "the Secret has: \(word)")
-            let refused = try await bench.run("kubectl", ["--kubeconfig", old, "--context", Standing.name, "get", "nodes"])
+            let refused = try await harness.run("kubectl", ["--kubeconfig", old, "--context", Standing.name, "get", "nodes"])
             try check(refused.status != 0, "the old kubeconfig still works")
             try refused.expectErrors(contain: "certificate signed by unknown authority")
             // Each value starts with the name of the key that encrypted it.
@@ -618,8 +618,8 @@ struct EndToEndTests {
 
     @Test("after a reboot of the host, update --yes brings the cluster back with its data")
     func clusterSurvivesHostReboot() async throws {
-        try await onBench { bench in
-            let standing = try await bench.standing()
+        try await withHarness { harness in
+            let standing = try await harness.standing()
             let site = WebSite(standing: standing)
             try await site.deploy()
             let name = "kept-\(getpid())"
@@ -633,7 +633,7 @@ struct EndToEndTests {
             }
             let (podsBefore, nodesBefore) = (try await pods(), try await nodes())
 
-            try await HostMachines(Standing.name, of: standing.store).reboot(bench)
+            try await HostMachines(Standing.name, of: standing.store).reboot(harness)
             try await standing.store.expectProblem(Standing.name, at: "network/\(Standing.name)")
             let down = try await standing.store.machines(Standing.name)
             try check(down.allSatisfy { $0.status == "stopped" }, "after the reboot the machines are \(down.map(\.status))")
@@ -653,8 +653,8 @@ struct EndToEndTests {
 
     @Test("etcd stays down and update exits 77 while its data is missing, and the cluster recovers once the data is back")
     func etcdIsNeverStartedWithoutItsData() async throws {
-        try await onBench { bench in
-            let standing = try await bench.standing()
+        try await withHarness { harness in
+            let standing = try await harness.standing()
             let store = standing.store
             let control = try standing.control
             let host = try await HostMachines(Standing.name, of: store)
@@ -682,8 +682,8 @@ struct EndToEndTests {
     /// The issuer stays in the spec after it stops, because removing it would restart the API server again.
     @Test("users log in at the spec's OIDC issuer, and get the roles of their groups")
     func oidcUsersGetTheirGroupRoles() async throws {
-        try await onBench { bench in
-            let standing = try await bench.standing()
+        try await withHarness { harness in
+            let standing = try await harness.standing()
             try await LoginServer.serving(standing) { issuer in
                 let authority = issuer.certificate.replacing("\n", with: "\\n")
                 try await standing.store.slipway(
@@ -691,15 +691,15 @@ struct EndToEndTests {
                     "access.oidc={issuer: \"\(issuer.url)\", clientID: \(LoginServer.client), certificateAuthority: \"\(authority)\"}"
                 ).expect(0)
                 try await standing.store.slipway("update", "cluster", Standing.name, "--yes").expect(0)
-                let kubeconfig = "\(bench.folder)/team.yaml"
+                let kubeconfig = "\(harness.folder)/team.yaml"
                 let path = "\(issuer.programs):\(Setup.environment["PATH"] ?? "")"
-                try await bench.run(
-                    bench.binary, ["export", "kubeconfig", Standing.name, "--oidc"],
+                try await harness.run(
+                    harness.binary, ["export", "kubeconfig", Standing.name, "--oidc"],
                     environment: standing.store.environment.merging(["KUBECONFIG": kubeconfig]) { $1 }
                 ).expect(0)
                 func mayBen(_ verb: String, _ what: String) async throws -> Bool {
                     let question = ["--kubeconfig", kubeconfig, "auth", "can-i", verb, what]
-                    return try await bench.run("kubectl", question, environment: ["PATH": path]).output.hasPrefix("yes")
+                    return try await harness.run("kubectl", question, environment: ["PATH": path]).output.hasPrefix("yes")
                 }
                 _ = try await until("the API knows the issuer") { try await mayBen("list", "pods") ? true : nil }
                 // His token also claims the group system:masters.
@@ -715,8 +715,8 @@ struct EndToEndTests {
     /// The next test deletes the cluster, including this application.
     @Test("the tutorial's application keeps its data when the database's pod is replaced")
     func tutorialApplicationKeepsItsData() async throws {
-        try await onBench { bench in
-            let tutorial = Tutorial(standing: try await bench.standing())
+        try await withHarness { harness in
+            let tutorial = Tutorial(standing: try await harness.standing())
             try await tutorial.deploy()
             let first = try await tutorial.request("--data text=First")
             try check(first == #"{"notes": ["First"]}"#, "it answers: \(first)")
@@ -734,20 +734,20 @@ struct EndToEndTests {
 
     @Test("delete works with a dead API")
     func deleteWorksWithDeadAPI() async throws {
-        try await onBench { bench in
-            let standing = try await bench.standing()
+        try await withHarness { harness in
+            let standing = try await harness.standing()
             let host = try await HostMachines(Standing.name, of: standing.store)
             try await standing.on(standing.control, "systemctl stop kube-apiserver")
             try await standing.store.slipway("delete", "cluster", Standing.name, "--delete-volumes", "--yes").expect(0)
-            try await Self.expectNothing(host, bench)
-            try await Self.expectKubeconfig(bench, contexts: ["elsewhere"])
+            try await Self.expectNothing(host, harness)
+            try await Self.expectKubeconfig(harness, contexts: ["elsewhere"])
         }
     }
 
     @Test("a second delete finds nothing and exits 66")
     func secondDeleteFindsNothing() async throws {
-        try await onBench { bench in
-            let store = bench.standingStore
+        try await withHarness { harness in
+            let store = harness.standingStore
             if FileManager.default.fileExists(atPath: store.folder(of: Standing.name)) {
                 try await store.slipway("delete", "cluster", Standing.name, "--yes").expect(0)
             }
@@ -776,8 +776,8 @@ struct EndToEndTests {
 
     @Test("create converges to the same cluster without duplicates after being killed at nine points")
     func killedCreateConverges() async throws {
-        try await onBench { bench in
-            let store = bench.standingStore
+        try await withHarness { harness in
+            let store = harness.standingStore
             let cluster = "twin"
             var seen: [String: [String?]] = [:]
             var etcdFiles: String?
@@ -785,7 +785,7 @@ struct EndToEndTests {
             for (number, moment) in moments.enumerated() {
                 // Machines receive files in any order. From the first etcd mark on, the steps are sequential.
                 let later = Array(moments.dropFirst(max(number + 1, 4)))
-                try await store.kill(at: moment, or: later, Store.createArguments(cluster, mirror: bench.mirror))
+                try await store.kill(at: moment, or: later, Store.createArguments(cluster, mirror: harness.mirror))
                 for machine in try await store.machines(cluster) where machine.providerID != nil && machine.status == "running" {
                     let before = seen.updateValue(machine.identity, forKey: machine.name)
                     try check(before == nil || before == machine.identity, "\(machine.name) was replaced")
@@ -801,17 +801,17 @@ struct EndToEndTests {
                 Dictionary(uniqueKeysWithValues: machines.map { ($0.name, $0.identity) }) == seen, "the machines have changed: \(machines)")
             let host = try await HostMachines(cluster, of: store)
             try check(host.leaders().keys.sorted() == machines.map(\.name), "these run on the host: \(host.leaders())")
-            let folders = HostMachines.names(in: "\(host.folder(in: bench))/machines").sorted()
+            let folders = HostMachines.names(in: "\(host.folder(in: harness))/machines").sorted()
             try check(folders == machines.map(\.name), "the cloud's folders are \(folders)")
-            let records = HostMachines.names(in: bench.localRoot).filter { uid in
-                let record = try? String(contentsOfFile: "\(bench.localRoot)/\(uid)/network.json", encoding: .utf8)
+            let records = HostMachines.names(in: harness.localRoot).filter { uid in
+                let record = try? String(contentsOfFile: "\(harness.localRoot)/\(uid)/network.json", encoding: .utf8)
                 return record?.contains("\"name\" : \"\(cluster)\"") == true
             }
             try check(records == [host.uid], "the cloud has more than one cluster of this name: \(records)")
             let nodes = try await store.kubectl(cluster, "get", "nodes", "-o", "jsonpath={.items[*].metadata.name}")
             try check(nodes.split(separator: " ").sorted().map(String.init) == machines.map(\.name), "the nodes are: \(nodes)")
             try check(try await Self.etcdFiles(cluster, store) == etcdFiles, "etcd was formed again after it was initialised")
-            try await Self.expectKubeconfig(bench, contexts: ["elsewhere", cluster])
+            try await Self.expectKubeconfig(harness, contexts: ["elsewhere", cluster])
             let again = try await store.slipway("update", "cluster", cluster, "--yes").expect(0)
             try check((again.output + again.errors).contains("no changes"), "update has something to do:\(again.lastWords)")
         }
@@ -820,16 +820,16 @@ struct EndToEndTests {
     /// The next test installs a pod network on this cluster, and expects it to be healthy without another update.
     @Test("Ctrl-C at a terminal exits 75, leaves machines running and the lock free; the same command again converges")
     func ctrlCLeavesMachinesRunning() async throws {
-        try await onBench { bench in
-            let store = bench.store("state-b")
+        try await withHarness { harness in
+            let store = harness.store("state-b")
             let cluster = "twin"
-            let create = try Self.createWithoutNetwork(cluster, bench)
+            let create = try Self.createWithoutNetwork(cluster, harness)
             let terminal = try await Terminal.run(store, typingControlCAt: "starting kubelet", create)
             try check(terminal.typed, "create never reached the kubelet step:\n\(terminal.transcript.suffix(2000))")
             try check(terminal.status == 75, "create ended with \(terminal.status):\n\(terminal.transcript.suffix(2000))")
             try check(terminal.seconds < 120, "it took \(text(terminal.seconds)) to exit")
             try check(terminal.closed, "something keeps the terminal open")
-            bench.say("ended \(text(terminal.seconds)) after Ctrl-C")
+            harness.say("ended \(text(terminal.seconds)) after Ctrl-C")
 
             let host = try await HostMachines(cluster, of: store)
             let machines = try await store.machines(cluster)
@@ -842,13 +842,13 @@ struct EndToEndTests {
                 let place = "process \(member.pid) (\(member.command)) of \(member.machine)"
                 try check(
                     member.session != terminal.session && member.terminal == 0, "\(place) is in Slipway's session or has its terminal")
-                let shared = member.descriptors.filter { slipways.contains($0) || $0.hasPrefix(store.path) || $0 == bench.keyFile }
+                let shared = member.descriptors.filter { slipways.contains($0) || $0.hasPrefix(store.path) || $0 == harness.keyFile }
                 try check(shared.isEmpty, "\(place) holds \(shared)")
             }
-            try await bench.run("flock", ["--nonblock", "\(store.folder(of: cluster))/lock", "true"]).expect(0)
+            try await harness.run("flock", ["--nonblock", "\(store.folder(of: cluster))/lock", "true"]).expect(0)
 
             let leaders = host.leaders()
-            try await store.run(bench.binary, create).expect(0)
+            try await store.run(harness.binary, create).expect(0)
             let after = try await store.machines(cluster)
             try check(after.map(\.identity) == machines.map(\.identity), "the machines have changed: \(after)")
             try check(host.leaders() == leaders, "the machines were restarted")
@@ -857,17 +857,17 @@ struct EndToEndTests {
 
     @Test("without Slipway's pod network, nodes become ready once another one is installed")
     func customNetworkConnectsPods() async throws {
-        try await onBench { bench in
-            let (store, cluster) = (bench.store("state-b"), "twin")
+        try await withHarness { harness in
+            let (store, cluster) = (harness.store("state-b"), "twin")
             if !FileManager.default.fileExists(atPath: "\(store.folder(of: cluster))/state.json") {
-                try await store.run(bench.binary, try Self.createWithoutNetwork(cluster, bench)).expect(0)
+                try await store.run(harness.binary, try Self.createWithoutNetwork(cluster, harness)).expect(0)
             }
             let context = try await Self.exportedContext(of: cluster, in: store)
             _ = try await until("validate says that there is no network") {
                 try await store.validate(cluster).problems.contains { $0.cause.contains("cni") } ? true : nil
             }
-            let archive = "\(bench.folder)/installer.tar"
-            try await PodImage.make("installer:1", of: bench.busybox, into: archive, bench)
+            let archive = "\(harness.folder)/installer.tar"
+            try await PodImage.make("installer:1", of: harness.busybox, into: archive, harness)
             let machines = try await store.machines(cluster)
             for machine in machines {
                 let image = Array(try Data(contentsOf: URL(filePath: archive)))
@@ -886,8 +886,8 @@ struct EndToEndTests {
     }
 
     /// Returns the `create` arguments for one control plane node and one worker, without a pod network.
-    private static func createWithoutNetwork(_ cluster: String, _ bench: Bench) throws -> [String] {
-        let file = "\(bench.folder)/mesh.yaml"
+    private static func createWithoutNetwork(_ cluster: String, _ harness: Harness) throws -> [String] {
+        let file = "\(harness.folder)/mesh.yaml"
         let spec = """
             apiVersion: slipway.dev/v1alpha1
             kind: Cluster
@@ -897,7 +897,7 @@ struct EndToEndTests {
               controlPlane: {count: 1}
               pools: [{name: nodes, count: 1}]
               network: {provider: none}
-              assets: {source: "\(bench.mirror)"}
+              assets: {source: "\(harness.mirror)"}
             """
         try Data(spec.utf8).write(to: URL(filePath: file))
         return ["create", "cluster", cluster, "-f", file, "--yes"]
@@ -941,8 +941,8 @@ struct EndToEndTests {
 
     @Test("clusters with the same name in two stores are isolated; one with a dead machine can be deleted")
     func sameNameClustersAreIsolated() async throws {
-        try await onBench { bench in
-            let (first, second) = (bench.store("state"), bench.store("state-b"))
+        try await withHarness { harness in
+            let (first, second) = (harness.store("state"), harness.store("state-b"))
             let cluster = "twin"
             for store in [first, second] where !FileManager.default.fileExists(atPath: "\(store.folder(of: cluster))/state.json") {
                 try await store.create(cluster).expect(0)
@@ -959,7 +959,7 @@ struct EndToEndTests {
             kill(try unwrap(one.leaders()[worker], "\(worker) does not run"), SIGKILL)
             try await Self.expectStopped(try await first.machines(cluster).worker, of: first)
             try await first.slipway("delete", "cluster", cluster, "--yes").expect(0)
-            try await Self.expectNothing(one, bench)
+            try await Self.expectNothing(one, harness)
 
             try check(other.leaders() == leaders, "machines of the other cluster were touched")
             try await second.expectHealthy(cluster)
@@ -972,8 +972,8 @@ struct EndToEndTests {
 
     @Test("a cluster whose state is lost is deleted by its tags, from its own store only, and only once")
     func clusterWithLostStateIsDeletedByTags() async throws {
-        try await onBench { bench in
-            let (first, second) = (bench.store("state"), bench.store("state-b"))
+        try await withHarness { harness in
+            let (first, second) = (harness.store("state"), harness.store("state-b"))
             let cluster = "twin"
             if !FileManager.default.fileExists(atPath: "\(second.folder(of: cluster))/state.json") {
                 try await second.create(cluster).expect(0)
@@ -984,23 +984,23 @@ struct EndToEndTests {
             try check(host.leaders().count == 2, "a delete from another store deleted machines")
             try await second.slipway("delete", "cluster", cluster, "--yes").expect(77).expectErrors(contain: host.uid)
             try await second.slipway("delete", "cluster", cluster, "--uid", host.uid, "--yes").expect(0)
-            try await Self.expectNothing(host, bench)
+            try await Self.expectNothing(host, harness)
             try await second.slipway("delete", "cluster", cluster, "--yes").expect(66)
-            try await Self.expectKubeconfig(bench, contexts: ["elsewhere"])
+            try await Self.expectKubeconfig(harness, contexts: ["elsewhere"])
         }
     }
 
     @Test("clusters with the same name, created and deleted concurrently from two stores, are isolated")
     func concurrentlyCreatedClustersAreIsolated() async throws {
-        try await onBench { bench in
-            let stores = [bench.store("state-left"), bench.store("state-right")]
+        try await withHarness { harness in
+            let stores = [harness.store("state-left"), harness.store("state-right")]
             let cluster = "pair"
             let create: [String] = [
-                "create", "cluster", cluster, "--cloud", "local", "--zones", "local-a", "--node-count", "0", "--assets", bench.mirror,
+                "create", "cluster", cluster, "--cloud", "local", "--zones", "local-a", "--node-count", "0", "--assets", harness.mirror,
                 "--yes",
             ]
             try await Self.atOneMoment(stores) { (store: Store) async throws -> ProgramResult in
-                if Length.isLong { return try await store.run(bench.binary, create) }
+                if Length.isLong { return try await store.run(harness.binary, create) }
                 // They only compete for the host until their machines run. `KubeconfigFileTests` covers concurrent kubeconfig writes.
                 let booted = Moment("when its machine has booted") { $0.kind == .stepDone && $0.action == .connect }
                 try await store.kill(at: booted, create)
@@ -1019,7 +1019,7 @@ struct EndToEndTests {
             if Length.isLong {
                 // Both were written to one kubeconfig, and each context must reach its own cluster.
                 var reached: Set<String> = []
-                for context in try await Self.contexts(of: cluster, bench) {
+                for context in try await Self.contexts(of: cluster, harness) {
                     let nodes = try await stores[0].kubectl(context, "get", "nodes", "-o", "jsonpath={.items[*].spec.providerID}")
                     reached.formUnion(hosts.map(\.uid).filter { nodes.contains($0) })
                 }
@@ -1027,25 +1027,25 @@ struct EndToEndTests {
             }
 
             try await Self.atOneMoment(stores) { try await $0.slipway("delete", "cluster", cluster, "--yes") }
-            for host in hosts { try await Self.expectNothing(host, bench) }
-            let left = try await Self.contexts(of: cluster, bench)
+            for host in hosts { try await Self.expectNothing(host, harness) }
+            let left = try await Self.contexts(of: cluster, harness)
             try check(left.isEmpty, "the kubeconfig still has \(left)")
         }
     }
 
     @Test("the host is left unchanged")
     func hostIsLeftUnchanged() async throws {
-        try await onBench { bench in
+        try await withHarness { harness in
             for (store, cluster) in [
-                (bench.store("state"), Standing.name), (bench.store("state"), "twin"), (bench.store("state-b"), "twin"),
+                (harness.store("state"), Standing.name), (harness.store("state"), "twin"), (harness.store("state-b"), "twin"),
             ]
             where FileManager.default.fileExists(atPath: "\(store.folder(of: cluster))/state.json") {
                 try await store.slipway("delete", "cluster", cluster, "--delete-volumes", "--yes").expect(0)
             }
-            try check(HostMachines.names(in: bench.localRoot).isEmpty, "the local cloud still has clusters")
-            let differences = try await bench.hostDifferences()
+            try check(HostMachines.names(in: harness.localRoot).isEmpty, "the local cloud still has clusters")
+            let differences = try await harness.hostDifferences()
             try check(differences.isEmpty, "the host has changed:\n\(differences.joined(separator: "\n"))")
-            bench.say("compared the host\(Setup.isSharedHost ? ", only this run's resources" : "")")
+            harness.say("compared the host\(Setup.isSharedHost ? ", only this run's resources" : "")")
         }
     }
 }

@@ -5,15 +5,15 @@ import Testing
 
 /// Tests the keeper's ten-minute wait in real time. It mostly waits, so it is a separate suite that can run beside others. Part of `make
 /// test-long`.
-@Suite("FrozenWorkerTests", .serialized, .bench("frozen-worker"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+@Suite("FrozenWorkerTests", .serialized, .harness("frozen-worker"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct FrozenWorkerTests {
     /// The wait that the manual promises, in seconds.
     private static let leastWait = 600.0
 
     @Test("a frozen worker is left alone for ten minutes, then replaced and fully removed")
     func frozenWorkerIsReplacedAfterTenMinutes() async throws {
-        try await onBench { bench in
-            let store = bench.store("state")
+        try await withHarness { harness in
+            let store = harness.store("state")
             let rough = Rough(store: store)
             // A single failure never puts the keeper on hold, even if it is the only worker.
             try await rough.create(workers: 1)
@@ -22,18 +22,18 @@ struct FrozenWorkerTests {
             try await expectPod(on: frozen, rough)
             let host = try await HostMachines(Rough.name, of: store)
 
-            try await bench.withKeeper(store: store.path) { keeper in
+            try await harness.withKeeper(store: store.path) { keeper in
                 try await said("watching", by: keeper)
                 try await host.withFrozen(frozen) { try await expectReplaced(frozen, by: keeper, rough, host) }
             }
             try await rough.expectSettled()
             try await store.slipway("delete", "cluster", Rough.name, "--yes").expect(0)
-            try await EndToEndTests.expectNothing(host, bench)
+            try await EndToEndTests.expectNothing(host, harness)
         }
     }
 
     private func expectReplaced(_ frozen: String, by keeper: RunningProgram, _ rough: Rough, _ host: HostMachines) async throws {
-        let bench = rough.bench
+        let harness = rough.harness
         let start = Date()
         let leaders = host.leaders()
         let (hung, repairing, done) = ("waiting: \(frozen) is hung", "repairing: replace \(frozen)", "watching: done: replace \(frozen)")
@@ -44,8 +44,8 @@ struct FrozenWorkerTests {
         try await said(hung, by: keeper)
         let notReady = try await notReadySince(frozen, rough)
         let seen = try time(of: hung)
-        bench.say("from the freeze to a node that is not ready: \(text(notReady.timeIntervalSince(start)))")
-        bench.say("from the freeze to a keeper that sees a hung machine: \(text(seen.timeIntervalSince(start)))")
+        harness.say("from the freeze to a node that is not ready: \(text(notReady.timeIntervalSince(start)))")
+        harness.say("from the freeze to a keeper that sees a hung machine: \(text(seen.timeIntervalSince(start)))")
 
         // On a busy host a check may fail, which restarts the ten minutes.
         _ = try await until(within: .seconds(1800), every: .seconds(5), "the keeper says '\(repairing)'") { () throws -> Bool? in
@@ -61,19 +61,19 @@ struct FrozenWorkerTests {
             let waited: Double = first.time.timeIntervalSince(since)
             try check(waited >= Self.leastWait, "the keeper began \(text(waited)) after \(what)")
         }
-        bench.say("from there to the repair: \(text(first.time.timeIntervalSince(seen)))")
+        harness.say("from there to the repair: \(text(first.time.timeIntervalSince(seen)))")
 
         try await said(done, by: keeper)
-        bench.say("the repair: \(text(try time(of: done).timeIntervalSince(first.time)))")
+        harness.say("the repair: \(text(try time(of: done).timeIntervalSince(first.time)))")
         let workers = try await rough.workers()
         try check(workers.count == 1 && workers != [frozen], "the workers are \(workers)")
         try await expectPod(on: workers[0], rough)
-        bench.say("from the freeze to a pod that runs elsewhere: \(text(Date().timeIntervalSince(start)))")
+        harness.say("from the freeze to a pod that runs elsewhere: \(text(Date().timeIntervalSince(start)))")
 
         let processes: [String] = host.members().filter { $0.machine == frozen }.map { "process \($0.pid) (\($0.command))" }
         let left: [String] = processes + host.traces().filter { $0.contains(frozen) }
         try check(left.isEmpty, "of \(frozen) are left:\n\(left.joined(separator: "\n"))")
-        let disk = "\(host.folder(in: bench))/machines/\(frozen)"
+        let disk = "\(host.folder(in: harness))/machines/\(frozen)"
         try check(!FileManager.default.fileExists(atPath: disk), "\(disk) is left")
     }
 

@@ -4,7 +4,7 @@ import TestSupport
 import Testing
 
 /// Breaks one real cluster in many ways. `validate` has to name each fault, and pass again after the repair.
-@Suite("HealthCheckTests", .serialized, .bench("health"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+@Suite("HealthCheckTests", .serialized, .harness("health"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct HealthCheckTests {
     struct Fault: Sendable, CustomTestStringConvertible {
         enum Place { case api, controlPlane, worker }
@@ -128,10 +128,10 @@ struct HealthCheckTests {
     private static let name = "health"
 
     /// Returns the store of a cluster with one control plane node, two workers, DNS and storage. Creates it if needed.
-    private func cluster(_ bench: Bench) async throws -> Store {
-        let store = bench.store("state")
+    private func cluster(_ harness: Harness) async throws -> Store {
+        let store = harness.store("state")
         guard !FileManager.default.fileExists(atPath: "\(store.folder(of: Self.name))/state.json") else { return store }
-        let mirror = try await PodImage.mirrorWithAddons(bench)
+        let mirror = try await PodImage.mirrorWithAddons(harness)
         try await store.slipway(
             "create", "cluster", Self.name, "--cloud", "local", "--zones", "local-a", "--control-plane-count", "1", "--node-count", "2",
             "--assets", mirror
@@ -145,8 +145,8 @@ struct HealthCheckTests {
 
     @Test(arguments: daily + (Length.isLong ? long : []))
     func validateReportsFault(_ fault: Fault) async throws {
-        try await onBench { bench in
-            let store = try await cluster(bench)
+        try await withHarness { harness in
+            let store = try await cluster(harness)
             let machines = try await store.machines(Self.name)
             // Some faults only show on a worker that runs a pod.
             let node = try await store.kubectl(
@@ -169,7 +169,7 @@ struct HealthCheckTests {
                 return report?.text.contains(line) == true ? true : nil
             }
             try await run(fault.repair)
-            bench.say("\(fault.testDescription):\(report?.text ?? "")")
+            harness.say("\(fault.testDescription):\(report?.text ?? "")")
             try await store.expectHealthy(Self.name, wait: "3m")
             try check(report?.text.contains("no name can be looked up") != true, "DNS is blamed:\(report?.text ?? "")")
             try check(isNamed == true, "validate doesn't say '\(line)':\(report?.text ?? "")")
@@ -177,8 +177,8 @@ struct HealthCheckTests {
     }
 
     @Test func deepCheckLeavesNothingBehind() async throws {
-        try await onBench { bench in
-            let store = try await cluster(bench)
+        try await withHarness { harness in
+            let store = try await cluster(harness)
             func objects() async throws -> String {
                 try await store.kubectl(Self.name, "get", "jobs,pods,services,pvc,pv", "-n", "kube-public", "-o", "name")
             }
@@ -205,8 +205,8 @@ struct HealthCheckTests {
     }
 
     @Test func editedCorefileIsReportedUntilReset() async throws {
-        try await onBench { bench in
-            let store = try await cluster(bench)
+        try await withHarness { harness in
+            let store = try await cluster(harness)
             func isReported() async throws -> Bool {
                 try await store.slipway("validate", "cluster", Self.name).output.contains("kube-system/coredns was edited")
             }
@@ -220,20 +220,20 @@ struct HealthCheckTests {
     }
 
     @Test func statusAndReportShowTheRealCluster() async throws {
-        try await onBench { bench in
-            let store = try await cluster(bench)
+        try await withHarness { harness in
+            let store = try await cluster(harness)
             let status = try await store.slipway("status").expect(0).output
             try check(status.contains("health-nodes-a-2"), "status says: \(status)")
-            let archive = "\(bench.folder)/report.tar.gz"
+            let archive = "\(harness.folder)/report.tar.gz"
             try await store.slipway("report", Self.name, "--out", archive).expect(0)
-            let contents = try await bench.run("tar", ["-xzOf", archive]).expect(0).output
+            let contents = try await harness.run("tar", ["-xzOf", archive]).expect(0).output
             try check(contents.contains("Started kubelet") && !contents.contains("PRIVATE KEY"), "the archive has no journal, or a key")
         }
     }
 
     @Test func clusterIsDeleted() async throws {
-        try await onBench { bench in
-            _ = try await cluster(bench).slipway("delete", "cluster", Self.name, "--delete-volumes", "--yes").expect(0)
+        try await withHarness { harness in
+            _ = try await cluster(harness).slipway("delete", "cluster", Self.name, "--delete-volumes", "--yes").expect(0)
         }
     }
 }

@@ -7,7 +7,7 @@ import Testing
 /// Three control plane nodes in three zones and two pools, on real machines. The tests run in source order and share one cluster, which
 /// each gets in a healthy state.
 @Suite(
-    "HighAvailabilityTests", .serialized, .bench("high-availability"),
+    "HighAvailabilityTests", .serialized, .harness("high-availability"),
     .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct HighAvailabilityTests {
     static let name = "ha"
@@ -31,18 +31,18 @@ struct HighAvailabilityTests {
         "after four kills, create builds three etcd-clustered control plane nodes in three zones, and two labelled pools"
     )
     func killedCreateBuildsThreeControlPlaneNodes() async throws {
-        try await onBench { bench in
-            let create = try HA.createArguments(on: bench)
-            let store = bench.store("state")
+        try await withHarness { harness in
+            let create = try HA.createArguments(on: harness)
+            let store = harness.store("state")
             for (number, moment) in Self.moments.enumerated() {
                 try await store.kill(at: moment, or: Self.moments.dropFirst(number + 1) + [Self.admission], create)
             }
-            try await bench.run(bench.binary, create, environment: store.environment).expect(0)
+            try await harness.run(harness.binary, create, environment: store.environment).expect(0)
             let again = try await store.slipway("update", "cluster", Self.name, "--yes").expect(0)
             try check((again.output + again.errors).contains("no changes"), "create left something to do:\(again.lastWords)")
             try await store.expectHealthy(Self.name, wait: "8m")
 
-            let cluster = try await HA.standing(on: bench)
+            let cluster = try await HA.standing(on: harness)
             let machines = cluster.machines
             let names = ["control-plane-a-1", "control-plane-b-2", "control-plane-c-3", "heavy-a-1", "nodes-a-1", "nodes-b-2"]
             try check(machines.map(\.name).sorted() == names.map { "\(Self.name)-\($0)" }, "the machines are \(machines.map(\.name))")
@@ -118,7 +118,7 @@ struct HighAvailabilityTests {
             // Regular runs already stop API servers in the control plane roll.
             for (what, damage) in damages.dropFirst(Length.isLong ? 0 : 1) {
                 let holder = try await cluster.holder()
-                let probe = try await APIProbe.during(Self.name, on: cluster.bench) {
+                let probe = try await APIProbe.during(Self.name, on: cluster.harness) {
                     try await cluster.on(holder, damage)
                     _ = try await until("a control plane node other than \(holder) holds the address") {
                         () -> Bool? in
@@ -126,7 +126,7 @@ struct HighAvailabilityTests {
                         return now.count == 1 && now != [holder] ? true : nil
                     }
                 }
-                cluster.bench.say("\(what) on \(holder)")
+                cluster.harness.say("\(what) on \(holder)")
                 try check(probe.longestGap < Self.longestGap, "\(what): the API was unavailable for \(probe.longestGap) s")
                 try await cluster.fix()
             }
@@ -139,7 +139,7 @@ struct HighAvailabilityTests {
             let holder = try await cluster.holder()
             let leader = try unwrap(try await cluster.host().leaders()[holder], "\(holder) has no process 1")
             let machine = try unwrap(cluster.machines.first { $0.name == holder }, "\(holder) is not a machine")
-            let probe = try await APIProbe.during(Self.name, on: cluster.bench) {
+            let probe = try await APIProbe.during(Self.name, on: cluster.harness) {
                 kill(leader, SIGKILL)
                 _ = try await until("a control plane node other than \(holder) holds the address") { () -> Bool? in
                     try await cluster.holders(except: holder).count == 1 ? true : nil
@@ -149,7 +149,7 @@ struct HighAvailabilityTests {
                 try await cluster.store.expectProblem(Self.name, at: "machine/\(holder)")
             }
             try check(probe.longestGap < Self.longestGap, "the API was unavailable for \(probe.longestGap) s")
-            let coming = try await APIProbe.during(Self.name, on: cluster.bench) { try await cluster.fix() }
+            let coming = try await APIProbe.during(Self.name, on: cluster.harness) { try await cluster.fix() }
             try check(
                 coming.longestGap < Self.longestGap,
                 "while the control plane node came back the API was unavailable for \(coming.longestGap) s")
@@ -177,7 +177,7 @@ struct HighAvailabilityTests {
             let holder = try await cluster.holder()
             let zone = try unwrap(cluster.machines.first { $0.name == holder }?.zone, "\(holder) has no zone")
             let lost = cluster.machines.filter { $0.zone == zone }
-            let probe = try await APIProbe.during(Self.name, on: cluster.bench) {
+            let probe = try await APIProbe.during(Self.name, on: cluster.harness) {
                 try await cluster.links(of: lost, "down")
                 do {
                     try await expectWrites(cluster, without: zone, holder: holder)
@@ -211,7 +211,7 @@ struct HighAvailabilityTests {
                 Moment("when the machine is created") { $0.kind == .stepDone && $0.action == .createMachine },
                 Moment("while its node is admitted") { $0.kind == .stepStarted && $0.action == .admitNode },
             ] { try await cluster.store.kill(at: moment, update) }
-            try await cluster.bench.run(cluster.bench.binary, update, environment: cluster.store.environment).expect(
+            try await cluster.harness.run(cluster.harness.binary, update, environment: cluster.store.environment).expect(
                 0)
             try check(try await cluster.store.machines(Self.name).count == 7, "a worker was created twice")
             _ = try await until("the pod that waited runs on the new worker") { () -> Bool? in
@@ -233,7 +233,7 @@ struct HighAvailabilityTests {
             let next = try await until("the pod of \(place) runs elsewhere") {
                 try await workload.nodes().spread.first { $0 != place }
             }
-            cluster.bench.say("the pod of \(place) ran on \(next) after \(text(seconds(since: began)))")
+            cluster.harness.say("the pod of \(place) ran on \(next) after \(text(seconds(since: began)))")
             try await cluster.fix()
         }
     }
@@ -278,7 +278,7 @@ struct HighAvailabilityTests {
                 isDone = try await !cluster.store.kill(at: moment, or: later, ["delete", "cluster", Self.name, "--yes"])
             }
             try await cluster.store.slipway("delete", "cluster", Self.name, "--yes").expect(isDone ? 66 : 0)
-            try await EndToEndTests.expectNothing(host, cluster.bench)
+            try await EndToEndTests.expectNothing(host, cluster.harness)
         }
     }
 
@@ -290,6 +290,6 @@ struct HighAvailabilityTests {
     }
 
     private func onHA(_ name: String = #function, _ body: (HA) async throws -> Void) async throws {
-        try await onBench(name) { bench in try await body(try await HA.standing(on: bench)) }
+        try await withHarness(name) { harness in try await body(try await HA.standing(on: harness)) }
     }
 }

@@ -4,12 +4,12 @@ import Glibc
 import Testing
 
 /// The main scenario on existing hosts: behind a jump host, on two networks, with sudo and a firewall.
-@Suite("HostsClusterTests", .serialized, .bench("hosts"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+@Suite("HostsClusterTests", .serialized, .harness("hosts"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct HostsClusterTests {
     @Test("hosts are checked and claimed, one is released without a failed request, and all end up unchanged")
     func clusterLifecycleLeavesHostsUnchanged() async throws {
-        try await onBench { bench in
-            try await HostsWorld.with(bench) { world in
+        try await withHarness { harness in
+            try await HostsWorld.with(harness) { world in
                 let cluster = HostsCluster(world: world)
                 let found = try await HostsAsFound(world)
                 try await expectFaultsNamed(cluster)
@@ -44,8 +44,8 @@ struct HostsClusterTests {
 
     @Test("the host is left unchanged")
     func hostIsLeftUnchanged() async throws {
-        try await onBench { bench in
-            let differences = try await bench.hostDifferences()
+        try await withHarness { harness in
+            let differences = try await harness.hostDifferences()
             try check(differences.isEmpty, "the host has changed:\n\(differences.joined(separator: "\n"))")
         }
     }
@@ -59,7 +59,7 @@ struct HostsClusterTests {
         try check(remedies.contains { $0.contains(line) }, "no remedy has the line to paste: \(remedies)")
 
         try cluster.writeSpec(workers: [.w1, .w2, .w3])
-        let wrong = "\(cluster.bench.folder)/wrong-password"
+        let wrong = "\(cluster.harness.folder)/wrong-password"
         try Data("not the password\n".utf8).write(to: URL(filePath: wrong))
         try FileManager.default.setAttributes([.posixPermissions: 0o600], ofItemAtPath: wrong)
         try await cluster.expectFinding("sudo", at: .w2, passwordFile: wrong)
@@ -109,7 +109,7 @@ struct HostsClusterTests {
             run.send(SIGKILL)
         }
         try check(killed.wasKilled, "create ended with \(killed.status):\(killed.lastWords)")
-        cluster.bench.countKill(of: "create")
+        cluster.harness.countKill(of: "create")
         try await cluster.slipway("create", "cluster", cluster.name, "-f", cluster.specFile, "--yes").expect(0)
         try await cluster.expectHealthy(workers: [.w1, .w2])
     }

@@ -4,7 +4,7 @@ import TestSupport
 import Testing
 
 /// Tests `spec.keeper` on hosts, with a bucket and a file server on their router. Part of `make test-long`.
-@Suite("HostsKeeperTests", .serialized, .bench("hosts-keeper"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+@Suite("HostsKeeperTests", .serialized, .harness("hosts-keeper"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct HostsKeeperTests {
     private typealias Host = HostsWorld.Host
 
@@ -14,9 +14,9 @@ struct HostsKeeperTests {
 
     @Test("one of three keepers is active, another takes over, and they are removed with the spec field or the cluster")
     func standbyKeeperTakesOver() async throws {
-        try await onBench { bench in
-            let digest = try await bench.offerPackage()
-            try await HostsWorld.with(bench, hosts: Host.controlPlane + [.w3]) { world in
+        try await withHarness { harness in
+            let digest = try await harness.offerPackage()
+            try await HostsWorld.with(harness, hosts: Host.controlPlane + [.w3]) { world in
                 try await withServers(world) { variables in try await story(world, variables: variables, digest: digest) }
             }
         }
@@ -25,8 +25,8 @@ struct HostsKeeperTests {
     private func story(_ world: HostsWorld, variables: [String: String], digest: String) async throws {
         let cluster = HostsCluster(world: world)
         func slipway(_ arguments: String...) async throws {
-            let result = try await world.run(at: .operatorsDesk, world.bench.binary, arguments, environment: variables)
-            world.bench.say("\(text(result.seconds))  \(result.status)  slipway \(arguments.prefix(2).joined(separator: " "))")
+            let result = try await world.run(at: .operatorsDesk, world.harness.binary, arguments, environment: variables)
+            world.harness.say("\(text(result.seconds))  \(result.status)  slipway \(arguments.prefix(2).joined(separator: " "))")
             try result.expect(0)
         }
         func apply(_ verb: String, withKeeper: Bool) async throws {
@@ -49,7 +49,7 @@ struct HostsKeeperTests {
         try await world.on(first, "systemctl stop slipway-keeper")
         let stopped = ContinuousClock.now
         let second = try await worker(among: Host.controlPlane.filter { $0 != first }, in: world)
-        world.bench.say("\(text(seconds(since: stopped)))  \(second.rawValue) takes over from \(first.rawValue)")
+        world.harness.say("\(text(seconds(since: stopped)))  \(second.rawValue) takes over from \(first.rawValue)")
         // Start kubelet, as a reboot or `start cluster` would.
         try await world.on(first, "systemctl start kubelet")
         let third = try await worker(among: Host.controlPlane, in: world)
@@ -93,8 +93,8 @@ struct HostsKeeperTests {
 
     /// Copies the store's key, the bucket's credentials and the SSH key to each control plane host.
     private func placeCredentials(_ world: HostsWorld, variables: [String: String]) async throws {
-        let keyFile = world.bench.keyFile
-        try await world.bench.run("sh", ["-euc", #"umask 077; [ -e "$0" ] || openssl rand -base64 32 >"$0""#, keyFile]).expect(0)
+        let keyFile = world.harness.keyFile
+        try await world.harness.run("sh", ["-euc", #"umask 077; [ -e "$0" ] || openssl rand -base64 32 >"$0""#, keyFile]).expect(0)
         let key = try String(contentsOfFile: keyFile, encoding: .utf8)
         let identity = try String(contentsOfFile: world.keyFile, encoding: .utf8)
         let lines: String = variables.filter { $0.key.hasPrefix("AWS_") }.map { "\($0.key)=\($0.value)\n" }.joined()
@@ -112,7 +112,7 @@ struct HostsKeeperTests {
     private func withServers(_ world: HostsWorld, _ body: ([String: String]) async throws -> Void) async throws {
         let python = try unwrap(S3Server.python, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test-long")
         let address = HostsWorld.jumpAddress
-        let folder = world.bench.folder
+        let folder = world.harness.folder
         let files: [String] = ["-m", "http.server", "\(Self.filePort)", "--bind", address, "--directory", "\(folder)/files"]
         // The server exits when its standard input closes, so give it a pipe that it holds open itself.
         let server = Manual.root.appendingPathComponent("Tests/Mocks/s3-server").path

@@ -2,15 +2,15 @@ import Foundation
 import Testing
 
 /// Failures that hosts suffer over the years. Too slow for `make test`.
-@Suite("HostsLongTests", .serialized, .bench("hosts-long"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+@Suite("HostsLongTests", .serialized, .harness("hosts-long"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct HostsLongTests {
     /// There is no spare, so each machine's host is known.
     private static let workers: [HostsWorld.Host] = [.w1, .w2]
 
     @Test("a cluster survives hosts that are disconnected, rebooted, rolled, killed and reinstalled, and the loss of its store")
     func clusterSurvivesHostFailures() async throws {
-        try await onBench { bench in
-            try await HostsWorld.with(bench, hosts: HostsWorld.Host.controlPlane + Self.workers) { world in
+        try await withHarness { harness in
+            try await HostsWorld.with(harness, hosts: HostsWorld.Host.controlPlane + Self.workers) { world in
                 let cluster = HostsCluster(world: world)
                 var found = try await HostsAsFound(world)
                 try cluster.writeSpec(workers: Self.workers)

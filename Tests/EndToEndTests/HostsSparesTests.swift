@@ -3,12 +3,12 @@ import Foundation
 import Testing
 
 /// An autoscaled pool of hosts, with the keeper on the operator's network. Part of `make test-long`.
-@Suite("HostsSparesTests", .serialized, .bench("hosts-spares"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+@Suite("HostsSparesTests", .serialized, .harness("hosts-spares"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct HostsSparesTests {
     @Test("a pool grows onto its spare, releases the named host unchanged, and grows onto that host again")
     func hostPoolScalesOntoSpares() async throws {
-        try await onBench { bench in
-            try await HostsWorld.with(bench, hosts: [.cp1, .w1, .w3]) { world in
+        try await withHarness { harness in
+            try await HostsWorld.with(harness, hosts: [.cp1, .w1, .w3]) { world in
                 let cluster = HostsCluster(world: world)
                 let found = try await HostsAsFound(world)
                 try cluster.writeSpec(controlPlane: [.cp1], workers: [.w1, .w3], count: 1, maximum: 2, controlPlaneCount: 1)
@@ -17,7 +17,7 @@ struct HostsSparesTests {
                 try await cluster.kubectl("rollout", "status", "deployment/steady", "--timeout=500s")
 
                 // No other command may run beside the keeper, because the keeper's jump host logins would count against it.
-                try await bench.withKeeper(store: cluster.store, in: world) { keeper in
+                try await harness.withKeeper(store: cluster.store, in: world) { keeper in
                     try await HostsScaling(cluster: cluster, keeper: keeper).run(found)
                 }
                 try await cluster.expectHealthy(controlPlane: [.cp1], workers: [.w1, .w3])
@@ -36,7 +36,7 @@ private struct HostsScaling {
     let cluster: HostsCluster
     let keeper: RunningProgram
 
-    private var bench: Bench { cluster.bench }
+    private var harness: Harness { cluster.harness }
 
     func run(_ found: HostsAsFound) async throws {
         try await said("answering cluster-autoscaler", by: keeper)
@@ -58,7 +58,7 @@ private struct HostsScaling {
         try await ask("NodeGroupIncreaseSize", #"{"id": "nodes", "delta": 1}"#)
         let wished = ContinuousClock.now
         try await said("done: grow pool nodes to 2", times: times, by: keeper)
-        bench.say("from a scale request to a ready node on \(spare.rawValue): \(text(seconds(since: wished)))")
+        harness.say("from a scale request to a ready node on \(spare.rawValue): \(text(seconds(since: wished)))")
         try await expectPool(on: [.w1, .w3])
     }
 
@@ -69,14 +69,14 @@ private struct HostsScaling {
         try await ask("NodeGroupDeleteNodes", #"{"id": "nodes", "nodes": [{"providerID": "\#(node.id)", "name": "\#(node.name)"}]}"#)
         let named = ContinuousClock.now
         try await said("done: remove \(node.name)", by: keeper)
-        bench.say("from a removal request to a released host: \(text(seconds(since: named)))")
+        harness.say("from a removal request to a released host: \(text(seconds(since: named)))")
         let drains: [RunEvent] = keeper.events.filter { $0.kind == .stepDone && $0.action == .drainNode }
         let drained: [String] = drains.compactMap { $0.address?.name }
         try check(drained == [node.name], "the keeper has drained \(drained)")
     }
 
     private func ask(_ method: String, _ request: String, expecting wanted: String = "{}") async throws {
-        let answer = try await bench.autoscaler(of: cluster.name, "call", method, request)
+        let answer = try await harness.autoscaler(of: cluster.name, "call", method, request)
         try check(answer == wanted, "the keeper answers \(method) with \(answer) instead of \(wanted)")
     }
 

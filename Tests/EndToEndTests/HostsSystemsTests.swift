@@ -3,14 +3,14 @@ import Foundation
 import Testing
 
 /// Hosts with extra services: `w3` runs firewalld, and `w2` runs the parts of Ubuntu Server that Debian also packages.
-@Suite("HostsSystemsTests", .serialized, .bench("hosts-systems"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+@Suite("HostsSystemsTests", .serialized, .harness("hosts-systems"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct HostsSystemsTests {
     private static let workers: [HostsWorld.Host] = [.w2, .w3]
 
     @Test("pods reach each other behind firewalld and beside networkd, also after both were reloaded")
     func podsConnectWithFirewalldAndNetworkd() async throws {
-        try await onBench { bench in
-            try await HostsWorld.with(bench, hosts: [.cp1] + Self.workers) { world in
+        try await withHarness { harness in
+            try await HostsWorld.with(harness, hosts: [.cp1] + Self.workers) { world in
                 let cluster = HostsCluster(world: world)
                 try await HostsFirewalls(world: world).enableFirewalld(on: .w3)
                 try await addPartsOfUbuntu(to: .w2, in: world)

@@ -3,12 +3,12 @@ import Foundation
 import Testing
 
 /// Maintenance commands on hosts that have their own firewalls. Too slow for `make test`.
-@Suite("HostsVerbsTests", .serialized, .bench("hosts-verbs"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+@Suite("HostsVerbsTests", .serialized, .harness("hosts-verbs"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct HostsVerbsTests {
     @Test("a cluster behind ufw and nftables is upgraded, rolled through a spare, restored, rotated and reconciled")
     func maintenanceCommandsWorkOnHosts() async throws {
-        try await onBench { bench in
-            try await HostsWorld.with(bench) { world in
+        try await withHarness { harness in
+            try await HostsWorld.with(harness) { world in
                 try await HostsVerbs(cluster: HostsCluster(world: world)).run()
             }
         }
@@ -27,7 +27,7 @@ private struct HostsVerbs {
     let cluster: HostsCluster
 
     private var world: HostsWorld { cluster.world }
-    private var bench: Bench { cluster.bench }
+    private var harness: Harness { cluster.harness }
     private var name: String { cluster.name }
     /// One pod per worker, because each eviction takes seconds.
     private var traffic: HostsTraffic { HostsTraffic(cluster: cluster, replicas: 2) }
@@ -51,7 +51,7 @@ private struct HostsVerbs {
 
     private func timed(_ title: String, _ body: () async throws -> Void) async throws {
         let start = ContinuousClock.now
-        defer { bench.say("-- \(title): \(text(seconds(since: start)))") }
+        defer { harness.say("-- \(title): \(text(seconds(since: start)))") }
         try await body()
     }
 
@@ -60,9 +60,9 @@ private struct HostsVerbs {
         do {
             try await timed(title, body)
         } catch {
-            bench.say("-- \(title): FAILED")
+            harness.say("-- \(title): FAILED")
             Issue.record("\(title): \(String(describing: error))")
-            await world.keepLogs(in: "\(bench.artifacts)/\(title)")
+            await world.keepLogs(in: "\(harness.artifacts)/\(title)")
             try await cluster.slipway("update", "cluster", name, "--yes").expect(0)
         }
     }
@@ -114,7 +114,7 @@ private struct HostsVerbs {
     /// The client uses the control plane host. Its rules stay in place while its services stop, and no pod moves in that time.
     private func upgrade() async throws {
         try await refuseIncompatibleRelease()
-        let next = try await RelabelledMirror.make(bench)
+        let next = try await RelabelledMirror.make(harness)
         let before = try await cluster.machines().map(\.name).sorted()
         try await traffic.expectNoFailure(through: .cp1) {
             let said = try await cluster.slipway("upgrade", "cluster", name, "--to", next.version, "--assets", next.folder, "--yes")
@@ -131,7 +131,7 @@ private struct HostsVerbs {
     }
 
     private func refuseIncompatibleRelease() async throws {
-        let next = try await RelabelledMirror.make(bench, rejecting: .kubelet)
+        let next = try await RelabelledMirror.make(harness, rejecting: .kubelet)
         let processes = "systemctl show --property=MainPID kubelet kube-apiserver etcd containerd; ls /opt/slipway/bin"
         let before = try await world.on(.cp1, processes)
         try await cluster.slipway("upgrade", "cluster", name, "--to", next.version, "--assets", next.folder, "--yes").expect(77)
@@ -153,7 +153,7 @@ private struct HostsVerbs {
 
         let comparison = try unwrap(
             said.split(separator: "\n").first { $0.contains("\(Host.w1.address) is given back") }, "no comparison is in:\n\(said)")
-        bench.say(String(comparison))
+        harness.say(String(comparison))
         let purge = try unwrap(comparison.firstMatch(of: /packages stay: (apt-get .+)/), "the comparison names no package").1
         let stayed = try await hasPackage(.w1)
         try await world.on(.w1, "\(purge) --yes")
@@ -186,8 +186,8 @@ private struct HostsVerbs {
             return pods.isEmpty ? true : nil
         }
         try await cluster.kubectl("create", "secret", "generic", "kept", "--from-literal=word=kept")
-        let old = "\(bench.folder)/kubeconfig-from-before"
-        try FileManager.default.copyItem(atPath: bench.kubeconfig, toPath: old)
+        let old = "\(harness.folder)/kubeconfig-from-before"
+        try FileManager.default.copyItem(atPath: harness.kubeconfig, toPath: old)
 
         try await cluster.slipway("rotate", "cluster", name, "--authorities", "--encryption-key", "--login-key", "--yes").expect(0)
         try await expectValid()
@@ -230,7 +230,7 @@ private struct HostsVerbs {
         try await world.cause(.mend, server)
 
         let ways = zip(users, next).map { worker, found in "\(worker.rawValue) to \(found?.rawValue ?? "none")" }.joined(separator: ", ")
-        bench.say("without \(server.rawValue), its workers had no API for \(text(gap)) at most: \(ways)")
+        harness.say("without \(server.rawValue), its workers had no API for \(text(gap)) at most: \(ways)")
         try check(!next.contains(nil) && !next.contains(server), "not every worker has found another API server: \(ways)")
         try check(gap < Self.longestWithoutAPI, "workers had no API for \(text(gap))")
         try await expectValid()

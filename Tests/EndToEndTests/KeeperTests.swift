@@ -4,12 +4,12 @@ import TestSupport
 import Testing
 
 /// Runs `slipway serve` against a real cluster. Part of `make test-long`.
-@Suite("KeeperTests", .serialized, .bench("keeper"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+@Suite("KeeperTests", .serialized, .harness("keeper"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct KeeperTests {
     @Test("the keeper starts a killed worker, replaces a deleted one, yields to a command, and exits on SIGTERM")
     func keeperRepairsWorkers() async throws {
-        try await onBench { bench in
-            let store = bench.store("state")
+        try await withHarness { harness in
+            let store = harness.store("state")
             let rough = Rough(store: store)
             try await rough.create(workers: 2)
             let workers = try await rough.workers()
@@ -17,7 +17,7 @@ struct KeeperTests {
             let port = try ReservedPort()
             let served = try await store.slipway("serve", "--yes", "--port", "\(port.number)", "-o", "json") { keeper in
                 try await said("watching", by: keeper)
-                let health = try await get("/healthz", at: port, bench)
+                let health = try await get("/healthz", at: port, harness)
                 try check(health == "ok\n", "/healthz says \(health)")
 
                 kill(try unwrap(host.leaders()[workers[0]], "\(workers[0]) has no process 1"), SIGKILL)
@@ -26,9 +26,9 @@ struct KeeperTests {
                 try await rough.lose(workers[1])
                 let lost = ContinuousClock.now
                 try await said("done: replace \(workers[1])", by: keeper)
-                bench.say("from a lost worker to a ready node: \(text(seconds(since: lost)))")
+                harness.say("from a lost worker to a ready node: \(text(seconds(since: lost)))")
                 try await store.expectHealthy(Rough.name, wait: "2m")
-                let metrics = try await get("/metrics", at: port, bench)
+                let metrics = try await get("/metrics", at: port, harness)
                 try check(metrics.contains("fault=\"gone\",result=\"done\"} 1"), "/metrics says \(metrics)")
                 let reasons = try await rough.kubectl(
                     "get", "events", "--field-selector=source=slipway-keeper", "-o", "jsonpath={..reason}")
@@ -54,15 +54,15 @@ struct KeeperTests {
 
     @Test("a pool grows for a pending pod, and shrinks when the pod is deleted")
     func poolGrowsAndShrinks() async throws {
-        try await onBench { bench in
-            let store = bench.store("state")
+        try await withHarness { harness in
+            let store = harness.store("state")
             let rough = Rough(store: store)
             try await rough.create(workers: 1)
             let first = try await rough.workers()
             try await store.slipway("set", "cluster", Rough.name, "pools.nodes.max=2", "pools.nodes.zones=[local-a]").expect(0)
             try await store.slipway("update", "cluster", Rough.name, "--yes").expect(0)
-            func autoscaler(_ verb: String) async throws -> String { try await bench.autoscaler(of: Rough.name, verb, Rough.name) }
-            let served = try await store.slipway("serve", "--yes", "--sockets", bench.sockets) { keeper in
+            func autoscaler(_ verb: String) async throws -> String { try await harness.autoscaler(of: Rough.name, verb, Rough.name) }
+            let served = try await store.slipway("serve", "--yes", "--sockets", harness.sockets) { keeper in
                 try await said("answering cluster-autoscaler", by: keeper)
                 _ = try await autoscaler("template")
                 let idle = try await autoscaler("loop")
@@ -72,7 +72,7 @@ struct KeeperTests {
                 _ = try await until("the autoscaler requests a machine") { try await autoscaler("loop").contains("grow") ? true : nil }
                 let wished = ContinuousClock.now
                 try await said("done: grow pool nodes to 2", by: keeper)
-                bench.say("from a scale request to a ready node: \(text(seconds(since: wished)))")
+                harness.say("from a scale request to a ready node: \(text(seconds(since: wished)))")
                 try await rough.kubectl("wait", "--for=condition=Ready", "pod/a", "pod/b", "--timeout=200s")
                 try await store.expectHealthy(Rough.name, wait: "2m")
 
@@ -83,7 +83,7 @@ struct KeeperTests {
                 try check(removal.contains("remove"), "the autoscaler did: \(removal)")
                 let named = ContinuousClock.now
                 try await said("done: remove", by: keeper)
-                bench.say("from a removal request to a deleted machine: \(text(seconds(since: named)))")
+                harness.say("from a removal request to a deleted machine: \(text(seconds(since: named)))")
                 keeper.send(SIGTERM)
             }
             try served.expect(0)
@@ -109,7 +109,7 @@ struct KeeperTests {
         """
     }.joined(separator: "---\n")
 
-    private func get(_ path: String, at port: ReservedPort, _ bench: Bench) async throws -> String {
-        try await bench.run("curl", ["--silent", "--show-error", "--fail", "http://127.0.0.1:\(port.number)\(path)"]).expect(0).output
+    private func get(_ path: String, at port: ReservedPort, _ harness: Harness) async throws -> String {
+        try await harness.run("curl", ["--silent", "--show-error", "--fail", "http://127.0.0.1:\(port.number)\(path)"]).expect(0).output
     }
 }

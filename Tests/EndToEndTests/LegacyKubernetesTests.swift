@@ -2,7 +2,7 @@ import Foundation
 import Testing
 
 /// Kubernetes 1.20 is still supported. It takes etcd and containerd from the machine's own packages.
-@Suite("LegacyKubernetesTests", .serialized, .bench("legacy"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+@Suite("LegacyKubernetesTests", .serialized, .harness("legacy"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct LegacyKubernetesTests {
     private static let name = "legacy"
 
@@ -30,14 +30,14 @@ struct LegacyKubernetesTests {
 
     @Test("a cluster of 1.20 is created, rolled past a pod that its kubelet never releases, and deleted")
     func legacyClusterRollsPastStuckPod() async throws {
-        try await onBench { bench in
-            let (store, name) = (bench.store("state"), Self.name)
-            try await store.run(bench.binary, Store.createArguments(name, mirror: Setup.legacyMirror)).expect(0)
+        try await withHarness { harness in
+            let (store, name) = (harness.store("state"), Self.name)
+            try await store.run(harness.binary, Store.createArguments(name, mirror: Setup.legacyMirror)).expect(0)
             let kubelets = try await store.kubectl(name, "get", "nodes", "-o", "jsonpath={.items[*].status.nodeInfo.kubeletVersion}")
             try check(kubelets == "v1.20.2 v1.20.2", "the kubelets are \(kubelets); is SLIPWAY_TEST_LEGACY_MIRROR set?")
 
-            let archive = "\(bench.folder)/sleep.tar"
-            try await PodImage.make("sleep:1", of: bench.busybox, into: archive, bench)
+            let archive = "\(harness.folder)/sleep.tar"
+            try await PodImage.make("sleep:1", of: harness.busybox, into: archive, harness)
             try await store.slipway("load", "image", name, archive, "--yes").expect(0)
             try await store.kubectl(name, "apply", "-f", "-", input: Self.workload)
             try await store.kubectl(name, "wait", "--for=condition=Ready", "pod/stuck", "--timeout=300s")

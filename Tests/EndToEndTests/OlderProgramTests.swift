@@ -4,22 +4,22 @@ import Testing
 
 /// Manages a cluster that an older version of Slipway created. `make test-long` builds that version.
 @Suite(
-    "OlderProgramTests", .serialized, .bench("older"),
+    "OlderProgramTests", .serialized, .harness("older"),
     .enabled(if: Setup.mayRun && Setup.environment["SLIPWAY_TEST_OLDER_BINARY"] != nil, "$SLIPWAY_TEST_OLDER_BINARY names no program"))
 struct OlderProgramTests {
     private static let name = "older"
 
     @Test("a cluster created by the first version is validated, updated, rolled, backed up and deleted")
     func clusterFromOlderVersionIsManaged() async throws {
-        try await onBench { bench in
+        try await withHarness { harness in
             let older = try unwrap(Setup.environment["SLIPWAY_TEST_OLDER_BINARY"], "there is no older program")
-            let store = bench.store("state")
+            let store = harness.store("state")
             let create = [
                 "create", "cluster", Self.name, "--cloud", "local", "--zones", "local-a", "--control-plane-count", "1", "--node-count", "1",
                 "--assets", Setup.legacyMirror, "--yes",
             ]
-            try await bench.run(older, create, environment: store.environment).expect(0)
-            _ = bench.uids
+            try await harness.run(older, create, environment: store.environment).expect(0)
+            _ = harness.uids
             _ = try await store.kubectl(Self.name, "create", "configmap", "kept")
             try await store.slipway("get", "machines", Self.name).expect(0)
             let updated = try await store.slipway("update", "cluster", Self.name, "--yes").expect(0)
@@ -32,7 +32,7 @@ struct OlderProgramTests {
             _ = try await store.kubectl(Self.name, "get", "configmap", "kept")
             let host = try await HostMachines(Self.name, of: store)
             try await store.slipway("delete", "cluster", Self.name, "--yes", "--delete-backups").expect(0)
-            try await EndToEndTests.expectNothing(host, bench)
+            try await EndToEndTests.expectNothing(host, harness)
         }
     }
 }

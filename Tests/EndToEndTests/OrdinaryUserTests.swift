@@ -2,15 +2,15 @@ import Foundation
 import Testing
 
 /// Part of `make test-long`.
-@Suite("OrdinaryUserTests", .serialized, .bench("ordinary-user"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+@Suite("OrdinaryUserTests", .serialized, .harness("ordinary-user"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct OrdinaryUserTests {
     @Test("a user without root creates, rolls and deletes a cluster on hosts")
     func clusterOnHostsNeedsNoRoot() async throws {
-        try await onBench { bench in
-            try await HostsWorld.with(bench, hosts: OrdinaryUser.hosts) { world in
+        try await withHarness { harness in
+            try await HostsWorld.with(harness, hosts: OrdinaryUser.hosts) { world in
                 try await OrdinaryUser.with(world) { user in
                     // The build folder may be in root's home.
-                    try await user.receive(bench.binary, as: "slipway")
+                    try await user.receive(harness.binary, as: "slipway")
                     try await user.run("chmod", "u+x", "slipway").expect(0)
                     try await user.createRollAndDeleteCluster(with: "./slipway")
                 }

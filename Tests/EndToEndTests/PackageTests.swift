@@ -4,7 +4,7 @@ import Testing
 
 /// A host with only a fresh Debian and the package, which `make test-long` builds.
 @Suite(
-    "PackageTests", .serialized, .bench("package"),
+    "PackageTests", .serialized, .harness("package"),
     .enabled(if: Setup.mayRun && Setup.environment["SLIPWAY_TEST_PACKAGE"] != nil, "$SLIPWAY_TEST_PACKAGE names no Debian package"))
 struct PackageTests {
     private static let name = "packed"
@@ -22,15 +22,15 @@ struct PackageTests {
 
     @Test("on a fresh Debian, the packaged binary creates and deletes a cluster")
     func packageCreatesAndDeletesCluster() async throws {
-        try await onBench { bench in
+        try await withHarness { harness in
             let package = try unwrap(Setup.environment["SLIPWAY_TEST_PACKAGE"], "there is no package")
-            let root = "\(bench.folder)/debian"
-            try await bench.run("sh", ["-euc", Self.script, "root", root, package]).expect(0)
-            try await SystemdHost.booted(bench, root: root) { host in
+            let root = "\(harness.folder)/debian"
+            try await harness.run("sh", ["-euc", Self.script, "root", root, package]).expect(0)
+            try await SystemdHost.booted(harness, root: root) { host in
                 try await host.run("sh", "-c", "command -v swift").expect(127)
                 // The host has no image, cache or mounts yet.
                 let before = try await look(host)
-                try await host.run("slipway", "create", "cluster", Self.name, "--assets", bench.mirror, "--yes").expect(0)
+                try await host.run("slipway", "create", "cluster", Self.name, "--assets", harness.mirror, "--yes").expect(0)
                 try await host.run("slipway", "validate", "cluster", Self.name, "--wait", "8m").expect(0)
                 try await host.run("slipway", "delete", "cluster", Self.name, "--yes").expect(0)
                 let differences = try await look(host).differences(from: before)

@@ -5,12 +5,12 @@ import TestSupport
 import Testing
 
 /// Recovery after all or part of the store is lost, while the cluster keeps running on real machines.
-@Suite("RecoveryTests", .serialized, .bench("recovery"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+@Suite("RecoveryTests", .serialized, .harness("recovery"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct RecoveryTests {
     @Test("a new SSH key in the spec reaches existing machines, and restarts nothing")
     func newSSHKeyReachesExistingMachines() async throws {
-        try await onBench { bench in
-            let lost = try await Lost(bench, name: "found")
+        try await withHarness { harness in
+            let lost = try await Lost(harness, name: "found")
             try await lost.create()
             let before = try await lost.starts()
             try await lost.letIn()
@@ -25,8 +25,8 @@ struct RecoveryTests {
 
     @Test("a lost state is rebuilt unchanged from tags and control plane nodes")
     func lostStateIsRebuilt() async throws {
-        try await onBench { bench in
-            let lost = try await Lost(bench, name: "found")
+        try await withHarness { harness in
+            let lost = try await Lost(harness, name: "found")
             try await lost.create()
             let before = try await lost.looks()
             for file in ["state.json", "journal.jsonl", "backups"] {
@@ -45,8 +45,8 @@ struct RecoveryTests {
 
     @Test("a cluster that lost its only control plane node is restored from a backup, without restarting its pods")
     func lostControlPlaneIsRestored() async throws {
-        try await onBench { bench in
-            let lost = try await Lost(bench, name: "found")
+        try await withHarness { harness in
+            let lost = try await Lost(harness, name: "found")
             try await lost.create()
             let store = lost.store
             _ = try await store.kubectl(lost.name, "create", "configmap", "before")
@@ -62,7 +62,7 @@ struct RecoveryTests {
             _ = try await until("\(controlPlaneNode.key) has stopped") {
                 host.members().contains { $0.machine == controlPlaneNode.key } ? nil : true
             }
-            try FileManager.default.removeItem(atPath: "\(host.folder(in: bench))/machines/\(controlPlaneNode.key)")
+            try FileManager.default.removeItem(atPath: "\(host.folder(in: harness))/machines/\(controlPlaneNode.key)")
             try await store.slipway("update", "cluster", lost.name, "--yes").expect(77).expectErrors(
                 contain: "slipway restore cluster \(lost.name)")
             try await store.slipway("restore", "cluster", lost.name, "--yes").expect(0)
@@ -93,8 +93,8 @@ struct RecoveryTests {
         "a lost store is rebuilt with the operator's key, even if the control plane is off; the cluster then scales and is deleted"
     )
     func lostStoreIsRebuilt() async throws {
-        try await onBench { bench in
-            let lost = try await Lost(bench, name: "found")
+        try await withHarness { harness in
+            let lost = try await Lost(harness, name: "found")
             try await lost.create()
             try await lost.letIn()
             let before = try await lost.looks()
@@ -108,8 +108,8 @@ struct RecoveryTests {
             }
             try await lost.recover().expect(77).expectErrors(
                 contain: "it was initialised once, and is never initialised again", "add --yes to bring up the network")
-            let create = try await bench.run(
-                bench.binary, Store.createArguments(lost.name, mirror: bench.mirror), environment: lost.store.environment)
+            let create = try await harness.run(
+                harness.binary, Store.createArguments(lost.name, mirror: harness.mirror), environment: lost.store.environment)
             try create.expect(77).expectErrors(contain: "was created from this store, which has lost its state")
             try await lost.store.slipway("update", "cluster", lost.name, "--recover", "--yes").expect(77).expectErrors(contain: "--ssh-key")
             let recovered = try await lost.recover("--yes").expect(0)
@@ -118,14 +118,14 @@ struct RecoveryTests {
             try check(after == before, "the recovered cluster differs:\n\(after)\nwas\n\(before)")
             try await lost.grow()
             try await lost.store.slipway("delete", "cluster", lost.name, "--yes").expect(0)
-            try await EndToEndTests.expectNothing(host, bench)
+            try await EndToEndTests.expectNothing(host, harness)
         }
     }
 
     @Test("without secrets or an SSH key, the cluster can only be deleted by its tags")
     func clusterWithoutSecretsOrKeyCanOnlyBeDeleted() async throws {
-        try await onBench { bench in
-            let lost = try await Lost(bench, name: "gone")
+        try await withHarness { harness in
+            let lost = try await Lost(harness, name: "gone")
             // Without a key there is no way to log in, so Kubernetes doesn't need to be running.
             let booted = Moment("when its machine has booted") { $0.kind == .stepDone && $0.action == .connect }
             try await lost.store.kill(at: booted, lost.createArguments(workers: 0) + ["--yes"])
@@ -137,7 +137,7 @@ struct RecoveryTests {
             try check(host.leaders().count == 1, "a machine was deleted")
             let uid = try unwrap(refused.errors.firstMatch(of: /--uid ([0-9a-f]+)/), "the error does not give the cluster's uid").1
             try await lost.store.slipway("delete", "cluster", lost.name, "--uid", String(uid), "--yes").expect(0)
-            try await EndToEndTests.expectNothing(host, bench)
+            try await EndToEndTests.expectNothing(host, harness)
         }
     }
 }
@@ -148,31 +148,31 @@ private struct Lost: Sendable {
     let name: String
     private let key: String
 
-    private var bench: Bench { store.bench }
+    private var harness: Harness { store.harness }
 
-    init(_ bench: Bench, name: String) async throws {
-        store = bench.store("state")
+    init(_ harness: Harness, name: String) async throws {
+        store = harness.store("state")
         self.name = name
-        key = "\(bench.folder)/operator-key"
+        key = "\(harness.folder)/operator-key"
         guard !FileManager.default.fileExists(atPath: key) else { return }
-        try await bench.run("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-C", "operator", "-f", key]).expect(0)
+        try await harness.run("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-C", "operator", "-f", key]).expect(0)
     }
 
     /// Returns the `create` arguments, without `--yes`.
     func createArguments(workers: Int) -> [String] {
         [
             "create", "cluster", name, "--cloud", "local", "--zones", "local-a", "--control-plane-count", "1", "--node-count",
-            "\(workers)", "--assets", bench.mirror,
+            "\(workers)", "--assets", harness.mirror,
         ]
     }
 
     /// Creates the cluster, unless it exists.
     func create() async throws {
         guard !FileManager.default.fileExists(atPath: "\(store.folder(of: name))/state.json") else { return }
-        try await bench.run(bench.binary, createArguments(workers: 1), environment: store.environment).expect(0)
+        try await harness.run(harness.binary, createArguments(workers: 1), environment: store.environment).expect(0)
         try await store.slipway("update", "cluster", name, "--yes").expect(0)
         try await store.slipway("export", "kubeconfig", name).expect(0)
-        _ = bench.uids
+        _ = harness.uids
     }
 
     private func set() async throws {
@@ -187,7 +187,7 @@ private struct Lost: Sendable {
     }
 
     func ssh(_ machine: Store.Machine, _ command: String) async throws -> ProgramResult {
-        try await bench.run(
+        try await harness.run(
             "ssh",
             [
                 "-i", key, "-o", "IdentitiesOnly=yes", "-o", "BatchMode=yes", "-o", "StrictHostKeyChecking=no", "-o",
@@ -209,7 +209,7 @@ private struct Lost: Sendable {
     func looks() async throws -> String {
         var all = ""
         for words in [["cluster", name], ["machines", name], ["pools", name], ["spec", name]] {
-            all += try await bench.run(bench.binary, ["get"] + words + ["-o", "json"], environment: store.environment).expect(0).output
+            all += try await harness.run(harness.binary, ["get"] + words + ["-o", "json"], environment: store.environment).expect(0).output
         }
         return all
     }
@@ -217,13 +217,13 @@ private struct Lost: Sendable {
     /// Deletes the state, secrets, logs and encryption key.
     func loseStore() throws {
         try FileManager.default.removeItem(atPath: store.folder(of: name))
-        try FileManager.default.removeItem(atPath: bench.keyFile)
+        try FileManager.default.removeItem(atPath: harness.keyFile)
     }
 
     func recover(_ arguments: String...) async throws -> ProgramResult {
         let all = ["update", "cluster", name, "--recover", "--ssh-key", key] + arguments
-        let result = try await bench.run(bench.binary, all, environment: store.environment)
-        bench.say("\(text(result.seconds))  \(result.status)  slipway update cluster \(name) --recover --ssh-key KEY")
+        let result = try await harness.run(harness.binary, all, environment: store.environment)
+        harness.say("\(text(result.seconds))  \(result.status)  slipway update cluster \(name) --recover --ssh-key KEY")
         return result
     }
 

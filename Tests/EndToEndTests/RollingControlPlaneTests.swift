@@ -6,7 +6,7 @@ import Testing
 /// Grows and shrinks the control plane, replaces a lost node, and resizes the last one. The data must survive, and the API must stay
 /// available except during the resize.
 @Suite(
-    "RollingControlPlaneTests", .serialized, .bench("rolling-control-plane"),
+    "RollingControlPlaneTests", .serialized, .harness("rolling-control-plane"),
     .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct RollingControlPlaneTests {
     static let name = "grow"
@@ -15,14 +15,14 @@ struct RollingControlPlaneTests {
 
     @Test("one control plane node becomes three, and the first is not restarted")
     func controlPlaneGrowsFromOneToThree() async throws {
-        try await onBench { bench in
-            let cluster = Growing(store: bench.store("state"))
-            let created = try await bench.run(
-                bench.binary, ["create", "cluster", Self.name, "-f", try cluster.specFile(controlPlane: 1), "--yes"],
+        try await withHarness { harness in
+            let cluster = Growing(store: harness.store("state"))
+            let created = try await harness.run(
+                harness.binary, ["create", "cluster", Self.name, "-f", try cluster.specFile(controlPlane: 1), "--yes"],
                 environment: cluster.store.environment
             ).expect(0)
-            _ = bench.uids
-            bench.say("\(text(created.seconds))  0  slipway create cluster \(Self.name)")
+            _ = harness.uids
+            harness.say("\(text(created.seconds))  0  slipway create cluster \(Self.name)")
             try await cluster.store.kubectl(Self.name, "create", "configmap", "treasure", "--from-literal=word=kept")
             let first = "\(Self.name)-control-plane-a-1"
             let before = try await cluster.uptime(of: first)
@@ -34,13 +34,13 @@ struct RollingControlPlaneTests {
 
     @Test("a lost control plane node is removed from etcd and replaced by one with a new name")
     func lostControlPlaneNodeIsReplaced() async throws {
-        try await onBench { bench in
-            let cluster = Growing(store: bench.store("state"))
+        try await withHarness { harness in
+            let cluster = Growing(store: harness.store("state"))
             let host = try await HostMachines(Self.name, of: cluster.store)
             let lost = "\(Self.name)-control-plane-a-1"
             kill(try unwrap(host.leaders()[lost], "\(lost) has no process 1"), SIGKILL)
             _ = try await until("\(lost) has stopped") { host.members().contains { $0.machine == lost } ? nil : true }
-            try FileManager.default.removeItem(atPath: "\(host.folder(in: bench))/machines/\(lost)")
+            try FileManager.default.removeItem(atPath: "\(host.folder(in: harness))/machines/\(lost)")
             try await cluster.update(controlPlane: 3)
             try await cluster.expect(controlPlane: ["a-4", "b-2", "c-3"])
         }
@@ -48,8 +48,8 @@ struct RollingControlPlaneTests {
 
     @Test("three control plane nodes shrink to one, keeping the API and its data")
     func controlPlaneShrinksFromThreeToOne() async throws {
-        try await onBench { bench in
-            let cluster = Growing(store: bench.store("state"))
+        try await withHarness { harness in
+            let cluster = Growing(store: harness.store("state"))
             try await cluster.update(controlPlane: 1)
             try await cluster.expect(controlPlane: ["a-4"])
         }
@@ -57,21 +57,21 @@ struct RollingControlPlaneTests {
 
     @Test("the only control plane node is resized in place, keeping its name and data")
     func singleControlPlaneNodeIsResizedInPlace() async throws {
-        try await onBench { bench in
-            let cluster = Growing(store: bench.store("state"))
+        try await withHarness { harness in
+            let cluster = Growing(store: harness.store("state"))
             let file = try cluster.specFile(controlPlane: 1, type: "local.medium")
             let update = try await cluster.store.slipway("update", "cluster", Self.name, "-f", file, "--yes").expect(0)
             let words = (update.output + update.errors).split(whereSeparator: \.isWhitespace).joined(separator: " ")
             try check(words.contains("the API does not answer while"), update.lastWords)
             let rolled = try await cluster.store.slipway("rolling-update", "cluster", Self.name, "--yes").expect(0)
-            bench.say("\(text(rolled.seconds))  0  slipway rolling-update cluster \(Self.name) (in place)")
+            harness.say("\(text(rolled.seconds))  0  slipway rolling-update cluster \(Self.name) (in place)")
             try await cluster.store.expectHealthy(Self.name, wait: "8m")
             try await cluster.expect(controlPlane: ["a-4"])
             try await cluster.expect(type: "local.medium")
             try await cluster.expectNothingToDo()
             let host = try await HostMachines(Self.name, of: cluster.store)
             try await cluster.store.slipway("delete", "cluster", Self.name, "--yes").expect(0)
-            try await EndToEndTests.expectNothing(host, bench)
+            try await EndToEndTests.expectNothing(host, harness)
         }
     }
 }
@@ -82,7 +82,7 @@ private struct Growing: Sendable {
     let store: Store
 
     func specFile(controlPlane: Int, type: String = "local.small") throws -> String {
-        let path = "\(store.bench.folder)/grow-\(controlPlane)-\(type).yaml"
+        let path = "\(store.harness.folder)/grow-\(controlPlane)-\(type).yaml"
         let text = """
             apiVersion: slipway.dev/v1alpha1
             kind: Cluster
@@ -91,7 +91,7 @@ private struct Growing: Sendable {
               cloud: {provider: local}
               controlPlane: {count: \(controlPlane), zones: [local-a, local-b, local-c], instanceType: \(type)}
               pools: [{name: nodes, zones: [local-a], count: 1}]
-              assets: {source: "\(store.bench.mirror)"}
+              assets: {source: "\(store.harness.mirror)"}
 
             """
         try Data(text.utf8).write(to: URL(filePath: path))
@@ -101,7 +101,7 @@ private struct Growing: Sendable {
     /// Changes the number of control plane nodes while probing the API ten times a second.
     func update(controlPlane: Int) async throws {
         let file = try specFile(controlPlane: controlPlane)
-        let probe = try await APIProbe.during(Self.name, on: store.bench) {
+        let probe = try await APIProbe.during(Self.name, on: store.harness) {
             try await store.slipway("update", "cluster", Self.name, "-f", file, "--yes").expect(0)
         }
         try check(probe.longestGap < RollingControlPlaneTests.longestGap, "the API was unavailable for \(probe.longestGap) s")

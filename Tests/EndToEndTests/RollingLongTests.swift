@@ -3,7 +3,7 @@ import TestSupport
 import Testing
 
 /// Scales pools, and kills rolls repeatedly. Part of `make test-long`.
-@Suite("RollingLongTests", .serialized, .bench("rolling-long"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+@Suite("RollingLongTests", .serialized, .harness("rolling-long"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct RollingLongTests {
     /// The stages of replacing one machine, in order.
     private static let stages: [(kind: RunEvent.Kind, action: Action.Name)] = [
@@ -13,8 +13,8 @@ struct RollingLongTests {
 
     @Test("a pool grows from one to four and shrinks to two while its pods run")
     func poolScalesWhilePodsRun() async throws {
-        try await onBench { bench in
-            let rough = Rough(store: bench.store("state"))
+        try await withHarness { harness in
+            let rough = Rough(store: harness.store("state"))
             try await rough.create(workers: 1)
             try await rough.deploySteady(replicas: 4)
             try await rough.limit(unavailable: 1)
@@ -31,8 +31,8 @@ struct RollingLongTests {
 
     @Test("a roll that is killed at six stages resumes each time, with the same result as an uninterrupted one")
     func rollKilledSixTimesConverges() async throws {
-        try await onBench { bench in
-            let rough = Rough(store: bench.store("state"))
+        try await withHarness { harness in
+            let rough = Rough(store: harness.store("state"))
             try await rough.create(workers: 2)
             let old = try await rough.workers()
             try await rough.store.slipway("set", "cluster", Rough.name, "spec.pools[nodes].instanceType=local.medium").expect(0)
@@ -48,7 +48,7 @@ struct RollingLongTests {
             let host = try await HostMachines(Rough.name, of: rough.store)
             try check(host.leaders().count == 3, "machines run: \(host.leaders().keys.sorted())")
             try await rough.store.slipway("delete", "cluster", Rough.name, "--yes").expect(0)
-            try await EndToEndTests.expectNothing(host, bench)
+            try await EndToEndTests.expectNothing(host, harness)
         }
     }
 }

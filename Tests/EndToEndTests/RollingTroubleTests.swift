@@ -6,12 +6,12 @@ import Testing
 
 /// Blocked rolls and lost machines. The tests run in source order and share one cluster.
 @Suite(
-    "RollingTroubleTests", .serialized, .bench("rolling-trouble"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+    "RollingTroubleTests", .serialized, .harness("rolling-trouble"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct RollingTroubleTests {
     @Test("a roll that a budget blocks exits 77, names the pod and the budget, and leaves no node cordoned")
     func disruptionBudgetBlocksRoll() async throws {
-        try await onBench { bench in
-            let rough = Rough(store: bench.store("state"))
+        try await withHarness { harness in
+            let rough = Rough(store: harness.store("state"))
             try await rough.create(workers: 1)
             try await rough.deploySteady(replicas: 2)
             try await rough.limit(unavailable: 0)
@@ -32,15 +32,15 @@ struct RollingTroubleTests {
 
     @Test("a roll stops with the old machine still serving if the new one fails to boot, and converges once that is fixed")
     func rollStopsWhenNewMachineFailsToBoot() async throws {
-        try await onBench { bench in
-            let rough = Rough(store: bench.store("state"))
+        try await withHarness { harness in
+            let rough = Rough(store: harness.store("state"))
             let old = try await rough.workers()
-            let image = try await BrokenImage(bench)
+            let image = try await BrokenImage(harness)
             func roll(_ onFailure: String) async throws -> ProgramResult {
                 let arguments = ["rolling-update", "cluster", Rough.name, "--on-failure", onFailure, "--yes"]
-                let rolled = try await bench.run(
-                    bench.binary, arguments, environment: rough.store.environment.merging(["SLIPWAY_CACHE": image.cache]) { $1 })
-                bench.say("\(text(rolled.seconds))  \(rolled.status)  slipway \(arguments.joined(separator: " "))")
+                let rolled = try await harness.run(
+                    harness.binary, arguments, environment: rough.store.environment.merging(["SLIPWAY_CACHE": image.cache]) { $1 })
+                harness.say("\(text(rolled.seconds))  \(rolled.status)  slipway \(arguments.joined(separator: " "))")
                 return rolled
             }
             /// Checks that the error has the failed step, the cause and the console's last lines, and that the pods keep running.
@@ -72,8 +72,8 @@ struct RollingTroubleTests {
 
     @Test("reconcile replaces a lost worker, and its pods run again")
     func reconcileReplacesLostWorker() async throws {
-        try await onBench { bench in
-            let rough = Rough(store: bench.store("state"))
+        try await withHarness { harness in
+            let rough = Rough(store: harness.store("state"))
             let lost = try await rough.workers()[0]
             try await rough.lose(lost)
             let preview = try await rough.store.slipway("reconcile", "cluster", Rough.name).expect(0)
@@ -85,7 +85,7 @@ struct RollingTroubleTests {
             try await rough.expectSettled()
             let host = try await HostMachines(Rough.name, of: rough.store)
             try await rough.store.slipway("delete", "cluster", Rough.name, "--yes").expect(0)
-            try await EndToEndTests.expectNothing(host, bench)
+            try await EndToEndTests.expectNothing(host, harness)
         }
     }
 }

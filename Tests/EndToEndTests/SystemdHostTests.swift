@@ -4,24 +4,24 @@ import Testing
 
 /// A cluster's lifecycle on a host that runs systemd, where each machine is a systemd unit.
 @Suite(
-    "SystemdHostTests", .serialized, .bench("systemd"),
+    "SystemdHostTests", .serialized, .harness("systemd"),
     .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct SystemdHostTests {
     private static let name = "ordinary"
 
     @Test("a cluster is created, survives a host reboot, and is deleted without leftovers")
     func clusterLifecycleWorksUnderSystemd() async throws {
-        try await onBench { bench in
-            let slipway = bench.binary
-            try await SystemdHost.booted(bench) { host in
-                try await host.run(slipway, "create", "cluster", Self.name, "--cloud", "local", "--assets", bench.mirror, "--yes").expect(0)
+        try await withHarness { harness in
+            let slipway = harness.binary
+            try await SystemdHost.booted(harness) { host in
+                try await host.run(slipway, "create", "cluster", Self.name, "--cloud", "local", "--assets", harness.mirror, "--yes").expect(0)
                 try await host.run(slipway, "validate", "cluster", Self.name, "--wait", "8m").expect(0)
                 let units = try await host.run("systemctl", "show", "slw-*", "--property=Description,MemoryMax,Delegate").expect(0).output
                 try check(
                     units.contains("Description=Slipway machine \(Self.name)-nodes-a-1") && units.contains("MemoryMax=2147483648"),
                     "its units are: \(units)")
             }
-            try await SystemdHost.booted(bench) { host in
+            try await SystemdHost.booted(harness) { host in
                 try await host.run(slipway, "validate", "cluster", Self.name).expect(2)
                 try await host.run(slipway, "update", "cluster", Self.name, "--yes").expect(0)
                 try await host.run(slipway, "validate", "cluster", Self.name, "--wait", "8m").expect(0)

@@ -3,16 +3,16 @@ import Testing
 
 /// The tarball on systems that have neither Swift nor libssh2. `make test-long` builds it.
 @Suite(
-    "TarballTests", .serialized, .bench("tarball"),
+    "TarballTests", .serialized, .harness("tarball"),
     .enabled(if: Setup.mayRun && Setup.environment["SLIPWAY_TEST_TARBALL"] != nil, "$SLIPWAY_TEST_TARBALL names no tarball"))
 struct TarballTests {
     @Test("on a bare Debian, a user without root unpacks the tarball and operates a cluster", arguments: ["bookworm", "trixie"])
     func tarballRunsOnBareDebian(_ suite: String) async throws {
-        try await onBench { bench in
+        try await withHarness { harness in
             let tarball = URL(filePath: try unwrap(Setup.environment["SLIPWAY_TEST_TARBALL"], "there is no tarball"))
-            let root = "\(bench.folder)/\(suite)"
-            try await bench.run(Manual.root.appending(path: "scripts/debian-root").path, [suite, root]).expect(0)
-            try await HostsWorld.with(bench, hosts: OrdinaryUser.hosts) { world in
+            let root = "\(harness.folder)/\(suite)"
+            try await harness.run(Manual.root.appending(path: "scripts/debian-root").path, [suite, root]).expect(0)
+            try await HostsWorld.with(harness, hosts: OrdinaryUser.hosts) { world in
                 try await OrdinaryUser.with(world, root: root) { user in
                     try await user.run("grep", "-x", "VERSION_CODENAME=\(suite)", "/etc/os-release").expect(0)
                     let found = try await user.run("find", "/usr", "-name", "libssh2*", "-o", "-name", "libswift*").expect(0).output

@@ -10,54 +10,54 @@ import Testing
 
 @Suite struct AccessTests {
     @Test func kubeconfigIsShortLivedAndBelongsToCluster() async throws {
-        try await Bench.withCluster { bench in
-            let entry = try await AdminAccess(bench.context).kubeconfig("demo", ttl: .seconds(3600))
-            #expect(entry.identity == (try await bench.state().identity))
+        try await Harness.withCluster { harness in
+            let entry = try await AdminAccess(harness.context).kubeconfig("demo", ttl: .seconds(3600))
+            #expect(entry.identity == (try await harness.state().identity))
             #expect(entry.url == "https://100.96.8.2:6443")
             guard case .certificate(let certificate, _) = entry.login else {
                 Issue.record("there is no certificate")
                 return
             }
             let end = try CertificateDates.notAfter(pem: certificate)
-            #expect(abs(end.timeIntervalSince(bench.clock.now) - 3600) < 2)
+            #expect(abs(end.timeIntervalSince(harness.clock.now) - 3600) < 2)
         }
     }
 
     @Test func kubeconfigFailsBeforeClusterIsCreated() async throws {
-        try await Bench.with { bench in
-            try await expectError(.notFound) { _ = try await AdminAccess(bench.context).kubeconfig("demo", ttl: .seconds(3600)) }
-            _ = try await bench.create(yes: false)
-            let error = try await expectError(.failed) { _ = try await AdminAccess(bench.context).kubeconfig("demo", ttl: .seconds(3600)) }
+        try await Harness.with { harness in
+            try await expectError(.notFound) { _ = try await AdminAccess(harness.context).kubeconfig("demo", ttl: .seconds(3600)) }
+            _ = try await harness.create(yes: false)
+            let error = try await expectError(.failed) { _ = try await AdminAccess(harness.context).kubeconfig("demo", ttl: .seconds(3600)) }
             #expect(error.hint?.contains("slipway update cluster demo --yes") == true)
         }
     }
 
     @Test func loginUsesPinnedHostKey() async throws {
-        try await Bench.withCluster { bench in
-            let way = try await AdminAccess(bench.context).login("demo", machine: Bench.worker)
+        try await Harness.withCluster { harness in
+            let way = try await AdminAccess(harness.context).login("demo", machine: Harness.worker)
             let login = try #require(way.last)
             #expect(way.count == 1)
-            let record = bench.world.with { $0.machines[Bench.worker]?.record }
+            let record = harness.world.with { $0.machines[Harness.worker]?.record }
             #expect(login.endpoint.address == record?.address && login.endpoint.hostKeyFingerprint == record?.tags[Tag.hostKey])
             #expect(login.line?.hasPrefix("\(login.endpoint.address) ssh-ed25519 ") == true)
-            try await expectError(.notFound) { _ = try await AdminAccess(bench.context).login("demo", machine: "stranger") }
+            try await expectError(.notFound) { _ = try await AdminAccess(harness.context).login("demo", machine: "stranger") }
         }
     }
 
     @Test func secretsOfAnotherClusterAreRefused() async throws {
-        try await Bench.withCluster { bench in
-            let session = try await bench.store.lock(
+        try await Harness.withCluster { harness in
+            let session = try await harness.store.lock(
                 "demo", as: .current(operation: "test", version: "0"), timeout: .zero, waiting: { _ in })
-            try await session.saveSecrets(try ClusterSecrets.generate(clusterName: "demo", now: bench.clock.now).encoded())
+            try await session.saveSecrets(try ClusterSecrets.generate(clusterName: "demo", now: harness.clock.now).encoded())
             await session.release()
-            let error = try await expectError(.refused) { _ = try await AdminAccess(bench.context).login("demo", machine: Bench.worker) }
+            let error = try await expectError(.refused) { _ = try await AdminAccess(harness.context).login("demo", machine: Harness.worker) }
             #expect(error.cause.contains("host key"))
         }
     }
 
     @Test func inspectShowsStateAndCloud() async throws {
-        try await Bench.withCluster { bench in
-            let inspect = Inspect(bench.context)
+        try await Harness.withCluster { harness in
+            let inspect = Inspect(harness.context)
             let cluster = try await inspect.cluster("demo")
             #expect(cluster.phase == "created" && cluster.controlPlane == 1 && cluster.workers == 1)
             #expect(try await inspect.clusters() == [cluster])
@@ -69,17 +69,17 @@ import Testing
     }
 
     @Test func phaseReflectsRecordedProgress() async throws {
-        try await Bench.with { bench in
-            _ = try await bench.create(yes: false)
-            #expect(try await Inspect(bench.context).cluster("demo").phase == "planned")
-            bench.world.fail { what, _ in what.contains("deliver and") ? SlipwayError(.failed, doing: "forming", cause: "no") : nil }
-            _ = try? await bench.create()
-            #expect(try await Inspect(bench.context).cluster("demo").phase == "forming")
-            let machines = try await Inspect(bench.context).machines("demo")
+        try await Harness.with { harness in
+            _ = try await harness.create(yes: false)
+            #expect(try await Inspect(harness.context).cluster("demo").phase == "planned")
+            harness.world.fail { what, _ in what.contains("deliver and") ? SlipwayError(.failed, doing: "forming", cause: "no") : nil }
+            _ = try? await harness.create()
+            #expect(try await Inspect(harness.context).cluster("demo").phase == "forming")
+            let machines = try await Inspect(harness.context).machines("demo")
             #expect(machines.map(\.status) == ["running", "running"])
-            bench.world.fail { what, _ in what.hasPrefix("deleteNetwork") ? SlipwayError(.failed, doing: "deleting", cause: "no") : nil }
-            _ = try? await bench.delete()
-            #expect(try await Inspect(bench.context).cluster("demo").phase == "deleting")
+            harness.world.fail { what, _ in what.hasPrefix("deleteNetwork") ? SlipwayError(.failed, doing: "deleting", cause: "no") : nil }
+            _ = try? await harness.delete()
+            #expect(try await Inspect(harness.context).cluster("demo").phase == "deleting")
         }
     }
 }

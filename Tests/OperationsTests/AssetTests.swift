@@ -29,10 +29,10 @@ import Testing
         }
     }
 
-    private func context(_ bench: Bench, lacking: KubernetesBinary, _ code: SlipwayError.Code) -> OperationContext {
-        var context = bench.context
+    private func context(_ harness: Harness, lacking: KubernetesBinary, _ code: SlipwayError.Code) -> OperationContext {
+        var context = harness.context
         let error = SlipwayError(code, doing: "getting \(lacking.rawValue)", cause: "the file is missing or damaged")
-        context.infrastructure = { [world = bench.world] _ in
+        context.infrastructure = { [world = harness.world] _ in
             Infrastructure(
                 cloud: world, hosts: world, assets: { _, _ in Lacking(good: world.assets, bad: lacking, error: error) },
                 connect: { world.connect($0) })
@@ -43,15 +43,15 @@ import Testing
     /// `.unreachable` stands for a missing file, `.failed` for a checksum mismatch.
     @Test(arguments: KubernetesBinary.allCases, [SlipwayError.Code.unreachable, .failed])
     func unavailableBinaryBlocksCreate(_ binary: KubernetesBinary, _ code: SlipwayError.Code) async throws {
-        try await Bench.with { bench in
-            let context = context(bench, lacking: binary, code)
+        try await Harness.with { harness in
+            let context = context(harness, lacking: binary, code)
             let error = try await expectError(code) { _ = try await CreateCluster(context)(Fixtures.cluster(), yes: true) { _ in } }
             #expect(error.doing.contains(binary.rawValue))
-            #expect(bench.world.isEmpty && bench.world.changes.all.isEmpty)
-            #expect(try await bench.store.readSecrets("demo") == nil)
-            try await bench.expectUnlocked()
-            _ = try await bench.create()
-            #expect(try await bench.validate() == [:], "the same create succeeds once the binaries are available")
+            #expect(harness.world.isEmpty && harness.world.changes.all.isEmpty)
+            #expect(try await harness.store.readSecrets("demo") == nil)
+            try await harness.expectUnlocked()
+            _ = try await harness.create()
+            #expect(try await harness.validate() == [:], "the same create succeeds once the binaries are available")
         }
     }
 
@@ -73,34 +73,34 @@ import Testing
     }
 
     @Test(.timeLimit(.minutes(30))) func interruptCancelsDownload() async throws {
-        try await Bench.with { bench in
-            var context = bench.context
-            context.infrastructure = { [world = bench.world, interrupt = bench.interrupt] _ in
+        try await Harness.with { harness in
+            var context = harness.context
+            context.infrastructure = { [world = harness.world, interrupt = harness.interrupt] _ in
                 Infrastructure(
                     cloud: world, hosts: world, assets: { _, _ in Endless { interrupt.request() } }, connect: { world.connect($0) })
             }
             await #expect(throws: CancellationError.self) { _ = try await CreateCluster(context)(Fixtures.cluster(), yes: true) { _ in } }
-            #expect(bench.world.isEmpty && bench.world.changes.all.isEmpty)
-            try await bench.expectUnlocked()
+            #expect(harness.world.isEmpty && harness.world.changes.all.isEmpty)
+            try await harness.expectUnlocked()
         }
     }
 
     @Test func updateWithoutNewMachinesNeedsNoBinaries() async throws {
-        try await Bench.withCluster { bench in
-            let context = context(bench, lacking: .kubelet, .unreachable)
-            bench.world.machine(Bench.worker) { $0.services[.proxy] = "inactive" }
+        try await Harness.withCluster { harness in
+            let context = context(harness, lacking: .kubelet, .unreachable)
+            harness.world.machine(Harness.worker) { $0.services[.proxy] = "inactive" }
             _ = try await UpdateCluster(context)("demo", yes: true) { _ in }
-            #expect(try await bench.validate() == [:])
+            #expect(try await harness.validate() == [:])
         }
     }
 
     @Test func previewWarnsAboutUploadsFromThisHost() async throws {
         func uploads(_ provider: CloudProvider, _ source: String) async throws -> [String] {
-            try await Bench.with(world: SimulatedWorld(provider: provider, isIsolated: true)) { bench in
+            try await Harness.with(world: SimulatedWorld(provider: provider, isIsolated: true)) { harness in
                 var cluster = Fixtures.cluster()
                 if provider == .aws { cluster.spec.cloud = CloudSpec(provider: .aws, aws: AWSCloudSpec(region: "eu-central-1")) }
                 cluster.spec.assets.source = source
-                return try await bench.create(cluster, yes: false).plan.warnings.filter {
+                return try await harness.create(cluster, yes: false).plan.warnings.filter {
                     $0.contains("MB will be uploaded from this host")
                 }
             }
@@ -116,9 +116,9 @@ import Testing
     private func chosen(_ mirrors: [String]) async throws -> (release: KubernetesVersion?, source: String) {
         let known = Dictionary(
             uniqueKeysWithValues: mirrors.compactMap { text in KubernetesVersion(text).map { ($0, "/mirrors/\(text)") } })
-        return try await Bench.with(world: SimulatedWorld(isIsolated: true, versions: Array(known.keys))) { bench in
-            var context = bench.context
-            context.infrastructure = { [world = bench.world] _ in
+        return try await Harness.with(world: SimulatedWorld(isIsolated: true, versions: Array(known.keys))) { harness in
+            var context = harness.context
+            context.infrastructure = { [world = harness.world] _ in
                 Infrastructure(
                     cloud: world, hosts: world,
                     assets: { name, _ in name == AssetsSpec.official ? SimulatedAssets(versions: []) : world.assets },
@@ -128,10 +128,10 @@ import Testing
             cluster.spec.kubernetesVersion = nil
             cluster.spec.assets = AssetsSpec()
             _ = try await CreateCluster(context)(cluster, yes: true) { _ in }
-            let spec = try await bench.state().desired.spec
-            #expect(bench.events.all.contains { $0.message.contains(spec.assets.source) }, "the mirror is named")
+            let spec = try await harness.state().desired.spec
+            #expect(harness.events.all.contains { $0.message.contains(spec.assets.source) }, "the mirror is named")
             _ = try await CreateCluster(context)(cluster, yes: false) { _ in }
-            #expect(try await bench.state().desired.spec == spec, "repeating the create keeps the spec")
+            #expect(try await harness.state().desired.spec == spec, "repeating the create keeps the spec")
             return (spec.kubernetesVersion, spec.assets.source)
         }
     }

@@ -29,158 +29,158 @@ import Testing
         var plans: [Plan] { list.withLock { $0 } }
     }
 
-    private func withCluster<Result>(_ body: (Bench) async throws -> Result) async throws -> Result {
+    private func withCluster<Result>(_ body: (Harness) async throws -> Result) async throws -> Result {
         try await Self.made.copy(movesTags: true, body)
     }
 
     @Test func loginsUseBastionAndSecondUpdateIsEmpty() async throws {
-        try await withCluster { bench in
-            #expect(try await bench.validate() == [:])
-            bench.world.changes.clear()
-            #expect(try await bench.update().plan.isEmpty)
-            #expect(bench.world.changes.all == [])
-            let state = try await bench.state()
+        try await withCluster { harness in
+            #expect(try await harness.validate() == [:])
+            harness.world.changes.clear()
+            #expect(try await harness.update().plan.isEmpty)
+            #expect(harness.world.changes.all == [])
+            let state = try await harness.state()
             #expect(state.machines.values.filter { $0.accessAddress != nil }.map(\.name) == [Self.bastion])
-            let way = try await AdminAccess(bench.context).login("demo", machine: Bench.worker)
-            #expect(way.map(\.endpoint.machine) == [Self.bastion, Bench.worker])
+            let way = try await AdminAccess(harness.context).login("demo", machine: Harness.worker)
+            #expect(way.map(\.endpoint.machine) == [Self.bastion, Harness.worker])
             #expect(way.last?.endpoint.via.map(\.machine) == [Self.bastion])
             for hop in way { #expect(hop.line?.hasPrefix("\(hop.endpoint.address) ssh-ed25519 ") == true) }
-            #expect(try await AdminAccess(bench.context).login("demo", machine: Self.bastion).count == 1)
+            #expect(try await AdminAccess(harness.context).login("demo", machine: Self.bastion).count == 1)
             let entry = try #require(state.machines[Self.bastion])
             #expect(entry.hostKey.flatMap { HostKeyRenewal.fingerprint(of: $0) } == entry.hostKeyFingerprint, "its key is its own")
-            #expect(try await Inspect(bench.context).pools("demo").map(\.name) == ["control-plane", "bastion", "nodes"])
+            #expect(try await Inspect(harness.context).pools("demo").map(\.name) == ["control-plane", "bastion", "nodes"])
         }
     }
 
     @Test func lostBastionIsReplacedBeforeOtherChangesArePlanned() async throws {
-        try await withCluster { bench in
-            try await bench.world.deleteMachine(try await bench.state().identity, name: Self.bastion)
-            bench.world.machine(Bench.worker) { $0.services[.kubelet] = "inactive" }
+        try await withCluster { harness in
+            try await harness.world.deleteMachine(try await harness.state().identity, name: Self.bastion)
+            harness.world.machine(Harness.worker) { $0.services[.kubelet] = "inactive" }
             let shown = Shown()
-            _ = try await UpdateCluster(bench.context)("demo", yes: false) { shown.add($0) }
+            _ = try await UpdateCluster(harness.context)("demo", yes: false) { shown.add($0) }
             #expect(shown.plans.count == 1, "the second plan can't be known yet")
-            _ = try await UpdateCluster(bench.context)("demo", yes: true) { shown.add($0) }
+            _ = try await UpdateCluster(harness.context)("demo", yes: true) { shown.add($0) }
             let plans = shown.plans.dropFirst()
             #expect(plans.count == 2 && plans.first?.isDeferred == true && plans.last?.isDeferred == false)
             #expect(Set(plans.first?.steps.map(\.address.name) ?? []) == [Self.bastion, "demo-bastion-a-2"])
             #expect(plans.first?.warnings.contains { $0.contains("planned once it is up") } == true)
-            #expect(plans.last.map { Set($0.steps.map(\.address.name)) }?.isSubset(of: ["\(Bench.worker)/node", Bench.worker]) == true)
-            #expect(try await bench.state().machines[Self.bastion] == nil)
-            #expect(try await bench.validate() == [:])
-            #expect(try await bench.update().plan.isEmpty)
+            #expect(plans.last.map { Set($0.steps.map(\.address.name)) }?.isSubset(of: ["\(Harness.worker)/node", Harness.worker]) == true)
+            #expect(try await harness.state().machines[Self.bastion] == nil)
+            #expect(try await harness.validate() == [:])
+            #expect(try await harness.update().plan.isEmpty)
         }
     }
 
     @Test func reconcileReplacesBastionAndRepairsWorker() async throws {
-        try await withCluster { bench in
-            try await bench.world.deleteMachine(try await bench.state().identity, name: Self.bastion)
-            bench.world.machine(Bench.worker) { $0.services[.kubelet] = "inactive" }
-            _ = try await ReconcileCluster(bench.context)("demo", yes: true) { _ in }
-            #expect(try await bench.validate() == [:])
+        try await withCluster { harness in
+            try await harness.world.deleteMachine(try await harness.state().identity, name: Self.bastion)
+            harness.world.machine(Harness.worker) { $0.services[.kubelet] = "inactive" }
+            _ = try await ReconcileCluster(harness.context)("demo", yes: true) { _ in }
+            #expect(try await harness.validate() == [:])
         }
     }
 
     @Test func typeChangeDeletesOldBastionLast() async throws {
-        try await withCluster { bench in
+        try await withCluster { harness in
             var cluster = Self.spec()
             cluster.spec.cloud.aws?.bastionType = "t3.small"
             cluster.spec.pools[0].instanceType = "t3.large"
-            bench.world.changes.clear()
-            let result = try await RollCluster(bench.context)("demo", spec: cluster, yes: true) { _ in }
+            harness.world.changes.clear()
+            let result = try await RollCluster(harness.context)("demo", spec: cluster, yes: true) { _ in }
             let removal = try #require(result.plan.steps.first { $0.id == Step.id(Address(.machine, Self.bastion), .deleteMachine) })
             #expect(result.plan.steps.last?.id == removal.id)
-            let made = bench.world.changes.all.filter { $0.hasPrefix("createMachine") || $0.hasPrefix("deleteMachine") }
+            let made = harness.world.changes.all.filter { $0.hasPrefix("createMachine") || $0.hasPrefix("deleteMachine") }
             #expect(made.last == "deleteMachine \(Self.bastion)", "\(made)")
-            #expect(try await bench.validate() == [:])
-            #expect(try await RollCluster(bench.context)("demo", yes: true) { _ in }.plan.isEmpty)
-            #expect(try await bench.state().machines["demo-bastion-a-2"]?.instanceType == "t3.small")
+            #expect(try await harness.validate() == [:])
+            #expect(try await RollCluster(harness.context)("demo", yes: true) { _ in }.plan.isEmpty)
+            #expect(try await harness.state().machines["demo-bastion-a-2"]?.instanceType == "t3.small")
         }
     }
 
     @Test func bastionCanBeRolledByName() async throws {
-        try await withCluster { bench in
+        try await withCluster { harness in
             let options = RollCluster.Options(selection: .pool("bastion"))
-            #expect(try await RollCluster(bench.context)("demo", options: options, yes: true) { _ in }.plan.isEmpty, "it is up to date")
+            #expect(try await RollCluster(harness.context)("demo", options: options, yes: true) { _ in }.plan.isEmpty, "it is up to date")
             let one = RollCluster.Options(selection: .machine(Self.bastion))
-            _ = try await RollCluster(bench.context)("demo", options: one, yes: true) { _ in }
-            #expect(try await bench.state().machines.keys.filter { $0.contains("bastion") } == ["demo-bastion-a-2"])
-            #expect(try await bench.validate() == [:])
+            _ = try await RollCluster(harness.context)("demo", options: one, yes: true) { _ in }
+            #expect(try await harness.state().machines.keys.filter { $0.contains("bastion") } == ["demo-bastion-a-2"])
+            #expect(try await harness.validate() == [:])
         }
     }
 
     @Test func hungBastionCanBeReplacedByName() async throws {
-        try await withCluster { bench in
-            bench.world.machine(Self.bastion) { $0.hangs = true }
+        try await withCluster { harness in
+            harness.world.machine(Self.bastion) { $0.hangs = true }
             let one = RollCluster.Options(selection: .machine(Self.bastion))
-            _ = try await RollCluster(bench.context)("demo", options: one, yes: true) { _ in }
-            #expect(try await bench.state().machines.keys.filter { $0.contains("bastion") } == ["demo-bastion-a-2"])
-            #expect(try await bench.validate() == [:])
-            #expect(try await bench.update().plan.isEmpty)
+            _ = try await RollCluster(harness.context)("demo", options: one, yes: true) { _ in }
+            #expect(try await harness.state().machines.keys.filter { $0.contains("bastion") } == ["demo-bastion-a-2"])
+            #expect(try await harness.validate() == [:])
+            #expect(try await harness.update().plan.isEmpty)
         }
     }
 
     /// A roll failed between creating the new bastion and deleting the old one.
     @Test func olderOfTwoBastionsIsDeletedLast() async throws {
-        try await withCluster { bench in
+        try await withCluster { harness in
             let options = RollCluster.Options(selection: .machine(Self.bastion))
-            bench.world.fail { what, _ in
+            harness.world.fail { what, _ in
                 what == "deleteMachine \(Self.bastion)" ? SlipwayError(.failed, doing: "deleting", cause: "not today") : nil
             }
-            _ = try? await RollCluster(bench.context)("demo", options: options, yes: true) { _ in }
-            bench.world.fail(nil)
-            #expect(try await bench.state().machines.keys.filter { $0.contains("bastion") }.count == 2)
-            bench.world.machine(Bench.worker) { $0.services[.kubelet] = "inactive" }
-            let plan = try await bench.update().plan
+            _ = try? await RollCluster(harness.context)("demo", options: options, yes: true) { _ in }
+            harness.world.fail(nil)
+            #expect(try await harness.state().machines.keys.filter { $0.contains("bastion") }.count == 2)
+            harness.world.machine(Harness.worker) { $0.services[.kubelet] = "inactive" }
+            let plan = try await harness.update().plan
             #expect(plan.steps.last?.id == Step.id(Address(.machine, Self.bastion), .deleteMachine))
-            #expect(try await bench.validate() == [:])
+            #expect(try await harness.validate() == [:])
         }
     }
 
     @Test func bastionIsStoppedLastAndStartedFirst() async throws {
-        try await withCluster { bench in
-            bench.world.changes.clear()
-            _ = try await StopCluster(bench.context)("demo", yes: true) { _ in }
-            let stopped = bench.world.changes.all.filter { $0.hasPrefix("stopMachine") }
+        try await withCluster { harness in
+            harness.world.changes.clear()
+            _ = try await StopCluster(harness.context)("demo", yes: true) { _ in }
+            let stopped = harness.world.changes.all.filter { $0.hasPrefix("stopMachine") }
             #expect(stopped.last == "stopMachine \(Self.bastion)" && stopped.count == 3)
-            _ = try await StartCluster(bench.context)("demo", yes: true) { _ in }
-            #expect(try await bench.validate() == [:])
+            _ = try await StartCluster(harness.context)("demo", yes: true) { _ in }
+            #expect(try await harness.validate() == [:])
         }
     }
 
     @Test func lostStateIsRebuiltThroughBastion() async throws {
-        try await withCluster { bench in
-            let before = try await bench.state()
-            for file in ["state.json", "journal.jsonl"] { try FileManager.default.removeItem(atPath: "\(bench.store.root)/demo/\(file)") }
-            var context = bench.context
+        try await withCluster { harness in
+            let before = try await harness.state()
+            for file in ["state.json", "journal.jsonl"] { try FileManager.default.removeItem(atPath: "\(harness.store.root)/demo/\(file)") }
+            var context = harness.context
             context.recovery = RecoveryRequest(places: [CloudPlace(.aws)])
             // The tag holds only the fingerprint, so the bastion's host key is read again.
             #expect(try await UpdateCluster(context)("demo", yes: true) { _ in }.plan.steps.map(\.address.name) == [Self.bastion])
             #expect(
-                try await bench.state().machines.mapValues(\.self)
+                try await harness.state().machines.mapValues(\.self)
                     == before.machines.mapValues { entry in
                         var entry = entry
                         if entry.isNode { entry.hostKey = nil }
                         return entry
                     })
-            #expect(try await bench.update().plan.isEmpty)
-            #expect(try await bench.validate() == [:])
+            #expect(try await harness.update().plan.isEmpty)
+            #expect(try await harness.validate() == [:])
         }
     }
 
     @Test func removedBastionIsNoLongerUsedForLogins() async throws {
-        try await withCluster { bench in
+        try await withCluster { harness in
             // The simulator can't connect from inside the network, so this only checks that no login uses the bastion.
             let cluster = Self.spec(bastion: nil)
-            let error = await #expect(throws: (any Error).self) { _ = try await bench.update(cluster) }
+            let error = await #expect(throws: (any Error).self) { _ = try await harness.update(cluster) }
             #expect(error != nil)
-            #expect(try await bench.state().machines[Self.bastion] == nil)
-            let entry = try #require(try await bench.state().machines[Bench.worker])
-            #expect(try await bench.state().bastion(to: entry) == nil)
+            #expect(try await harness.state().machines[Self.bastion] == nil)
+            let entry = try #require(try await harness.state().machines[Harness.worker])
+            #expect(try await harness.state().bastion(to: entry) == nil)
         }
     }
 
     @Test func networkLayoutIsImmutable() async throws {
-        try await withCluster { bench in
+        try await withCluster { harness in
             let changes: [(String, (inout AWSCloudSpec) -> Void)] = [
                 ("topology", { ($0.topology, $0.bastionType) = (nil, nil) }), ("natGateways", { $0.natGateways = .one }),
                 ("subnets", { $0.subnets = ["local-a": "subnet-0a1b2c3d"] }),
@@ -191,44 +191,44 @@ import Testing
                     change(&aws)
                     cluster.spec.cloud.aws = aws
                 }
-                let error = await #expect(throws: SlipwayError.self) { _ = try await bench.update(cluster) }
+                let error = await #expect(throws: SlipwayError.self) { _ = try await harness.update(cluster) }
                 #expect(error?.code == .refused && error?.cause.contains("spec.cloud.aws.\(field) cannot be changed") == true)
             }
         }
     }
 
     @Test func bastionAuthorizesSameKeysAsNodes() async throws {
-        try await withCluster { bench in
+        try await withCluster { harness in
             func keys() -> Set<String> {
-                Set(bench.world.with { $0.machines.values.map { $0.files["/root/.ssh/authorized_keys"]?.text ?? "" } })
+                Set(harness.world.with { $0.machines.values.map { $0.files["/root/.ssh/authorized_keys"]?.text ?? "" } })
             }
             let before = keys()
             var cluster = Self.spec()
             cluster.spec.access.sshPublicKeys = [SSHKeyPair().authorizedKey(comment: "ann")]
-            _ = try await bench.update(cluster)
+            _ = try await harness.update(cluster)
             let withAnn = keys()
-            _ = try await RotateCluster(bench.context)("demo", [.loginKey], yes: true) { _ in }
+            _ = try await RotateCluster(harness.context)("demo", [.loginKey], yes: true) { _ in }
             #expect([before, withAnn, keys()].allSatisfy { $0.count == 1 } && keys() != withAnn && withAnn != before)
-            #expect(try await bench.validate() == [:])
-            #expect(try await bench.update().plan.isEmpty)
+            #expect(try await harness.validate() == [:])
+            #expect(try await harness.update().plan.isEmpty)
         }
     }
 
     @Test func deleteRemovesBastion() async throws {
-        try await withCluster { bench in
-            _ = try await bench.delete()
-            #expect(bench.world.with { $0.machines.isEmpty && $0.networks.isEmpty })
+        try await withCluster { harness in
+            _ = try await harness.delete()
+            #expect(harness.world.with { $0.machines.isEmpty && $0.networks.isEmpty })
         }
     }
 
     @Test func upgradeFindsRemovedAPIClientsThroughBastion() async throws {
-        try await withCluster { bench in
-            bench.world.network(try await bench.uid) {
+        try await withCluster { harness in
+            harness.world.network(try await harness.uid) {
                 $0.metrics = #"apiserver_requested_deprecated_apis{group="",removed_release="1.20",resource="flows",version="v1"} 1"#
             }
             let options = UpgradeCluster.Options(version: KubernetesVersion(major: 1, minor: 20, patch: 3))
             let error = try await expectError(.refused) {
-                _ = try await UpgradeCluster(bench.context)("demo", options: options, yes: false) { _ in }
+                _ = try await UpgradeCluster(harness.context)("demo", options: options, yes: false) { _ in }
             }
             #expect(error.cause.contains("v1 flows"), "\(error)")
         }

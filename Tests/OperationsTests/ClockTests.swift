@@ -38,10 +38,10 @@ import Testing
         func close() async {}
     }
 
-    private func context(_ bench: Bench, isAhead: Bool = false) -> OperationContext {
-        var context = bench.context
-        let (base, clock) = (context.infrastructure, bench.clock)
-        let hosts = MachinesWithClocks(world: bench.world, clock: clock)
+    private func context(_ harness: Harness, isAhead: Bool = false) -> OperationContext {
+        var context = harness.context
+        let (base, clock) = (context.infrastructure, harness.clock)
+        let hosts = MachinesWithClocks(world: harness.world, clock: clock)
         context.infrastructure = { place in
             var infrastructure = try base(place)
             infrastructure.hosts = hosts
@@ -58,97 +58,97 @@ import Testing
         return cluster
     }
 
-    private func withBench(_ body: (Bench) async throws -> Void) async throws {
-        try await Bench.with(world: SimulatedWorld(isIsolated: true, versions: [Self.version]), body)
+    private func withHarness(_ body: (Harness) async throws -> Void) async throws {
+        try await Harness.with(world: SimulatedWorld(isIsolated: true, versions: [Self.version]), body)
     }
 
-    private func secrets(_ bench: Bench) async throws -> ClusterSecrets {
-        try ClusterSecrets(decoding: try #require(try await bench.store.readSecrets("demo")))
+    private func secrets(_ harness: Harness) async throws -> ClusterSecrets {
+        try ClusterSecrets(decoding: try #require(try await harness.store.readSecrets("demo")))
     }
 
-    private func futureCertificates(_ bench: Bench) throws -> [String] {
-        try bench.world.with { $0.machines }.flatMap { name, machine in
+    private func futureCertificates(_ harness: Harness) throws -> [String] {
+        try harness.world.with { $0.machines }.flatMap { name, machine in
             try machine.files.filter { _, file in
-                try file.text.contains("-----BEGIN CERTIFICATE-----") && CertificateDates.notBefore(pem: file.text) > bench.clock.now
+                try file.text.contains("-----BEGIN CERTIFICATE-----") && CertificateDates.notBefore(pem: file.text) > harness.clock.now
             }.map { "\(name) \($0.key)" }
         }
     }
 
-    private func remedies(_ bench: Bench) async throws -> [String] {
-        let report = try await ValidateCluster(context(bench))("demo")
+    private func remedies(_ harness: Harness) async throws -> [String] {
+        let report = try await ValidateCluster(context(harness))("demo")
         return try #require(report.conditions.first { $0.name == "certificates" }).problems.map(\.remedy)
     }
 
-    private func expectHealthy(_ bench: Bench) async throws {
-        #expect(try futureCertificates(bench) == [])
-        #expect(try await secrets(bench).latestCAStart <= bench.clock.now)
-        #expect(try await remedies(bench) == [])
-        #expect(try await bench.validate() == [:])
+    private func expectHealthy(_ harness: Harness) async throws {
+        #expect(try futureCertificates(harness) == [])
+        #expect(try await secrets(harness).latestCAStart <= harness.clock.now)
+        #expect(try await remedies(harness) == [])
+        #expect(try await harness.validate() == [:])
     }
 
     @Test func createDeliversNothingFromTheFutureAndResumes() async throws {
-        try await withBench { bench in
+        try await withHarness { harness in
             await #expect(throws: (any Error).self) {
-                _ = try await CreateCluster(context(bench, isAhead: true))(cluster(), yes: true) { _ in }
+                _ = try await CreateCluster(context(harness, isAhead: true))(cluster(), yes: true) { _ in }
             }
-            #expect(try await secrets(bench).caStart > bench.clock.now)
-            #expect(try futureCertificates(bench) == [])
-            _ = try await CreateCluster(context(bench))(cluster(), yes: true) { _ in }
-            try await expectHealthy(bench)
+            #expect(try await secrets(harness).caStart > harness.clock.now)
+            #expect(try futureCertificates(harness) == [])
+            _ = try await CreateCluster(context(harness))(cluster(), yes: true) { _ in }
+            try await expectHealthy(harness)
         }
     }
 
     @Test func rotateRefusesBeforeItCreatesAuthorities() async throws {
-        try await withBench { bench in
-            try await bench.create(cluster())
-            let before = try await secrets(bench)
+        try await withHarness { harness in
+            try await harness.create(cluster())
+            let before = try await secrets(harness)
             let error = try await expectError(.refused) {
-                _ = try await RotateCluster(context(bench, isAhead: true))("demo", [.authorities], yes: true) { _ in }
+                _ = try await RotateCluster(context(harness, isAhead: true))("demo", [.authorities], yes: true) { _ in }
             }
             #expect(error.cause.contains("is ahead of"))
-            #expect(try await secrets(bench) == before)
+            #expect(try await secrets(harness) == before)
         }
     }
 
     @Test(arguments: 0...3) func rotationWithFutureAuthoritiesResumesFromEveryStage(stages: Int) async throws {
-        try await withBench { bench in
-            try await bench.create(cluster())
-            let old = try await secrets(bench)
-            let ahead = bench.clock.now.addingTimeInterval(Self.lead)
+        try await withHarness { harness in
+            try await harness.create(cluster())
+            let old = try await secrets(harness)
+            let ahead = harness.clock.now.addingTimeInterval(Self.lead)
             var begun = try old.introducing([.authorities], clusterName: "demo", now: ahead)
             for _ in 0..<stages { begun = begun.advanced(now: ahead) }
-            _ = try await bench.context.locked("demo", "test") { try await $0.saveSecrets(begun.encoded()) }
-            #expect(try await remedies(bench) == ["run: slipway rotate cluster demo --authorities --yes"])
-            _ = try await RotateCluster(context(bench))("demo", [], yes: true) { _ in }
-            #expect(try await secrets(bench).rotation == nil)
-            #expect(try await secrets(bench).authority(.etcd) != old.authority(.etcd))
-            try await expectHealthy(bench)
+            _ = try await harness.context.locked("demo", "test") { try await $0.saveSecrets(begun.encoded()) }
+            #expect(try await remedies(harness) == ["run: slipway rotate cluster demo --authorities --yes"])
+            _ = try await RotateCluster(context(harness))("demo", [], yes: true) { _ in }
+            #expect(try await secrets(harness).rotation == nil)
+            #expect(try await secrets(harness).authority(.etcd) != old.authority(.etcd))
+            try await expectHealthy(harness)
         }
     }
 
     /// Covers a cluster whose machines had the same wrong clock.
     @Test(arguments: [1, 3]) func rotateReplacesFutureAuthoritiesInUse(controlPlane: Int) async throws {
-        try await withBench { bench in
-            var ahead = bench.context
-            ahead.run = context(bench, isAhead: true).run
+        try await withHarness { harness in
+            var ahead = harness.context
+            ahead.run = context(harness, isAhead: true).run
             _ = try await CreateCluster(ahead)(cluster(controlPlane: controlPlane), yes: true) { _ in }
-            #expect(try await remedies(bench).first == "run: slipway rotate cluster demo --authorities --yes")
-            _ = try await RotateCluster(context(bench))("demo", [.authorities], yes: true) { _ in }
-            try await expectHealthy(bench)
+            #expect(try await remedies(harness).first == "run: slipway rotate cluster demo --authorities --yes")
+            _ = try await RotateCluster(context(harness))("demo", [.authorities], yes: true) { _ in }
+            try await expectHealthy(harness)
         }
     }
 
     @Test func updateRenewsFutureCertificate() async throws {
-        try await withBench { bench in
-            try await bench.create(cluster())
+        try await withHarness { harness in
+            try await harness.create(cluster())
             let request = CertificateRequest(name: "early", authority: .kubernetes, commonName: "early", usages: [.client])
-            let early = try await secrets(bench).issue(request, now: bench.clock.now.addingTimeInterval(Self.lead))
-            bench.world.machine(Bench.controlPlaneNode) {
+            let early = try await secrets(harness).issue(request, now: harness.clock.now.addingTimeInterval(Self.lead))
+            harness.world.machine(Harness.controlPlaneNode) {
                 $0.files["/etc/kubernetes/pki/apiserver.crt"] = SimulatedFile(early.certificatePEM)
             }
-            #expect(try await remedies(bench) == ["run: slipway update cluster demo --yes"])
-            _ = try await UpdateCluster(context(bench))("demo", yes: true) { _ in }
-            try await expectHealthy(bench)
+            #expect(try await remedies(harness) == ["run: slipway update cluster demo --yes"])
+            _ = try await UpdateCluster(context(harness))("demo", yes: true) { _ in }
+            try await expectHealthy(harness)
         }
     }
 }

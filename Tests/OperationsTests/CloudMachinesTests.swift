@@ -22,62 +22,62 @@ import Testing
 
     private static let made = CreatedCluster(spec(), provider: .aws)
 
-    private func withCluster<Result>(_ body: (Bench) async throws -> Result) async throws -> Result {
+    private func withCluster<Result>(_ body: (Harness) async throws -> Result) async throws -> Result {
         try await Self.made.copy(movesTags: true, body)
     }
 
-    private func endpoint(_ bench: Bench) async throws -> [String]? {
-        let uid = try await bench.uid
-        return bench.world.with { $0.networks[uid]?.endpointMachines }
+    private func endpoint(_ harness: Harness) async throws -> [String]? {
+        let uid = try await harness.uid
+        return harness.world.with { $0.networks[uid]?.endpointMachines }
     }
 
     private static let controlPlane = ["demo-control-plane-a-1", "demo-control-plane-a-2", "demo-control-plane-a-3"]
 
     @Test func createdClusterIsHealthyAndSecondUpdateIsEmpty() async throws {
-        try await withCluster { bench in
-            #expect(try await endpoint(bench) == Self.controlPlane)
-            #expect(try await bench.validate() == [:])
-            bench.world.changes.clear()
-            #expect(try await bench.update().plan.isEmpty)
-            #expect(bench.world.changes.all == [])
-            let secrets = try #require(try await bench.store.readSecrets("demo"))
-            for (name, entry) in try await bench.state().machines {
+        try await withCluster { harness in
+            #expect(try await endpoint(harness) == Self.controlPlane)
+            #expect(try await harness.validate() == [:])
+            harness.world.changes.clear()
+            #expect(try await harness.update().plan.isEmpty)
+            #expect(harness.world.changes.all == [])
+            let secrets = try #require(try await harness.store.readSecrets("demo"))
+            for (name, entry) in try await harness.state().machines {
                 let key = try #require(entry.hostKey)
                 #expect(entry.hostKeyFingerprint == HostKeyRenewal.fingerprint(of: key), "it is pinned")
                 #expect(entry.hostKeyFingerprint != (try ClusterSecrets(decoding: secrets).hostKey(for: name).fingerprint))
-                #expect(bench.world.with { $0.machines[name]?.record.tags[Tag.hostKey] } == entry.hostKeyFingerprint)
-                #expect(entry.accessAddress != nil && entry.accessAddress == bench.world.with { $0.machines[name]?.record.accessAddress })
-                let login = try await AdminAccess(bench.context).login("demo", machine: name)
+                #expect(harness.world.with { $0.machines[name]?.record.tags[Tag.hostKey] } == entry.hostKeyFingerprint)
+                #expect(entry.accessAddress != nil && entry.accessAddress == harness.world.with { $0.machines[name]?.record.accessAddress })
+                let login = try await AdminAccess(harness.context).login("demo", machine: name)
                 #expect(login.last?.line == "\(try #require(entry.accessAddress)) \(key)")
             }
         }
     }
 
     @Test func usersGetExternalAPIAddress() async throws {
-        try await withCluster { bench in
-            let network = try #require(try await bench.state().network)
+        try await withCluster { harness in
+            let network = try #require(try await harness.state().network)
             let access = try #require(network.accessAddress)
             #expect(access != network.apiAddress)
-            #expect(try await AdminAccess(bench.context).kubeconfig("demo", ttl: .seconds(3600)).url == "https://\(access):6443")
-            #expect(try await Inspect(bench.context).cluster("demo").api == "https://\(access):6443")
+            #expect(try await AdminAccess(harness.context).kubeconfig("demo", ttl: .seconds(3600)).url == "https://\(access):6443")
+            #expect(try await Inspect(harness.context).cluster("demo").api == "https://\(access):6443")
         }
     }
 
     @Test func customDNSNameReachesCertificatesAndKubeconfig() async throws {
-        try await withCluster { bench in
+        try await withCluster { harness in
             var spec = Self.spec()
-            spec.spec.kubernetesVersion = try await bench.state().desired.spec.kubernetesVersion
+            spec.spec.kubernetesVersion = try await harness.state().desired.spec.kubernetesVersion
             spec.spec.cloud.aws?.dnsName = "api.demo.example.com"
-            let plan = try await bench.update(spec).plan
+            let plan = try await harness.update(spec).plan
             #expect(plan.steps.filter { $0.action.name == .installContent }.map(\.address.name).sorted() == Self.controlPlane)
             #expect(!plan.steps.contains { $0.action.name == .createMachine })
             let url = "https://api.demo.example.com:6443"
-            #expect(try await AdminAccess(bench.context).kubeconfig("demo", ttl: .seconds(3600)).url == url)
-            #expect(try await Inspect(bench.context).cluster("demo").api == url)
-            #expect(try await bench.update().plan.isEmpty)
-            #expect(try await bench.validate() == [:])
+            #expect(try await AdminAccess(harness.context).kubeconfig("demo", ttl: .seconds(3600)).url == url)
+            #expect(try await Inspect(harness.context).cluster("demo").api == url)
+            #expect(try await harness.update().plan.isEmpty)
+            #expect(try await harness.validate() == [:])
             spec.spec.cloud.aws?.hostedZone = "Z1"
-            let moved = await #expect(throws: SlipwayError.self) { try await bench.update(spec) }
+            let moved = await #expect(throws: SlipwayError.self) { try await harness.update(spec) }
             #expect(moved?.code == .refused && moved?.cause.contains("spec.cloud.aws.hostedZone cannot be changed") == true)
         }
     }
@@ -85,38 +85,38 @@ import Testing
     // MARK: Addresses that change
 
     @Test func externallyRestartedMachineIsReachedAtNewAddress() async throws {
-        try await withCluster { bench in
-            let identity = try await bench.state().identity
-            for name in [Bench.worker, Bench.controlPlaneNode] {
-                let before = try #require(try await bench.state().machines[name]?.accessAddress)
-                try await bench.world.stopMachine(identity, name: name)
-                let now = try #require(try await bench.world.startMachine(identity, name: name).accessAddress)
+        try await withCluster { harness in
+            let identity = try await harness.state().identity
+            for name in [Harness.worker, Harness.controlPlaneNode] {
+                let before = try #require(try await harness.state().machines[name]?.accessAddress)
+                try await harness.world.stopMachine(identity, name: name)
+                let now = try #require(try await harness.world.startMachine(identity, name: name).accessAddress)
                 #expect(now != before)
-                #expect(try await bench.validate() == [:])
-                #expect(try await bench.update().plan.isEmpty, "a new address alone needs no change")
-                let shown = try await Inspect(bench.context).machines("demo").first { $0.name == name }
+                #expect(try await harness.validate() == [:])
+                #expect(try await harness.update().plan.isEmpty, "a new address alone needs no change")
+                let shown = try await Inspect(harness.context).machines("demo").first { $0.name == name }
                 #expect(shown?.accessAddress == "\(now)")
-                #expect(try await AdminAccess(bench.context).login("demo", machine: name).last?.endpoint.address == now)
-                #expect(try await bench.state().machines[name]?.accessAddress == before, "nothing was done, and nothing is written")
+                #expect(try await AdminAccess(harness.context).login("demo", machine: name).last?.endpoint.address == now)
+                #expect(try await harness.state().machines[name]?.accessAddress == before, "nothing was done, and nothing is written")
                 // The next run that has work to do records and uses the new address.
-                bench.world.machine(name) { $0.services[.kubelet] = "inactive" }
-                #expect(!(try await bench.update().plan.isEmpty))
-                #expect(try await bench.state().machines[name]?.accessAddress == now)
-                #expect(try await bench.validate() == [:])
+                harness.world.machine(name) { $0.services[.kubelet] = "inactive" }
+                #expect(!(try await harness.update().plan.isEmpty))
+                #expect(try await harness.state().machines[name]?.accessAddress == now)
+                #expect(try await harness.validate() == [:])
             }
         }
     }
 
     @Test func stopAndStartChangeOnlyExternalAddresses() async throws {
-        try await withCluster { bench in
-            let before = try await bench.state()
-            bench.world.changes.clear()
-            _ = try await StopCluster(bench.context)("demo", yes: true) { _ in }
-            #expect(bench.world.changes.all("leaveEndpoint").isEmpty, "no node takes over, and deregistering takes minutes")
-            _ = try await StartCluster(bench.context)("demo", yes: true) { _ in }
-            #expect(try await endpoint(bench) == Self.controlPlane)
-            #expect(try await bench.validate() == [:])
-            let after = try await bench.state()
+        try await withCluster { harness in
+            let before = try await harness.state()
+            harness.world.changes.clear()
+            _ = try await StopCluster(harness.context)("demo", yes: true) { _ in }
+            #expect(harness.world.changes.all("leaveEndpoint").isEmpty, "no node takes over, and deregistering takes minutes")
+            _ = try await StartCluster(harness.context)("demo", yes: true) { _ in }
+            #expect(try await endpoint(harness) == Self.controlPlane)
+            #expect(try await harness.validate() == [:])
+            let after = try await harness.state()
             for (name, entry) in after.machines {
                 #expect(entry.accessAddress != before.machines[name]?.accessAddress && entry.address == before.machines[name]?.address)
                 #expect(entry.hostKey == before.machines[name]?.hostKey)
@@ -128,60 +128,60 @@ import Testing
 
     /// No other node could take the traffic, and deregistering takes minutes.
     @Test func onlyControlPlaneNodeStaysInEndpointDuringResize() async throws {
-        try await withCluster { bench in
+        try await withCluster { harness in
             var spec = Self.spec(controlPlane: 1)
-            _ = try await bench.update(spec)
-            bench.world.changes.clear()
+            _ = try await harness.update(spec)
+            harness.world.changes.clear()
             spec.spec.controlPlane.instanceType = "local.medium"
             spec.spec.controlPlane.update = ControlPlaneUpdateSpec(strategy: .inPlace)
-            _ = try await RollCluster(bench.context)("demo", spec: spec, yes: true) { _ in }
-            #expect(bench.world.changes.all("resizeMachine").count == 1 && bench.world.changes.all("leaveEndpoint").isEmpty)
-            #expect(try await bench.validate() == [:])
+            _ = try await RollCluster(harness.context)("demo", spec: spec, yes: true) { _ in }
+            #expect(harness.world.changes.all("resizeMachine").count == 1 && harness.world.changes.all("leaveEndpoint").isEmpty)
+            #expect(try await harness.validate() == [:])
         }
     }
 
     @Test func deregisteredControlPlaneNodesRejoinEndpoint() async throws {
-        try await withCluster { bench in
-            let uid = try await bench.uid
-            bench.world.network(uid) { $0.endpointMachines = [Self.controlPlane[0]] }
-            let problems = try await bench.validate()
+        try await withCluster { harness in
+            let uid = try await harness.uid
+            harness.world.network(uid) { $0.endpointMachines = [Self.controlPlane[0]] }
+            let problems = try await harness.validate()
             #expect(
                 problems["services"]
                     == Self.controlPlane.dropFirst().map {
                         "service/\($0)/slipway-api-address: the API endpoint does not route to it"
                     })
-            bench.world.changes.clear()
-            let plan = try await bench.update().plan
+            harness.world.changes.clear()
+            let plan = try await harness.update().plan
             #expect(
                 plan.steps.filter { $0.action.name == .startServices }.map(\.action) == [
                     .machine(.startServices(services: [.apiAddress])), .machine(.startServices(services: [.apiAddress])),
                 ])
-            #expect(Set(bench.world.changes.all("joinEndpoint")) == Set(Self.controlPlane.dropFirst().map { "joinEndpoint \($0)" }))
-            #expect(try await endpoint(bench) == Self.controlPlane)
-            #expect(try await bench.validate() == [:])
+            #expect(Set(harness.world.changes.all("joinEndpoint")) == Set(Self.controlPlane.dropFirst().map { "joinEndpoint \($0)" }))
+            #expect(try await endpoint(harness) == Self.controlPlane)
+            #expect(try await harness.validate() == [:])
         }
     }
 
     @Test func emptyEndpointMakesAPIUnreachable() async throws {
-        try await withCluster { bench in
-            bench.world.network(try await bench.uid) { $0.endpointMachines = [] }
-            #expect(try await bench.validate()["api"]?.first?.contains("the API is not reachable") == true)
-            _ = try await bench.update()
-            #expect(try await bench.validate() == [:])
+        try await withCluster { harness in
+            harness.world.network(try await harness.uid) { $0.endpointMachines = [] }
+            #expect(try await harness.validate()["api"]?.first?.contains("the API is not reachable") == true)
+            _ = try await harness.update()
+            #expect(try await harness.validate() == [:])
         }
     }
 
     @Test func controlPlaneNodeLeavesEndpointBeforeDeletion() async throws {
-        try await withCluster { bench in
-            bench.world.changes.clear()
-            _ = try await bench.update(Self.spec(controlPlane: 1))
-            #expect(try await endpoint(bench)?.count == 1)
-            for name in Self.controlPlane where try await bench.state().machines[name] == nil {
-                let changes = bench.world.changes.all
+        try await withCluster { harness in
+            harness.world.changes.clear()
+            _ = try await harness.update(Self.spec(controlPlane: 1))
+            #expect(try await endpoint(harness)?.count == 1)
+            for name in Self.controlPlane where try await harness.state().machines[name] == nil {
+                let changes = harness.world.changes.all
                 let left = try #require(changes.firstIndex(of: "leaveEndpoint \(name)"))
                 #expect(left < (try #require(changes.firstIndex(of: "deleteMachine \(name)"))))
             }
-            #expect(try await bench.validate() == [:])
+            #expect(try await harness.validate() == [:])
         }
     }
 
@@ -195,28 +195,28 @@ import Testing
     }
 
     /// Returns the endpoint leaves, service restarts and endpoint joins in the order they happened.
-    private func turns(_ bench: Bench) -> [String] {
-        bench.world.changes.all.compactMap { change -> String? in
+    private func turns(_ harness: Harness) -> [String] {
+        harness.world.changes.all.compactMap { change -> String? in
             if change.contains("try-restart") { return String(change.prefix { $0 != ":" }) }
             return change.hasPrefix("leaveEndpoint") || change.hasPrefix("joinEndpoint") ? change : nil
         }
     }
 
     @Test func eachAPIServerRestartsOutsideOfTheEndpoint() async throws {
-        try await withCluster { bench in
-            bench.world.changes.clear()
-            try await bench.update(Self.restarting())
+        try await withCluster { harness in
+            harness.world.changes.clear()
+            try await harness.update(Self.restarting())
             let expected: [String] = Self.controlPlane.flatMap { ["leaveEndpoint \($0)", "run on \($0)", "joinEndpoint \($0)"] }
-            #expect(turns(bench) == expected)
+            #expect(turns(harness) == expected)
         }
     }
 
     @Test func onlyAPIServerRestartsInsideEndpoint() async throws {
-        try await withCluster { bench in
-            try await bench.update(Self.spec(controlPlane: 1))
-            bench.world.changes.clear()
-            try await bench.update(Self.restarting(controlPlane: 1))
-            let seen = turns(bench)
+        try await withCluster { harness in
+            try await harness.update(Self.spec(controlPlane: 1))
+            harness.world.changes.clear()
+            try await harness.update(Self.restarting(controlPlane: 1))
+            let seen = turns(harness)
             #expect(seen.count == 1 && seen.first?.hasPrefix("run on") == true, "\(seen)")
         }
     }
@@ -224,29 +224,29 @@ import Testing
     /// A failing join leaves the same state as a kill just before or after the restart.
     @Test(arguments: [["try-restart"], ["try-restart", "joinEndpoint"], ["joinEndpoint"]])
     func nextUpdateFinishesInterruptedRestart(_ failing: [String]) async throws {
-        try await withCluster { bench in
-            bench.world.fail { change, _ in
+        try await withCluster { harness in
+            harness.world.fail { change, _ in
                 guard failing.contains(where: { change.contains($0) }) else { return nil }
                 return SlipwayError(.failed, doing: "testing", cause: "interrupted")
             }
-            await #expect(throws: RunFailure.self) { try await bench.update(Self.restarting()) }
+            await #expect(throws: RunFailure.self) { try await harness.update(Self.restarting()) }
             let left: [String] = failing.contains("joinEndpoint") ? Array(Self.controlPlane.dropFirst()) : Self.controlPlane
-            #expect(try await endpoint(bench) == left)
-            bench.world.fail(nil)
-            try await bench.update(Self.restarting())
-            #expect(try await endpoint(bench) == Self.controlPlane)
-            #expect(try await bench.update().plan.isEmpty)
+            #expect(try await endpoint(harness) == left)
+            harness.world.fail(nil)
+            try await harness.update(Self.restarting())
+            #expect(try await endpoint(harness) == Self.controlPlane)
+            #expect(try await harness.update().plan.isEmpty)
         }
     }
 
     @Test func failedRejoinKeepsOtherAPIServersInEndpoint() async throws {
-        try await withCluster { bench in
-            bench.world.fail { change, _ in
+        try await withCluster { harness in
+            harness.world.fail { change, _ in
                 guard change.contains("try-restart") || change.hasPrefix("joinEndpoint") else { return nil }
                 return SlipwayError(.failed, doing: "testing", cause: "the connection is down", retry: .transient)
             }
-            await #expect(throws: RunFailure.self) { try await bench.update(Self.restarting()) }
-            let inside = try await endpoint(bench)
+            await #expect(throws: RunFailure.self) { try await harness.update(Self.restarting()) }
+            let inside = try await endpoint(harness)
             #expect(inside == Array(Self.controlPlane.dropFirst()))
         }
     }
@@ -254,43 +254,43 @@ import Testing
     // MARK: Lost state
 
     @Test func lostStateIsRebuiltAndHostKeysAreFetchedAtLogin() async throws {
-        try await withCluster { bench in
-            let before = try await bench.state()
-            for file in ["state.json", "journal.jsonl"] { try FileManager.default.removeItem(atPath: "\(bench.store.root)/demo/\(file)") }
-            var context = bench.context
+        try await withCluster { harness in
+            let before = try await harness.state()
+            for file in ["state.json", "journal.jsonl"] { try FileManager.default.removeItem(atPath: "\(harness.store.root)/demo/\(file)") }
+            var context = harness.context
             context.recovery = RecoveryRequest(places: [CloudPlace(.aws)])
             #expect(try await UpdateCluster(context)("demo", yes: true) { _ in }.plan.isEmpty)
-            let after = try await bench.state()
+            let after = try await harness.state()
             #expect(after.network == before.network)
             for (name, entry) in before.machines {
                 let rebuilt = try #require(after.machines[name])
                 #expect(rebuilt.accessAddress == entry.accessAddress && rebuilt.hostKeyFingerprint == entry.hostKeyFingerprint)
                 #expect(rebuilt.hostKey == nil, "the tag holds only the fingerprint")
-                let login = try await AdminAccess(bench.context).login("demo", machine: name)
+                let login = try await AdminAccess(harness.context).login("demo", machine: name)
                 #expect(login.last?.line == "\(try #require(entry.accessAddress)) \(try #require(entry.hostKey))")
             }
-            #expect(try await bench.validate() == [:])
+            #expect(try await harness.validate() == [:])
         }
     }
 
     /// Only a change to the spec's text counts. A pattern that later resolves to a newer image replaces no machine.
     @Test func imageChangeReplacesMachinesAndIsTagged() async throws {
-        try await withCluster { bench in
-            let before = try await bench.state().machines
+        try await withCluster { harness in
+            let before = try await harness.state().machines
             #expect(before.values.allSatisfy { $0.make == MachineMake(image: nil, volumeSize: SpecDefaults.volumeSize) })
-            var cluster = try await bench.state().desired
+            var cluster = try await harness.state().desired
             cluster.spec.cloud.aws?.image = AWSImage("136693071363/debian-12-amd64-*")
             cluster.spec.cloud.aws?.volumeSize = 40
-            #expect(try await bench.update(cluster).plan.newMachines.isEmpty)
-            _ = try await RollCluster(bench.context)("demo", yes: true) { _ in }
-            let after = try await bench.state().machines
+            #expect(try await harness.update(cluster).plan.newMachines.isEmpty)
+            _ = try await RollCluster(harness.context)("demo", yes: true) { _ in }
+            let after = try await harness.state().machines
             #expect(after.count == before.count && Set(after.keys).isDisjoint(with: before.keys))
             let make = MachineMake(image: "136693071363/debian-12-amd64-*", volumeSize: 40)
             for (name, entry) in after {
                 #expect(entry.make == make)
-                #expect(bench.world.with { $0.machines[name]?.record.tags }?.filter { make.tags[$0.key] != nil } == make.tags)
+                #expect(harness.world.with { $0.machines[name]?.record.tags }?.filter { make.tags[$0.key] != nil } == make.tags)
             }
-            #expect(try await bench.validate() == [:])
+            #expect(try await harness.validate() == [:])
         }
     }
 
@@ -304,17 +304,17 @@ import Testing
 
     @Test func lostSecretsAreRecoveredFromNodesWithOwnHostKeys() async throws {
         let key = SSHKeyPair()
-        try await Bench.with(world: SimulatedWorld(provider: .aws, isIsolated: true)) { bench in
+        try await Harness.with(world: SimulatedWorld(provider: .aws, isIsolated: true)) { harness in
             var cluster = Self.spec(controlPlane: 1)
             cluster.spec.access.sshPublicKeys = [key.authorizedKey(comment: "ann")]
-            _ = try await bench.create(cluster)
-            let secrets = try await bench.store.readSecrets("demo")
-            try FileManager.default.removeItem(atPath: bench.store.root)
-            try FileManager.default.removeItem(atPath: bench.store.key.keyFile.path)
-            var context = bench.context
+            _ = try await harness.create(cluster)
+            let secrets = try await harness.store.readSecrets("demo")
+            try FileManager.default.removeItem(atPath: harness.store.root)
+            try FileManager.default.removeItem(atPath: harness.store.key.keyFile.path)
+            var context = harness.context
             context.recovery = RecoveryRequest(sshKey: key.privateKeyFile, places: [CloudPlace(.aws)])
             #expect(try await UpdateCluster(context)("demo", yes: true) { _ in }.plan.isEmpty)
-            #expect(try await bench.store.readSecrets("demo") == secrets)
+            #expect(try await harness.store.readSecrets("demo") == secrets)
         }
     }
 }

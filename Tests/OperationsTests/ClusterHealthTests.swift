@@ -16,29 +16,29 @@ import Testing
     private static let webhookDown = #"Internal error occurred: failed calling webhook "policy.example.com": connection refused"#
 
     @Test(arguments: [
-        (SimulatedWorld.HiddenFault.frozenScheduler, Bench.controlPlaneNode, "controllers"), (.unreachablePods, Bench.worker, "traffic"),
-        (.noServiceRules, Bench.worker, "traffic"), (.closedKubeletPort, Bench.worker, "traffic"),
+        (SimulatedWorld.HiddenFault.frozenScheduler, Harness.controlPlaneNode, "controllers"), (.unreachablePods, Harness.worker, "traffic"),
+        (.noServiceRules, Harness.worker, "traffic"), (.closedKubeletPort, Harness.worker, "traffic"),
     ])
     func hiddenFaultIsFoundWithoutChangingAnything(fault: SimulatedWorld.HiddenFault, machine: String, condition: String) async throws {
-        try await Bench.withCluster { bench in
-            bench.world.machine(machine) { $0.faults = [fault] }
-            bench.world.changes.clear()
-            let failed = try await bench.validate()
+        try await Harness.withCluster { harness in
+            harness.world.machine(machine) { $0.faults = [fault] }
+            harness.world.changes.clear()
+            let failed = try await harness.validate()
             #expect(Array(failed.keys) == [condition] && failed[condition]?.count == 1, "\(failed)")
             #expect(failed[condition]?.first?.contains(machine) == true)
-            #expect(bench.world.changes.all.isEmpty)
+            #expect(harness.world.changes.all.isEmpty)
         }
     }
 
     @Test func onlyWebhooksThatFailClosedNeedPods() async throws {
-        try await Bench.withCluster { bench in
+        try await Harness.withCluster { harness in
             func webhook(_ name: JSONValue, policy: JSONValue) -> JSONValue {
                 [
                     "name": name, "failurePolicy": policy, "rules": [[:]],
                     "clientConfig": ["service": ["namespace": "default", "name": name]],
                 ]
             }
-            bench.world.network(try await bench.uid) { network in
+            harness.world.network(try await harness.uid) { network in
                 network.objects["Service/default/alive"] = [:]
                 network.objects["MutatingWebhookConfiguration/mesh"] = [
                     "metadata": ["name": "mesh"],
@@ -46,7 +46,7 @@ import Testing
                 ]
             }
             #expect(
-                try await bench.validate() == [
+                try await harness.validate() == [
                     "extensions": ["cluster/demo: the webhook dead refuses all requests: its Service default/dead has no ready pod"]
                 ])
         }
@@ -54,37 +54,37 @@ import Testing
 
     // MARK: Warnings
 
-    private func warnings(_ bench: Bench, spec: Cluster? = nil) async throws -> [String] {
-        let report = try await ValidateCluster(bench.context)("demo", spec: spec)
+    private func warnings(_ harness: Harness, spec: Cluster? = nil) async throws -> [String] {
+        let report = try await ValidateCluster(harness.context)("demo", spec: spec)
         #expect(report.isHealthy, "\(report)")
         return report.warnings.filter { !["single-zone", "release"].contains($0.name) }.map { "\($0.name): \($0.cause)" }
     }
 
     @Test func warningsOnlyFailAStrictCheck() async throws {
-        try await Bench.withCluster { bench in
-            let report = try await ValidateCluster(bench.context)("demo")
+        try await Harness.withCluster { harness in
+            let report = try await ValidateCluster(harness.context)("demo")
             #expect(report.isHealthy && report.warnings.map(\.name) == ["single-zone", "release"])
-            let strict = try await ValidateCluster(bench.context, isStrict: true)("demo")
+            let strict = try await ValidateCluster(harness.context, isStrict: true)("demo")
             #expect(!strict.isHealthy && strict.conditions.filter { !$0.passed }.map(\.name) == ["warnings"])
         }
     }
 
     @Test func outdatedMachinesAndRemovedPoolsArePending() async throws {
-        try await Bench.withCluster { bench in
+        try await Harness.withCluster { harness in
             var spec = Fixtures.cluster()
             spec.spec.pools[0].instanceType = "local.medium"
-            #expect(try await warnings(bench, spec: spec).first?.hasPrefix("pending-roll: pool nodes has 1 outdated machine") == true)
+            #expect(try await warnings(harness, spec: spec).first?.hasPrefix("pending-roll: pool nodes has 1 outdated machine") == true)
             spec.spec.pools = []
-            let report = try await ValidateCluster(bench.context)("demo", spec: spec)
+            let report = try await ValidateCluster(harness.context)("demo", spec: spec)
             #expect(report.warnings.contains { $0.cause == "pool nodes isn't in the spec, but still has 1 machine" })
         }
     }
 
     @Test func interruptedRotationIsReportedUntilFinished() async throws {
-        try await Bench.withCluster { bench in
-            bench.events.watch { if $0.kind == .runFinished { bench.interrupt.request() } }
-            _ = try? await RotateCluster(bench.context)("demo", [.encryptionKey], yes: true) { _ in }
-            let later = bench.other(store: "state")
+        try await Harness.withCluster { harness in
+            harness.events.watch { if $0.kind == .runFinished { harness.interrupt.request() } }
+            _ = try? await RotateCluster(harness.context)("demo", [.encryptionKey], yes: true) { _ in }
+            let later = harness.other(store: "state")
             try await later.update()
             #expect(try await warnings(later) == ["unfinished: a rotation didn't finish, so the old keys are still valid"])
             _ = try await RotateCluster(later.context)("demo", [], yes: true) { _ in }
@@ -93,38 +93,38 @@ import Testing
     }
 
     @Test func blockingBudgetWarningNamesAffectedMachine() async throws {
-        try await Bench.withCluster { bench in
-            bench.world.network(try await bench.uid) { network in
+        try await Harness.withCluster { harness in
+            harness.world.network(try await harness.uid) { network in
                 network.deploy("database", replicas: 1, minAvailable: 1)
                 network.deploy("web", replicas: 2, minAvailable: 1)
             }
             #expect(
-                try await warnings(bench) == [
-                    "budget: the PodDisruptionBudget default/database allows no eviction, so the next rolling update will stop at \(Bench.worker)"
+                try await warnings(harness) == [
+                    "budget: the PodDisruptionBudget default/database allows no eviction, so the next rolling update will stop at \(Harness.worker)"
                 ])
         }
     }
 
     @Test func admissionPolicyAndPendingLoadBalancerAreWarnings() async throws {
-        try await Bench.withCluster { bench in
-            bench.world.network(try await bench.uid) { network in
+        try await Harness.withCluster { harness in
+            harness.world.network(try await harness.uid) { network in
                 network.podRefusal = #"admission webhook "labels" denied the request: team is missing"#
                 network.objects["Service/shop/web"] = ["metadata": ["namespace": "shop", "name": "web"], "spec": ["type": "LoadBalancer"]]
             }
-            #expect(try await warnings(bench).map { $0.prefix { $0 != ":" } } == ["pending", "admission"])
+            #expect(try await warnings(harness).map { $0.prefix { $0 != ":" } } == ["pending", "admission"])
         }
     }
 
     @Test func oldBackupIsAWarning() async throws {
-        try await Bench.withCluster { bench in
-            let state = try await bench.state()
+        try await Harness.withCluster { harness in
+            let state = try await harness.state()
             func names(ageInDays: Double) -> [String] {
                 var history = HealthWarnings.History()
-                history.lastBackup = bench.clock.now - ageInDays * 86_400
+                history.lastBackup = harness.clock.now - ageInDays * 86_400
                 return HealthWarnings(
                     desired: state.desired, state: state,
                     observation: Observation(cloud: CloudObservation(network: nil, machines: [], routes: [:])),
-                    probes: Probes(), history: history, now: bench.clock.now
+                    probes: Probes(), history: history, now: harness.clock.now
                 ).all.map(\.name)
             }
             #expect(!names(ageInDays: 6).contains("backup") && names(ageInDays: 8).contains("backup"))
@@ -132,9 +132,9 @@ import Testing
     }
 
     @Test func remedyIsToWaitWhileCommandRuns() async throws {
-        try await Bench.withCluster { bench in
-            bench.world.network(try await bench.uid) { $0.nodes[1].unschedulable = true }
-            let report = try await bench.context.locked("demo", "rolling-update") { _ in try await ValidateCluster(bench.context)("demo") }
+        try await Harness.withCluster { harness in
+            harness.world.network(try await harness.uid) { $0.nodes[1].unschedulable = true }
+            let report = try await harness.context.locked("demo", "rolling-update") { _ in try await ValidateCluster(harness.context)("demo") }
             #expect(report.warnings.first?.cause.hasPrefix("'rolling-update cluster demo' is running") == true)
             #expect(report.conditions.flatMap(\.problems).map(\.remedy).map { $0.hasSuffix("--wait 10m") } == [true])
         }
@@ -143,17 +143,17 @@ import Testing
     // MARK: Rounds
 
     @Test func failureResetsPassCount() async throws {
-        try await Bench.withCluster { bench in
+        try await Harness.withCluster { harness in
             let log = CallLog()
-            let report = try await ValidateCluster(bench.context).waiting(
+            let report = try await ValidateCluster(harness.context).waiting(
                 "demo", timeout: .seconds(600), count: 3,
                 passed: { round in
                     log.add("\(round)")
-                    if log.all.count == 2 { bench.world.machine(Bench.worker) { $0.faults = [.noServiceRules] } }
+                    if log.all.count == 2 { harness.world.machine(Harness.worker) { $0.faults = [.noServiceRules] } }
                 },
                 changed: { _ in
                     log.add("failed")
-                    bench.world.machine(Bench.worker) { $0.faults = nil }
+                    harness.world.machine(Harness.worker) { $0.faults = nil }
                 })
             #expect(report.isHealthy && log.all == ["1", "2", "failed", "1", "2"])
         }
@@ -161,73 +161,73 @@ import Testing
 
     // MARK: Deep check
 
-    private func testObjects(_ bench: Bench) -> [String] {
-        bench.world.with { $0.networks.values.flatMap(\.objects.keys) }.filter { $0.contains("slipway-validate") }
+    private func testObjects(_ harness: Harness) -> [String] {
+        harness.world.with { $0.networks.values.flatMap(\.objects.keys) }.filter { $0.contains("slipway-validate") }
     }
 
     @Test(arguments: [("Delete", true), ("Retain", false)])
     func deepCheckDeletesItsObjectsAndLeavesNoVolume(policy: String, claims: Bool) async throws {
-        try await Bench.withCluster { bench in
-            bench.world.network(try await bench.uid) {
+        try await Harness.withCluster { harness in
+            harness.world.network(try await harness.uid) {
                 $0.objects["StorageClass/fast"] = [
                     "metadata": ["annotations": ["storageclass.kubernetes.io/is-default-class": "true"]], "reclaimPolicy": .string(policy),
                 ]
             }
-            let report = try await ValidateCluster(bench.context, isDeep: true)("demo")
+            let report = try await ValidateCluster(harness.context, isDeep: true)("demo")
             #expect(report.isHealthy && report.conditions.last?.name == "deep", "\(report)")
-            #expect(bench.world.changes.all("api apply PersistentVolumeClaim").isEmpty != claims)
-            #expect(testObjects(bench) == [])
+            #expect(harness.world.changes.all("api apply PersistentVolumeClaim").isEmpty != claims)
+            #expect(testObjects(harness) == [])
         }
     }
 
     @Test func deepCheckFindsPoolThatStartsNoPod() async throws {
-        try await Bench.withCluster { bench in
-            let state = try await bench.state()
-            bench.world.network(state.uid) { $0.nodes[1].unschedulable = true }
+        try await Harness.withCluster { harness in
+            let state = try await harness.state()
+            harness.world.network(state.uid) { $0.nodes[1].unschedulable = true }
             let clients = ClusterClients(
-                try bench.context.infrastructure(state.place), secrets: try await bench.store.readSecrets("demo"), run: bench.clock.context)
-            let check = DeepCheck(clients: clients, access: try await clients.api.access(state), state: state, run: bench.clock.context)
+                try harness.context.infrastructure(state.place), secrets: try await harness.store.readSecrets("demo"), run: harness.clock.context)
+            let check = DeepCheck(clients: clients, access: try await clients.api.access(state), state: state, run: harness.clock.context)
             #expect(try await check.conditions().flatMap(\.problems).map(\.cause) == ["a test pod in pool nodes didn't start"])
-            #expect(testObjects(bench) == [])
+            #expect(testObjects(harness) == [])
         }
     }
 
     // MARK: Rolling updates
 
-    private func roll(_ bench: Bench, workers: Int = 1, drain: DrainOverrides = DrainOverrides()) async throws {
+    private func roll(_ harness: Harness, workers: Int = 1, drain: DrainOverrides = DrainOverrides()) async throws {
         var spec = Fixtures.cluster(workers: workers)
         spec.spec.pools[0].instanceType = "local.medium"
-        _ = try await RollCluster(bench.context)("demo", spec: spec, options: .init(drain: drain), yes: true) { _ in }
+        _ = try await RollCluster(harness.context)("demo", spec: spec, options: .init(drain: drain), yes: true) { _ in }
     }
 
-    private func expectStop(_ bench: Bench, workers: Int = 1, keeping machine: String, because cause: String) async throws {
-        let error = await #expect(throws: (any Error).self) { try await roll(bench, workers: workers) }
+    private func expectStop(_ harness: Harness, workers: Int = 1, keeping machine: String, because cause: String) async throws {
+        let error = await #expect(throws: (any Error).self) { try await roll(harness, workers: workers) }
         #expect(String(describing: error).contains(cause), "\(String(describing: error))")
-        let pods = bench.world.with { $0.networks.values.flatMap(\.pods) }
+        let pods = harness.world.with { $0.networks.values.flatMap(\.pods) }
         #expect(pods.contains { $0.node == machine && $0.isReady })
     }
 
     @Test(arguments: [true, false]) func rollEvictsNoPodThatCannotBeRescheduled(isSchedulerFrozen: Bool) async throws {
-        try await Bench.withCluster { bench in
+        try await Harness.withCluster { harness in
             if isSchedulerFrozen {
-                bench.world.machine(Bench.controlPlaneNode) { $0.faults = [.frozenScheduler] }
+                harness.world.machine(Harness.controlPlaneNode) { $0.faults = [.frozenScheduler] }
             } else {
-                bench.world.network(try await bench.uid) { $0.podRefusal = Self.webhookDown }
+                harness.world.network(try await harness.uid) { $0.podRefusal = Self.webhookDown }
             }
-            try await expectStop(bench, keeping: Bench.worker, because: isSchedulerFrozen ? "kube-scheduler" : "no pod can be created")
+            try await expectStop(harness, keeping: Harness.worker, because: isSchedulerFrozen ? "kube-scheduler" : "no pod can be created")
             var forced = DrainOverrides()
             forced.isForced = true
-            try await roll(bench, drain: forced)
-            #expect(try await bench.state().machines[Bench.worker] == nil)
+            try await roll(harness, drain: forced)
+            #expect(try await harness.state().machines[Harness.worker] == nil)
         }
     }
 
     @Test func schedulerWithoutPermissionsFailsValidationAndStopsARoll() async throws {
-        try await Bench.withCluster { bench in
-            bench.world.network(try await bench.uid) { $0.unauthorizedUsers = ["system:kube-scheduler"] }
+        try await Harness.withCluster { harness in
+            harness.world.network(try await harness.uid) { $0.unauthorizedUsers = ["system:kube-scheduler"] }
             let cause = "kube-scheduler has lost its permissions, so no pod gets a node: system:kube-scheduler may not watch pods"
-            #expect(try await bench.validate() == ["controllers": ["cluster/demo: \(cause)"]])
-            try await expectStop(bench, keeping: Bench.worker, because: cause)
+            #expect(try await harness.validate() == ["controllers": ["cluster/demo: \(cause)"]])
+            try await expectStop(harness, keeping: Harness.worker, because: cause)
         }
     }
 
@@ -236,24 +236,24 @@ import Testing
     /// The plan validates only the first replacement, so the fault goes on the second one.
     @Test(arguments: [SimulatedWorld.HiddenFault.unreachablePods, .noServiceRules, .closedKubeletPort])
     func rollKeepsMachineWhoseReplacementIsBroken(fault: SimulatedWorld.HiddenFault) async throws {
-        try await Self.two.copy { bench in
+        try await Self.two.copy { harness in
             let successor = "demo-nodes-a-4"
-            bench.events.watch { _ in bench.world.with { $0.machines[successor]?.faults = [fault] } }
-            try await expectStop(bench, workers: 2, keeping: "demo-nodes-a-2", because: "node/\(successor)")
+            harness.events.watch { _ in harness.world.with { $0.machines[successor]?.faults = [fault] } }
+            try await expectStop(harness, workers: 2, keeping: "demo-nodes-a-2", because: "node/\(successor)")
         }
     }
 
     @Test func rollWaitsForDaemonSetThatWasReadyOnOldMachine() async throws {
-        try await Bench.withCluster { bench in
+        try await Harness.withCluster { harness in
             func pod(on node: String, isReady: Bool) -> PodObservation {
                 PodObservation(
                     namespace: "ingress", name: "proxy-\(node)", uid: node, node: node, phase: "Running", isReady: isReady, podIP: nil,
                     labels: [:], controller: .init(kind: "DaemonSet", name: "proxy"))
             }
-            bench.world.network(try await bench.uid) {
-                $0.pods += [pod(on: Bench.worker, isReady: true), pod(on: "demo-nodes-a-2", isReady: false)]
+            harness.world.network(try await harness.uid) {
+                $0.pods += [pod(on: Harness.worker, isReady: true), pod(on: "demo-nodes-a-2", isReady: false)]
             }
-            try await expectStop(bench, keeping: Bench.worker, because: "this DaemonSet pod isn't ready on demo-nodes-a-2")
+            try await expectStop(harness, keeping: Harness.worker, because: "this DaemonSet pod isn't ready on demo-nodes-a-2")
         }
     }
 }

@@ -28,7 +28,7 @@ import Testing
     private static let created = Dictionary(
         uniqueKeysWithValues: providers.map { ($0, CreatedCluster(cluster($0), provider: $0, versions: [tested, checked, unknown])) })
 
-    private func withCluster(on provider: CloudProvider = .local, _ body: (Bench) async throws -> Void) async throws {
+    private func withCluster(on provider: CloudProvider = .local, _ body: (Harness) async throws -> Void) async throws {
         try await #require(Self.created[provider]).copy(body)
     }
 
@@ -39,44 +39,44 @@ import Testing
         }
     }
 
-    private func note(_ bench: Bench, of machine: String = Bench.controlPlaneNode) -> String {
-        bench.world.with { $0.machines[machine]?.files["/opt/slipway/bin/.version"]?.text ?? "" }
+    private func note(_ harness: Harness, of machine: String = Harness.controlPlaneNode) -> String {
+        harness.world.with { $0.machines[machine]?.files["/opt/slipway/bin/.version"]?.text ?? "" }
     }
 
-    private func upgrade(_ bench: Bench, to version: KubernetesVersion? = nil) async throws -> [OperationResult] {
-        try await UpgradeCluster(bench.context)("demo", options: UpgradeCluster.Options(version: version), yes: true) { _ in }
+    private func upgrade(_ harness: Harness, to version: KubernetesVersion? = nil) async throws -> [OperationResult] {
+        try await UpgradeCluster(harness.context)("demo", options: UpgradeCluster.Options(version: version), yes: true) { _ in }
     }
 
-    private func expectSettled(_ bench: Bench) async throws {
-        #expect(try await bench.validate() == [:])
-        #expect(try await bench.update().plan.isEmpty)
+    private func expectSettled(_ harness: Harness) async throws {
+        #expect(try await harness.validate() == [:])
+        #expect(try await harness.update().plan.isEmpty)
     }
 
     // MARK: Pins
 
     @Test func updateInstallsPinnedVersion() async throws {
-        try await withCluster { bench in
-            let plan = try await bench.update(pinning(etcd: "3.6.99")).plan
+        try await withCluster { harness in
+            let plan = try await harness.update(pinning(etcd: "3.6.99")).plan
             #expect(plan.steps.first { $0.action.name == .installBinaries }?.reason.new == "etcd 3.6.99")
-            #expect(note(bench).contains("etcd 3.6.99\n"))
-            try await expectSettled(bench)
+            #expect(note(harness).contains("etcd 3.6.99\n"))
+            try await expectSettled(harness)
         }
     }
 
     @Test(arguments: ["3.5.35", "3.8.0", "4.0.0"]) func etcdDowngradeAndMinorSkipAreRefused(version: String) async throws {
-        try await withCluster { bench in
-            bench.world.changes.clear()
-            let error = try await expectError(.refused) { try await bench.update(pinning(etcd: version)) }
-            #expect(error.hint?.contains("components.etcd.version=") == true && bench.world.changes.all.isEmpty)
+        try await withCluster { harness in
+            harness.world.changes.clear()
+            let error = try await expectError(.refused) { try await harness.update(pinning(etcd: version)) }
+            #expect(error.hint?.contains("components.etcd.version=") == true && harness.world.changes.all.isEmpty)
         }
     }
 
     /// The planner can't see the version on a stopped machine.
     @Test func stoppedMachineKeepsItsNewerEtcd() async throws {
-        try await withCluster { bench in
-            try await bench.world.stopMachine(try await bench.state().identity, name: Bench.controlPlaneNode)
-            await #expect(throws: RunFailure.self) { try await bench.update(pinning(etcd: "3.5.35")) }
-            #expect(note(bench).contains("etcd 3.6."))
+        try await withCluster { harness in
+            try await harness.world.stopMachine(try await harness.state().identity, name: Harness.controlPlaneNode)
+            await #expect(throws: RunFailure.self) { try await harness.update(pinning(etcd: "3.5.35")) }
+            #expect(note(harness).contains("etcd 3.6."))
         }
     }
 
@@ -90,18 +90,18 @@ import Testing
     // MARK: Mirrors
 
     @Test func mirrorVersionsAreUsedAndKeptWhileMirrorIsUnreachable() async throws {
-        try await withCluster { bench in
+        try await withCluster { harness in
             var listed = MirrorVersions(images: ["registry.k8s.io/coredns/coredns": "v1.8.4"])
             listed.containerd = ComponentVersion("2.1.9")
-            bench.world.with { $0.mirrorVersions = listed }
+            harness.world.with { $0.mirrorVersions = listed }
             let spec = Self.cluster { $0.assets.source = "/mirror" }
-            try await bench.update(spec)
-            #expect(note(bench).contains("containerd 2.1.9\n") && !note(bench).contains("crictl"))
-            #expect(bench.world.with { $0.machines[Bench.worker]?.images }?.contains("registry.k8s.io/coredns/coredns:v1.8.4") == true)
-            try await expectSettled(bench)
+            try await harness.update(spec)
+            #expect(note(harness).contains("containerd 2.1.9\n") && !note(harness).contains("crictl"))
+            #expect(harness.world.with { $0.machines[Harness.worker]?.images }?.contains("registry.k8s.io/coredns/coredns:v1.8.4") == true)
+            try await expectSettled(harness)
 
-            let world = bench.world
-            var context = bench.context
+            let world = harness.world
+            var context = harness.context
             context.infrastructure = { _ in
                 Infrastructure(
                     cloud: world, hosts: world, assets: { _, _ in SimulatedAssets(versions: []) }, connect: { world.connect($0) })
@@ -111,78 +111,78 @@ import Testing
     }
 
     @Test func mirrorMustMeetMinimumVersions() async throws {
-        try await withCluster { bench in
+        try await withCluster { harness in
             var listed = MirrorVersions()
             listed.runc = ComponentVersion("1.0.0")
-            bench.world.with { $0.mirrorVersions = listed }
-            let error = try await expectError(.failed) { try await bench.update(Self.cluster { $0.assets.source = "/mirror" }) }
+            harness.world.with { $0.mirrorVersions = listed }
+            let error = try await expectError(.failed) { try await harness.update(Self.cluster { $0.assets.source = "/mirror" }) }
             #expect(error.cause == "runc 1.0.0 is too old")
         }
     }
 
     /// A pin is removed after the mirror has caught up with it. The upgrade must not go back to what the mirror listed before.
     @Test func upgradeDoesNotRevertToOlderMirrorVersions() async throws {
-        try await withCluster { bench in
+        try await withCluster { harness in
             var pinned = pinning(etcd: "3.6.99")
             pinned.spec.assets.source = "/mirror"
-            bench.world.with { $0.mirrorVersions = MirrorVersions() }
-            try await bench.update(pinned)
+            harness.world.with { $0.mirrorVersions = MirrorVersions() }
+            try await harness.update(pinned)
             var listed = MirrorVersions()
             listed.etcd = ComponentVersion("3.6.99")
-            bench.world.with { $0.mirrorVersions = listed }
-            var unpinned = try await bench.state().desired
+            harness.world.with { $0.mirrorVersions = listed }
+            var unpinned = try await harness.state().desired
             unpinned.spec.components = nil
-            _ = try await ReplaceSpec(bench.context)(unpinned)
+            _ = try await ReplaceSpec(harness.context)(unpinned)
 
-            let steps = try await upgrade(bench, to: Self.checked).flatMap(\.plan.steps)
-            #expect(!steps.contains { $0.action.name == .installBinaries && $0.address.name == Bench.controlPlaneNode })
+            let steps = try await upgrade(harness, to: Self.checked).flatMap(\.plan.steps)
+            #expect(!steps.contains { $0.action.name == .installBinaries && $0.address.name == Harness.controlPlaneNode })
         }
     }
 
     // MARK: Newer releases
 
     @Test func defaultIsNewestTestedRelease() async throws {
-        try await Bench.with(world: SimulatedWorld(isIsolated: true, versions: [Self.tested, Self.checked, Self.unknown])) { bench in
-            try await bench.create(Self.cluster { $0.kubernetesVersion = nil }, yes: false)
-            #expect(try await bench.state().desired.spec.kubernetesVersion == Self.tested)
+        try await Harness.with(world: SimulatedWorld(isIsolated: true, versions: [Self.tested, Self.checked, Self.unknown])) { harness in
+            try await harness.create(Self.cluster { $0.kubernetesVersion = nil }, yes: false)
+            #expect(try await harness.state().desired.spec.kubernetesVersion == Self.tested)
         }
-        try await Bench.with(world: SimulatedWorld(isIsolated: true, versions: [Self.unknown])) { bench in
-            let error = try await expectError(.invalidSpec) { try await bench.create(Self.cluster { $0.kubernetesVersion = nil }) }
+        try await Harness.with(world: SimulatedWorld(isIsolated: true, versions: [Self.unknown])) { harness in
+            let error = try await expectError(.invalidSpec) { try await harness.create(Self.cluster { $0.kubernetesVersion = nil }) }
             #expect("\(error.cause) \(error.hint ?? "")".contains("spec.allowUntestedVersion"))
         }
     }
 
     @Test func untestedReleasesRequireOptIn() async throws {
-        try await withCluster { bench in
-            #expect(try await upgrade(bench).isEmpty)
-            #expect(bench.events.all.contains { $0.message.hasSuffix("add --to 1.37.0") })
-            let results = try await upgrade(bench, to: Self.checked)
+        try await withCluster { harness in
+            #expect(try await upgrade(harness).isEmpty)
+            #expect(harness.events.all.contains { $0.message.hasSuffix("add --to 1.37.0") })
+            let results = try await upgrade(harness, to: Self.checked)
             #expect(results.last?.plan.warnings.contains { $0.contains("has never booted it") } == true)
 
-            let error = try await expectError(.refused) { _ = try await upgrade(bench, to: Self.unknown) }
+            let error = try await expectError(.refused) { _ = try await upgrade(harness, to: Self.unknown) }
             #expect(error.hint?.contains("spec.allowUntestedVersion=true") == true)
-            var allowed = try await bench.state().desired
+            var allowed = try await harness.state().desired
             allowed.spec.allowUntestedVersion = true
-            _ = try await ReplaceSpec(bench.context)(allowed)
-            _ = try await upgrade(bench)
-            #expect(try await bench.state().desired.spec.kubernetesVersion == Self.unknown)
-            try await expectSettled(bench)
+            _ = try await ReplaceSpec(harness.context)(allowed)
+            _ = try await upgrade(harness)
+            #expect(try await harness.state().desired.spec.kubernetesVersion == Self.unknown)
+            try await expectSettled(harness)
         }
     }
 
     @Test(arguments: providers, ["kube-apiserver", "kubelet"])
     func rejectedFlagStopsNoServiceAndHintRevertsVersion(provider: CloudProvider, binary: String) async throws {
-        try await withCluster(on: provider) { bench in
-            let before = bench.world.with { $0.machines.mapValues(\.services) }
-            bench.world.with { $0.incompatibleBinaries = ["\(Self.checked)/\(binary)"] }
-            let failure = await #expect(throws: RunFailure.self) { _ = try await upgrade(bench, to: Self.checked) }
+        try await withCluster(on: provider) { harness in
+            let before = harness.world.with { $0.machines.mapValues(\.services) }
+            harness.world.with { $0.incompatibleBinaries = ["\(Self.checked)/\(binary)"] }
+            let failure = await #expect(throws: RunFailure.self) { _ = try await upgrade(harness, to: Self.checked) }
             let error = try #require(failure?.report.errors.first)
             #expect(error.code == .refused && error.cause.hasPrefix("\(binary) 1.37.0") && error.cause.contains("unknown flag"))
             #expect(error.hint?.hasSuffix("kubernetesVersion=\(Self.tested)") == true)
-            #expect(bench.world.with { $0.machines.mapValues(\.services) } == before)
+            #expect(harness.world.with { $0.machines.mapValues(\.services) } == before)
 
-            try await bench.update(Self.cluster(provider))
-            try await expectSettled(bench)
+            try await harness.update(Self.cluster(provider))
+            try await expectSettled(harness)
         }
     }
 }

@@ -12,14 +12,14 @@ struct CreatedCluster: Sendable {
     ///   - change: Extra setup that runs after the cluster is created.
     init(
         _ cluster: Cluster = Fixtures.cluster(), provider: CloudProvider = .local, versions: [KubernetesVersion] = [Fixtures.version],
-        then change: @escaping @Sendable (Bench) async throws -> Void = { _ in }
+        then change: @escaping @Sendable (Harness) async throws -> Void = { _ in }
     ) {
         made = Task {
-            try await Bench.with(world: SimulatedWorld(provider: provider, isIsolated: true, versions: versions)) { bench in
-                _ = try await bench.create(cluster)
-                bench.world.network(try await bench.uid) { $0.deploy("shop", replicas: 2) }
-                try await change(bench)
-                return (world: SimulatedWorld(copying: bench.world), files: try FolderCopy(of: bench.folder))
+            try await Harness.with(world: SimulatedWorld(provider: provider, isIsolated: true, versions: versions)) { harness in
+                _ = try await harness.create(cluster)
+                harness.world.network(try await harness.uid) { $0.deploy("shop", replicas: 2) }
+                try await change(harness)
+                return (world: SimulatedWorld(copying: harness.world), files: try FolderCopy(of: harness.folder))
             }
         }
     }
@@ -31,12 +31,12 @@ struct CreatedCluster: Sendable {
 
     /// Runs `body` on a copy of the cluster.
     /// - Parameter movesTags: Whether to point the network's store tag at the copy's own store.
-    func copy<Result>(movesTags: Bool = false, _ body: (Bench) async throws -> Result) async throws -> Result {
+    func copy<Result>(movesTags: Bool = false, _ body: (Harness) async throws -> Result) async throws -> Result {
         let made = try await made.value
-        return try await Bench.with(world: SimulatedWorld(copying: made.world)) { bench in
-            try made.files.write(to: bench.folder)
-            if movesTags { bench.world.network(try await bench.uid) { $0.tags[Tag.store] = bench.store.location } }
-            return try await body(bench)
+        return try await Harness.with(world: SimulatedWorld(copying: made.world)) { harness in
+            try made.files.write(to: harness.folder)
+            if movesTags { harness.world.network(try await harness.uid) { $0.tags[Tag.store] = harness.store.location } }
+            return try await body(harness)
         }
     }
 }

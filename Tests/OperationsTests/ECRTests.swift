@@ -25,30 +25,30 @@ import Testing
 
     private static let made = CreatedCluster(cluster(ecr: nil), provider: .aws, versions: [SupportedVersions.example])
 
-    private func workerHas(_ path: String, _ bench: Bench) -> Bool {
-        bench.world.with { $0.machines[Bench.worker]?.files[path] != nil }
+    private func workerHas(_ path: String, _ harness: Harness) -> Bool {
+        harness.world.with { $0.machines[Harness.worker]?.files[path] != nil }
     }
 
     @Test func kubeletIsConfiguredOnlyAfterProviderIsInstalled() async throws {
-        try await Self.made.copy(movesTags: true) { (bench: Bench) async throws -> Void in
-            #expect(!workerHas(Self.program, bench))
-            let upload = "upload to \(Bench.worker): \(Self.program)"
-            bench.world.fail { (what: String, _: Bool) -> (any Error)? in
+        try await Self.made.copy(movesTags: true) { (harness: Harness) async throws -> Void in
+            #expect(!workerHas(Self.program, harness))
+            let upload = "upload to \(Harness.worker): \(Self.program)"
+            harness.world.fail { (what: String, _: Bool) -> (any Error)? in
                 what == upload ? SlipwayError(.failed, doing: "uploading", cause: "the disk is full") : nil
             }
-            _ = try? await bench.update(Self.cluster(ecr: true))
-            #expect(!workerHas(Self.program, bench))
-            #expect(!workerHas(Self.configuration, bench))
+            _ = try? await harness.update(Self.cluster(ecr: true))
+            #expect(!workerHas(Self.program, harness))
+            #expect(!workerHas(Self.configuration, harness))
 
-            bench.world.fail(nil)
-            try await bench.update(Self.cluster(ecr: true))
-            #expect(workerHas(Self.program, bench))
-            #expect(workerHas(Self.configuration, bench))
-            try await expectSettled(bench)
+            harness.world.fail(nil)
+            try await harness.update(Self.cluster(ecr: true))
+            #expect(workerHas(Self.program, harness))
+            #expect(workerHas(Self.configuration, harness))
+            try await expectSettled(harness)
 
-            try await bench.update(Self.cluster(ecr: nil))
-            #expect(workerHas(Self.program, bench), "a kubelet with the old flags may still start")
-            try await expectSettled(bench)
+            try await harness.update(Self.cluster(ecr: nil))
+            #expect(workerHas(Self.program, harness), "a kubelet with the old flags may still start")
+            try await expectSettled(harness)
         }
     }
 
@@ -70,10 +70,10 @@ import Testing
     }
 
     @Test func mirrorWithoutProviderFailsBeforeAnyChange() async throws {
-        try await Self.made.copy(movesTags: true) { (bench: Bench) async throws -> Void in
-            let world = bench.world
+        try await Self.made.copy(movesTags: true) { (harness: Harness) async throws -> Void in
+            let world = harness.world
             let source = WithoutECR(base: world.assets)
-            var context = bench.context
+            var context = harness.context
             context.infrastructure = { _ in
                 Infrastructure(cloud: world, hosts: world, assets: { _, _ in source }, connect: { world.connect($0) })
             }
@@ -87,10 +87,10 @@ import Testing
         }
     }
 
-    private func expectSettled(_ bench: Bench) async throws {
-        let problems: [String: [String]] = try await bench.validate()
+    private func expectSettled(_ harness: Harness) async throws {
+        let problems: [String: [String]] = try await harness.validate()
         #expect(problems.isEmpty, "\(problems)")
-        let again = try await bench.update()
+        let again = try await harness.update()
         #expect(again.plan.isEmpty)
     }
 }

@@ -18,27 +18,27 @@ import Testing
     }()
 
     @Test func upgradeInFullRangeKeepsStoredVersion() async throws {
-        try await Self.made.copy { bench in
-            let error = try await expectError(.invalidSpec) { _ = try await UpgradeCluster(bench.context)("demo", yes: true) { _ in } }
+        try await Self.made.copy { harness in
+            let error = try await expectError(.invalidSpec) { _ = try await UpgradeCluster(harness.context)("demo", yes: true) { _ in } }
             #expect(error.cause == "10.244.0.0/22 has no free /24 left")
-            #expect(try await bench.state().desired.spec.kubernetesVersion == Self.old)
+            #expect(try await harness.state().desired.spec.kubernetesVersion == Self.old)
             // Removing one worker frees a range.
-            var wanted = try await bench.state().desired
+            var wanted = try await harness.state().desired
             wanted.spec.pools[0].count = 2
-            try await bench.update(wanted)
-            _ = try await UpgradeCluster(bench.context)("demo", yes: true) { _ in }
-            #expect(try await bench.state().desired.spec.kubernetesVersion == Self.new)
-            #expect(try await bench.validate() == [:])
+            try await harness.update(wanted)
+            _ = try await UpgradeCluster(harness.context)("demo", yes: true) { _ in }
+            #expect(try await harness.state().desired.spec.kubernetesVersion == Self.new)
+            #expect(try await harness.validate() == [:])
         }
     }
 
     @Test func updateInFullRangeKeepsStoredSpec() async throws {
-        try await Self.made.copy { bench in
-            let stored = try await bench.state().desired
+        try await Self.made.copy { harness in
+            let stored = try await harness.state().desired
             var wanted = stored
             wanted.spec.pools[0].count = 4
-            try await expectError(.invalidSpec) { try await bench.update(wanted) }
-            #expect(try await bench.state().desired == stored)
+            try await expectError(.invalidSpec) { try await harness.update(wanted) }
+            #expect(try await harness.state().desired == stored)
         }
     }
 }

@@ -24,14 +24,14 @@ import Testing
         var fix: @Sendable (SimulatedWorld) -> Void = { _ in }
     }
 
-    private static let node = Bench.controlPlaneNode
+    private static let node = Harness.controlPlaneNode
 
     private static let waits = [
         Wait(
             testDescription: "a machine that boots", action: .connect, says: "no answer from",
             damage: { world, change in
-                if change == "createMachine \(Bench.worker)" { world.machine(Bench.worker) { $0.hangs = true } }
-            }, fix: { $0.machine(Bench.worker) { $0.hangs = false } }),
+                if change == "createMachine \(Harness.worker)" { world.machine(Harness.worker) { $0.hangs = true } }
+            }, fix: { $0.machine(Harness.worker) { $0.hangs = false } }),
         Wait(
             testDescription: "a service that is not healthy", action: .startServices, says: "waiting for kube-apiserver",
             damage: { world, change in
@@ -42,7 +42,7 @@ import Testing
         Wait(
             testDescription: "a route", action: .admitNode, says: "does not reach its pods yet",
             damage: { world, change in
-                guard change == "setRoute \(Bench.worker)" else { return }
+                guard change == "setRoute \(Harness.worker)" else { return }
                 world.with { contents in
                     for uid in contents.networks.keys { contents.networks[uid]?.routes = [:] }
                 }
@@ -72,47 +72,47 @@ import Testing
     ]
 
     @Test(arguments: waits) func interruptStopsWaitAndSameCommandResumes(_ wait: Wait) async throws {
-        try await Bench.with(world: SimulatedWorld(provider: wait.provider, isIsolated: true)) { bench in
+        try await Harness.with(world: SimulatedWorld(provider: wait.provider, isIsolated: true)) { harness in
             var cluster = Fixtures.cluster()
             if wait.provider == .aws { cluster.spec.cloud = CloudSpec(provider: .aws, aws: AWSCloudSpec(region: "eu-central-1")) }
             cluster.spec.addons = wait.addons
-            bench.world.fail { [world = bench.world] change, isCreated in
+            harness.world.fail { [world = harness.world] change, isCreated in
                 if isCreated { wait.damage(world, change) }
                 return nil
             }
-            bench.events.watch { [interrupt = bench.interrupt] event in
+            harness.events.watch { [interrupt = harness.interrupt] event in
                 if event.kind == .stepProgress, event.action == wait.action, event.message.contains(wait.says) { interrupt.request() }
             }
-            let error = try await expectError(.tryAgain) { try await bench.create(cluster) }
+            let error = try await expectError(.tryAgain) { try await harness.create(cluster) }
             #expect(error.hint?.contains("run the same command again") == true)
-            let events = bench.events.all
+            let events = harness.events.all
             #expect(events.contains { $0.kind == .stepSkipped && $0.action == wait.action })
             #expect(!events.contains { $0.kind == .stepFailed }, "\(events.filter { $0.kind == .stepFailed })")
-            try await bench.expectUnlocked()
-            bench.world.fail(nil)
-            wait.fix(bench.world)
-            _ = try await CreateCluster(bench.uninterrupted)(cluster, yes: true) { _ in }
-            #expect(try await bench.validate() == [:])
-            #expect(try await UpdateCluster(bench.uninterrupted)("demo", yes: false) { _ in }.plan.isEmpty)
+            try await harness.expectUnlocked()
+            harness.world.fail(nil)
+            wait.fix(harness.world)
+            _ = try await CreateCluster(harness.uninterrupted)(cluster, yes: true) { _ in }
+            #expect(try await harness.validate() == [:])
+            #expect(try await UpdateCluster(harness.uninterrupted)("demo", yes: false) { _ in }.plan.isEmpty)
         }
     }
 
     @Test func interruptCancelsWaitForLock() async throws {
-        try await Bench.withCluster { bench in
-            let other = try await bench.store.lock(
+        try await Harness.withCluster { harness in
+            let other = try await harness.store.lock(
                 "demo", as: .current(operation: "update cluster demo", version: "0"), timeout: .zero, waiting: { _ in })
-            var context = bench.context
+            var context = harness.context
             context.lockTimeout = .seconds(600)
-            bench.events.watch { [interrupt = bench.interrupt] event in
+            harness.events.watch { [interrupt = harness.interrupt] event in
                 if event.message.contains("waiting for the lock") { interrupt.request() }
             }
             await #expect(throws: CancellationError.self) {
-                try await Interrupt.$current.withValue(bench.interrupt) { [context] in
+                try await Interrupt.$current.withValue(harness.interrupt) { [context] in
                     _ = try await UpdateCluster(context)("demo", yes: true) { _ in }
                 }
             }
             await other.release()
-            try await bench.expectUnlocked()
+            try await harness.expectUnlocked()
         }
     }
 
@@ -133,14 +133,14 @@ import Testing
     }
 
     @Test func interruptCancelsObservationOfHungMachines() async throws {
-        try await Bench.withCluster { bench in
-            var context = bench.context
-            context.infrastructure = { [world = bench.world, interrupt = bench.interrupt] _ in
+        try await Harness.withCluster { harness in
+            var context = harness.context
+            context.infrastructure = { [world = harness.world, interrupt = harness.interrupt] _ in
                 Infrastructure(
                     cloud: world, hosts: Silent { interrupt.request() }, assets: { _, _ in world.assets }, connect: { world.connect($0) })
             }
             await #expect(throws: CancellationError.self) {
-                try await Interrupt.$current.withValue(bench.interrupt) { [context] in
+                try await Interrupt.$current.withValue(harness.interrupt) { [context] in
                     _ = try await ValidateCluster(context).waiting("demo", timeout: .seconds(600)) { _ in }
                 }
             }
@@ -153,8 +153,8 @@ import Testing
     }
 
     @Test(arguments: ["create", "preview", "delete", "get"]) func interruptCancelsCallsToHungCloud(verb: String) async throws {
-        try await Bench.withCluster { bench in
-            let (world, interrupt) = (bench.world, bench.interrupt)
+        try await Harness.withCluster { harness in
+            let (world, interrupt) = (harness.world, harness.interrupt)
             let cloud = FakeCloud { answers in
                 answers.provider = .hosts
                 answers.preflight = { _ in try await Self.hang(requesting: interrupt) }
@@ -168,14 +168,14 @@ import Testing
                 }
             }
             let context = OperationContext(
-                run: bench.clock.context, store: bench.store,
+                run: harness.clock.context, store: harness.store,
                 infrastructure: { _ in
                     Infrastructure(cloud: cloud, hosts: world, assets: { _, _ in world.assets }, connect: { world.connect($0) })
                 }, interrupt: interrupt)
             await #expect(throws: CancellationError.self) {
                 try await Interrupt.$current.withValue(interrupt) { try await Self.perform(verb, in: context) }
             }
-            let stored = try? await bench.store.readState("other")
+            let stored = try? await harness.store.readState("other")
             #expect(stored == nil)
         }
     }
@@ -203,7 +203,7 @@ import Testing
     }
 }
 
-extension Bench {
+extension Harness {
     /// A context with a fresh interrupt, for commands that follow an interrupted one.
     var uninterrupted: OperationContext {
         var context = context

@@ -41,13 +41,13 @@ import Testing
     }
 
     @Test func tokensStayValidWhileIssuerIsEnabledChangedAndDisabled() async throws {
-        try await Self.made.copy { bench in
-            let uid = try await bench.uid
+        try await Self.made.copy { harness in
+            let uid = try await harness.uid
             let (own, one, two) = (TokenIssuer.inCluster, "https://one.example.com/\(uid)", "https://two.example.com/\(uid)")
-            #expect(Self.values(of: "api-audiences", in: bench.world) == [[], [], []])
-            let world = bench.world
+            #expect(Self.values(of: "api-audiences", in: harness.world) == [[], [], []])
+            let world = harness.world
             // The hook runs outside the test's task, so it reports a failure through a network tag.
-            bench.events.watch { event in
+            harness.events.watch { event in
                 guard event.kind == .stepDone, !Self.agree(Self.issuers(in: world)) else { return }
                 world.network(uid) { $0.tags["disagreed"] = "true" }
             }
@@ -55,55 +55,55 @@ import Testing
                 ("https://one.example.com", [one, own]), ("https://two.example.com", [two, one, own]), (nil, [own, two, one]),
             ]
             for stage in stages {
-                try await bench.update(Self.cluster(stage.url))
+                try await harness.update(Self.cluster(stage.url))
                 #expect(Self.issuers(in: world) == [stage.issuers, stage.issuers, stage.issuers])
                 #expect(Self.values(of: "api-audiences", in: world) == [[own], [own], [own]])
             }
-            let tags = try await world.tags(try await bench.state().identity, machine: nil)
+            let tags = try await world.tags(try await harness.state().identity, machine: nil)
             #expect(tags != nil && tags?["disagreed"] == nil)
-            #expect(try await bench.update().plan.isEmpty)
+            #expect(try await harness.update().plan.isEmpty)
         }
     }
 
     @Test func olderStoreCopyDropsNoIssuer() async throws {
-        try await Self.made.copy { bench in
-            let copy = try FolderCopy(of: bench.store.root)
-            try await bench.update(Self.cluster("https://one.example.com"))
-            try await bench.update(Self.cluster("https://two.example.com"))
-            let before: [[String]] = Self.issuers(in: bench.world)
-            try bench.putBack(copy)
-            let error = try await expectError(.refused) { try await bench.update() }
+        try await Self.made.copy { harness in
+            let copy = try FolderCopy(of: harness.store.root)
+            try await harness.update(Self.cluster("https://one.example.com"))
+            try await harness.update(Self.cluster("https://two.example.com"))
+            let before: [[String]] = Self.issuers(in: harness.world)
+            try harness.putBack(copy)
+            let error = try await expectError(.refused) { try await harness.update() }
             #expect(error.cause.contains("got the issuer https://two.example.com/"))
-            var context = bench.context
+            var context = harness.context
             context.recovery = RecoveryRequest()
             _ = try await UpdateCluster(context)("demo", yes: true) { _ in }
-            #expect(Self.issuers(in: bench.world) == before)
-            let providers: [String] = try await bench.state().issuerNote.providers
-            let uid = try await bench.uid
+            #expect(Self.issuers(in: harness.world) == before)
+            let providers: [String] = try await harness.state().issuerNote.providers
+            let uid = try await harness.uid
             #expect(providers == ["https://one.example.com/\(uid)", "https://two.example.com/\(uid)"])
         }
     }
 
     /// Enables the issuer in a run that the failpoints may kill, and returns a harness for the next run.
-    private func switchOn(_ bench: Bench, through failpoints: Failpoints) async throws -> Bench {
-        let world = SimulatedWorld(copying: bench.world, failpoints: failpoints)
-        var context = Bench(folder: bench.folder, world: world, store: "state", clock: bench.clock).context
-        context.store = FailpointStore(bench.store, failpoints: failpoints)
+    private func switchOn(_ harness: Harness, through failpoints: Failpoints) async throws -> Harness {
+        let world = SimulatedWorld(copying: harness.world, failpoints: failpoints)
+        var context = Harness(folder: harness.folder, world: world, store: "state", clock: harness.clock).context
+        context.store = FailpointStore(harness.store, failpoints: failpoints)
         do {
             _ = try await UpdateCluster(context)("demo", spec: Self.cluster("https://one.example.com"), yes: true) { _ in }
         } catch {
             guard failpoints.isDead else { throw error }
         }
-        return Bench(folder: bench.folder, world: SimulatedWorld(copying: world), store: "state", clock: bench.clock)
+        return Harness(folder: harness.folder, world: SimulatedWorld(copying: world), store: "state", clock: harness.clock)
     }
 
     @Test func killedSwitchCanBeResumedOrReverted() async throws {
         let all = Failpoints()
-        _ = try await Self.made.copy { bench in try await switchOn(bench, through: all) }
+        _ = try await Self.made.copy { harness in try await switchOn(harness, through: all) }
         let parts = Length.isLong ? 40 : 3
         for part in 1..<parts {
-            try await Self.made.copy { bench in
-                let next = try await switchOn(bench, through: Failpoints(last: max(1, part * all.names.count / parts)))
+            try await Self.made.copy { harness in
+                let next = try await switchOn(harness, through: Failpoints(last: max(1, part * all.names.count / parts)))
                 #expect(Self.agree(Self.issuers(in: next.world)), "\(part)")
                 let goesOn = part % 2 == 1
                 try await next.update(Self.cluster(goesOn ? "https://one.example.com" : nil))

@@ -19,28 +19,28 @@ import Testing
     }
 
     @Test(arguments: [true, false]) func silentKeeperIsIgnoredOnlyIfRemovedFromSpec(_ isOfSpec: Bool) async throws {
-        try await Bench.withCluster { (bench: Bench) async throws -> Void in
-            let uid: String = try await bench.state().uid
-            let then: Date = bench.context.run.now().addingTimeInterval(-3600)
+        try await Harness.withCluster { (harness: Harness) async throws -> Void in
+            let uid: String = try await harness.state().uid
+            let then: Date = harness.context.run.now().addingTimeInterval(-3600)
             let keeper = LockInfo.current(operation: "serve", version: "0")
             var status = KeeperStatus(uid: uid, keeper: keeper, time: then, phase: .watching, detail: "")
             status.isOfSpec = isOfSpec
-            try await KeeperFiles("demo", in: bench.store).save(status)
-            let isHealthy: Bool = try await ValidateCluster(bench.context)("demo").isHealthy
+            try await KeeperFiles("demo", in: harness.store).save(status)
+            let isHealthy: Bool = try await ValidateCluster(harness.context)("demo").isHealthy
             #expect(isHealthy == isOfSpec)
         }
     }
 
     @Test func deleteRemovesKeeperFiles() async throws {
-        try await Bench.withCluster { (bench: Bench) async throws -> Void in
-            let uid: String = try await bench.state().uid
+        try await Harness.withCluster { (harness: Harness) async throws -> Void in
+            let uid: String = try await harness.state().uid
             let keeper = LockInfo.current(operation: "serve", version: "0")
-            let status = KeeperStatus(uid: uid, keeper: keeper, time: bench.context.run.now(), phase: .watching, detail: "")
-            for name in ["demo", "demo2"] { try await KeeperFiles(name, in: bench.store).save(status) }
-            try await KeeperFiles("demo", in: bench.store).request("token")
-            try await bench.delete()
-            let own: [String] = try await bench.store.keepers.list("demo")
-            let others: [String] = try await bench.store.keepers.list("demo2")
+            let status = KeeperStatus(uid: uid, keeper: keeper, time: harness.context.run.now(), phase: .watching, detail: "")
+            for name in ["demo", "demo2"] { try await KeeperFiles(name, in: harness.store).save(status) }
+            try await KeeperFiles("demo", in: harness.store).request("token")
+            try await harness.delete()
+            let own: [String] = try await harness.store.keepers.list("demo")
+            let others: [String] = try await harness.store.keepers.list("demo2")
             #expect(own == [])
             #expect(others == ["demo2/status.json"])
         }
@@ -48,35 +48,35 @@ import Testing
 
     @Test func mismatchedKeeperStoreIsRefusedBeforeSaving() async throws {
         let wanted = cluster(store: "s3://all")
-        try await Bench.with { (bench: Bench) async throws -> Void in
-            _ = try await expectError(.invalidSpec) { _ = try await bench.create(wanted) }
-            #expect(try await bench.store.readState("demo") == nil)
+        try await Harness.with { (harness: Harness) async throws -> Void in
+            _ = try await expectError(.invalidSpec) { _ = try await harness.create(wanted) }
+            #expect(try await harness.store.readState("demo") == nil)
         }
-        try await Bench.withCluster { (bench: Bench) async throws -> Void in
-            let error = try await expectError(.invalidSpec) { _ = try await bench.update(wanted) }
+        try await Harness.withCluster { (harness: Harness) async throws -> Void in
+            let error = try await expectError(.invalidSpec) { _ = try await harness.update(wanted) }
             #expect(error.cause.contains("keeper.store is s3://all"))
-            #expect(try await bench.state().desired.spec.keeper == nil)
+            #expect(try await harness.state().desired.spec.keeper == nil)
         }
     }
 
     @Test(.enabled(if: S3Server.python != nil, "$SLIPWAY_TEST_S3_PYTHON names a Python with the server"))
     func keeperIsInstalledOnControlPlaneAndValidated() async throws {
         let server = try S3Server.shared
-        try await Bench.with { (bench: Bench) async throws -> Void in
+        try await Harness.with { (harness: Harness) async throws -> Void in
             var environment = server.environment
             // The lease must not expire, however busy the host is.
             environment["SLIPWAY_S3_LEASE"] = "3600"
-            let key = SecretsKey(keyFile: KeyFile(path: "\(bench.folder)/key"))
+            let key = SecretsKey(keyFile: KeyFile(path: "\(harness.folder)/key"))
             let store = try S3StateStore(bucket: server.bucket, prefix: UUID().uuidString.lowercased(), key: key, environment: environment)
-            var changed = bench.context
+            var changed = harness.context
             changed.store = store
             let context = changed
             let withKey = cluster(store: store.location, kmsKey: "key")
             _ = try await expectError(.invalidSpec) { try context.checkKeeper(of: withKey) }
 
             _ = try await CreateCluster(context)(cluster(store: store.location + "/"), yes: true) { _ in }
-            let having: [String] = bench.world.with { $0.machines.filter { $0.value.files[Self.unit] != nil }.map(\.key) }
-            #expect(having == [Bench.controlPlaneNode])
+            let having: [String] = harness.world.with { $0.machines.filter { $0.value.files[Self.unit] != nil }.map(\.key) }
+            #expect(having == [Harness.controlPlaneNode])
             let failed: [String] = try await ValidateCluster(context)("demo").conditions.filter { !$0.passed }.map(\.name)
             #expect(failed == ["keeper"])
 

@@ -23,13 +23,13 @@ import Testing
             await held.release()
         }
         defer { givingWay.cancel() }
-        try await Bench.with { bench in
-            var context = bench.context
+        try await Harness.with { harness in
+            var context = harness.context
             context.store = store
             let session = try await context.lock("demo", as: LockInfo.current(operation: "update cluster demo", version: "0"))
             await session.release()
             #expect(context.lockTimeout == .zero)
-            #expect(bench.events.all.contains { $0.message.contains("waiting for the lock") && $0.message.contains(files.operation) })
+            #expect(harness.events.all.contains { $0.message.contains("waiting for the lock") && $0.message.contains(files.operation) })
         }
         let request = try await files.request()
         #expect(!request.isEmpty)

@@ -10,17 +10,17 @@ import Testing
 @Suite struct KeeperStatusReadTests {
     /// On S3, sequential reads cost an extra round trip. The time limit only stops a test that would otherwise hang.
     @Test(.timeLimit(.minutes(30))) func statusIsReadConcurrentlyAndMustMatchCluster() async throws {
-        try await Bench.withCluster { bench throws in
+        try await Harness.withCluster { harness throws in
             func context() -> OperationContext {
-                var made = bench.context
-                made.store = StateAfterStatus(base: bench.store)
+                var made = harness.context
+                made.store = StateAfterStatus(base: harness.store)
                 return made
             }
-            let own = try await bench.uid
+            let own = try await harness.uid
             for uid in [own, "00000000"] {
                 let keeper = LockInfo.current(operation: "serve", version: "0")
-                let status = KeeperStatus(uid: uid, keeper: keeper, time: bench.clock.now, phase: .watching, detail: "")
-                try await KeeperFiles("demo", in: bench.store).save(status)
+                let status = KeeperStatus(uid: uid, keeper: keeper, time: harness.clock.now, phase: .watching, detail: "")
+                try await KeeperFiles("demo", in: harness.store).save(status)
                 let one = try await Inspect(context()).cluster("demo")
                 let all = try await Inspect(context()).clusters()
                 let report = try await ValidateCluster(context())("demo")

@@ -22,20 +22,20 @@ import Testing
         return CreatedCluster(cluster, versions: [version])
     }()
 
-    private func routes(_ bench: Bench) async throws -> [String: String] {
-        let uid = try await bench.uid
-        return try #require(bench.world.with { $0.networks[uid]?.routes })
+    private func routes(_ harness: Harness) async throws -> [String: String] {
+        let uid = try await harness.uid
+        return try #require(harness.world.with { $0.networks[uid]?.routes })
     }
 
-    private func secrets(_ bench: Bench) async throws -> ClusterSecrets {
-        try ClusterSecrets(decoding: try #require(try await bench.store.readSecrets("demo")))
+    private func secrets(_ harness: Harness) async throws -> ClusterSecrets {
+        try ClusterSecrets(decoding: try #require(try await harness.store.readSecrets("demo")))
     }
 
     /// Expects mutating commands to refuse with a `--recover` hint and change nothing, and expects recovery to succeed.
     private func expectRefusedAndTakenIn(
-        _ bench: Bench, _ cause: String, sourceLocation: SourceLocation = #_sourceLocation
+        _ harness: Harness, _ cause: String, sourceLocation: SourceLocation = #_sourceLocation
     ) async throws {
-        bench.world.changes.clear()
+        harness.world.changes.clear()
         let commands: [(OperationContext) async throws -> Void] = [
             { _ = try await UpdateCluster($0)("demo", yes: true) { _ in } },
             { _ = try await RollCluster($0)("demo", yes: true) { _ in } },
@@ -43,168 +43,168 @@ import Testing
             { _ = try await StopCluster($0)("demo", yes: true) { _ in } },
         ]
         for command in commands {
-            let error = try await expectError(.refused, sourceLocation: sourceLocation) { try await command(bench.context) }
+            let error = try await expectError(.refused, sourceLocation: sourceLocation) { try await command(harness.context) }
             #expect(error.cause.contains(cause), "\(error)", sourceLocation: sourceLocation)
             #expect(error.hint?.hasSuffix("slipway update cluster demo --recover") == true, sourceLocation: sourceLocation)
         }
-        let report = try await ValidateCluster(bench.context)("demo")
+        let report = try await ValidateCluster(harness.context)("demo")
         #expect(report.conditions.first?.name == "store" && !report.isHealthy, sourceLocation: sourceLocation)
         #expect(report.conditions.flatMap(\.problems).allSatisfy { $0.remedy.hasSuffix("--recover") }, sourceLocation: sourceLocation)
-        #expect(bench.world.changes.all.isEmpty, sourceLocation: sourceLocation)
+        #expect(harness.world.changes.all.isEmpty, sourceLocation: sourceLocation)
 
-        var context = bench.context
+        var context = harness.context
         context.recovery = RecoveryRequest()
         let plan = try await UpdateCluster(context)("demo", yes: false) { _ in }.plan
         #expect(plan.isEmpty, "\(plan.steps.map(\.id))", sourceLocation: sourceLocation)
-        #expect(bench.world.changes.all.isEmpty, sourceLocation: sourceLocation)
-        #expect(try await bench.validate() == [:], sourceLocation: sourceLocation)
+        #expect(harness.world.changes.all.isEmpty, sourceLocation: sourceLocation)
+        #expect(try await harness.validate() == [:], sourceLocation: sourceLocation)
     }
 
     // MARK: Machines
 
     @Test func recoveryAdoptsMachinesCreatedAfterCopy() async throws {
-        try await Bench.withCluster { bench in
-            let copy = try FolderCopy(of: bench.store.root)
-            _ = try await bench.update(Fixtures.cluster(workers: 2))
-            let (before, state) = (try await routes(bench), try await bench.state())
-            try bench.putBack(copy)
-            try await expectRefusedAndTakenIn(bench, "demo-nodes-a-2 was created after it")
-            #expect(try await routes(bench) == before)
-            let after = try await bench.state()
+        try await Harness.withCluster { harness in
+            let copy = try FolderCopy(of: harness.store.root)
+            _ = try await harness.update(Fixtures.cluster(workers: 2))
+            let (before, state) = (try await routes(harness), try await harness.state())
+            try harness.putBack(copy)
+            try await expectRefusedAndTakenIn(harness, "demo-nodes-a-2 was created after it")
+            #expect(try await routes(harness) == before)
+            let after = try await harness.state()
             #expect(after.machines == state.machines && after.desired == state.desired && after.serial > state.serial)
         }
     }
 
     /// The file's cloud has none of the cluster's machines, so searching there would rebuild an empty state.
     @Test func recoverySearchesStoredCloudInsteadOfFilesCloud() async throws {
-        try await Bench.withCluster { bench in
-            let copy = try FolderCopy(of: bench.store.root)
-            _ = try await bench.update(Fixtures.cluster(workers: 2))
-            let machines = try await bench.state().machines
-            try bench.putBack(copy)
+        try await Harness.withCluster { harness in
+            let copy = try FolderCopy(of: harness.store.root)
+            _ = try await harness.update(Fixtures.cluster(workers: 2))
+            let machines = try await harness.state().machines
+            try harness.putBack(copy)
             var file = Fixtures.cluster()
             file.spec.cloud.provider = .simulated
-            let there = bench.context
-            let elsewhere = Bench(folder: bench.folder, world: SimulatedWorld(provider: .simulated), store: "state").context
+            let there = harness.context
+            let elsewhere = Harness(folder: harness.folder, world: SimulatedWorld(provider: .simulated), store: "state").context
             var context = there
             context.infrastructure = { place in try (place.provider == .local ? there : elsewhere).infrastructure(place) }
             try await RecoverCluster(context, RecoveryRequest())("demo", spec: file)
-            #expect(try await bench.state().machines == machines)
+            #expect(try await harness.state().machines == machines)
         }
     }
 
     /// After a resize by an earlier release, nothing shows that the copy is older, so the cloud's instance types win.
     @Test(arguments: [false, true]) func machineResizedAfterCopyKeepsItsSize(isStopped: Bool) async throws {
-        try await Bench.withCluster { bench in
-            let copy = try FolderCopy(of: bench.store.root)
+        try await Harness.withCluster { harness in
+            let copy = try FolderCopy(of: harness.store.root)
             var larger = Fixtures.cluster()
             larger.spec.pools[0].instanceType = "local.medium"
             larger.spec.pools[0].update.strategy = .inPlace
-            _ = try await RollCluster(bench.context)("demo", spec: larger, yes: true) { _ in }
-            try bench.putBack(copy)
-            try await bench.forgetAppliedSerial()
-            if isStopped { bench.world.reboot() }
-            let plan = try await bench.update().plan
+            _ = try await RollCluster(harness.context)("demo", spec: larger, yes: true) { _ in }
+            try harness.putBack(copy)
+            try await harness.forgetAppliedSerial()
+            if isStopped { harness.world.reboot() }
+            let plan = try await harness.update().plan
             #expect(plan.warnings.contains { $0.contains("rolling-update") }, "\(plan.warnings)")
-            #expect(try await bench.state().machines[Bench.worker]?.instanceType == "local.medium")
-            #expect(try await bench.update().plan.isEmpty)
-            try await bench.update(larger)
-            #expect(try await RollCluster(bench.context)("demo", yes: false) { _ in }.plan.isEmpty)
+            #expect(try await harness.state().machines[Harness.worker]?.instanceType == "local.medium")
+            #expect(try await harness.update().plan.isEmpty)
+            try await harness.update(larger)
+            #expect(try await RollCluster(harness.context)("demo", yes: false) { _ in }.plan.isEmpty)
         }
     }
 
     /// Recovery would adopt nothing at this point, so the hint is to finish the delete.
     @Test func interruptedDeleteMustBeFinishedFromOlderCopy() async throws {
-        try await Bench.withCluster { bench in
-            let copy = try FolderCopy(of: bench.store.root)
-            _ = try await bench.update(Fixtures.cluster(workers: 2))
-            try bench.putBack(copy)
-            bench.world.fail { what, _ in what.hasPrefix("deleteMachine") ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil }
-            let uid = try await bench.uid
-            let refusal = try await expectError(.refused) { _ = try await bench.delete() }
+        try await Harness.withCluster { harness in
+            let copy = try FolderCopy(of: harness.store.root)
+            _ = try await harness.update(Fixtures.cluster(workers: 2))
+            try harness.putBack(copy)
+            harness.world.fail { what, _ in what.hasPrefix("deleteMachine") ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil }
+            let uid = try await harness.uid
+            let refusal = try await expectError(.refused) { _ = try await harness.delete() }
             #expect(refusal.hint?.hasSuffix("slipway delete cluster demo --uid \(uid) --yes") == true)
             await #expect(throws: RunFailure.self) {
-                _ = try await DeleteCluster(bench.context)("demo", lostAt: CloudPlace(.local), uid: uid, yes: true) { _ in }
+                _ = try await DeleteCluster(harness.context)("demo", lostAt: CloudPlace(.local), uid: uid, yes: true) { _ in }
             }
-            bench.world.fail(nil)
-            let error = try await expectError(.refused) { _ = try await bench.update() }
+            harness.world.fail(nil)
+            let error = try await expectError(.refused) { _ = try await harness.update() }
             #expect(error.hint == "finish it with: slipway delete cluster demo --yes", "\(error)")
-            _ = try await bench.delete()
-            #expect(bench.world.isEmpty)
+            _ = try await harness.delete()
+            #expect(harness.world.isEmpty)
         }
     }
 
     /// The older copy lists a deleted machine whose pod range now belongs to another one.
     @Test func staleMachineDoesNotTakeLiveMachinesRoute() async throws {
-        try await Bench.withCluster { bench in
-            _ = try await bench.update(Fixtures.cluster(workers: 2))
-            let copy = try FolderCopy(of: bench.store.root)
-            let gone = try #require(try await bench.state().machines["demo-nodes-a-2"])
-            _ = try await bench.update(Fixtures.cluster(workers: 1))
-            _ = try await bench.update(Fixtures.cluster(workers: 2))
-            #expect(try await routes(bench)["\(gone.podCIDR)"] == "demo-nodes-a-3")
-            try bench.putBack(copy)
-            try await expectRefusedAndTakenIn(bench, "demo-nodes-a-3 was created after it")
-            #expect(try await routes(bench)["\(gone.podCIDR)"] == "demo-nodes-a-3")
-            #expect(try await bench.state().machines["demo-nodes-a-2"] == nil)
+        try await Harness.withCluster { harness in
+            _ = try await harness.update(Fixtures.cluster(workers: 2))
+            let copy = try FolderCopy(of: harness.store.root)
+            let gone = try #require(try await harness.state().machines["demo-nodes-a-2"])
+            _ = try await harness.update(Fixtures.cluster(workers: 1))
+            _ = try await harness.update(Fixtures.cluster(workers: 2))
+            #expect(try await routes(harness)["\(gone.podCIDR)"] == "demo-nodes-a-3")
+            try harness.putBack(copy)
+            try await expectRefusedAndTakenIn(harness, "demo-nodes-a-3 was created after it")
+            #expect(try await routes(harness)["\(gone.podCIDR)"] == "demo-nodes-a-3")
+            #expect(try await harness.state().machines["demo-nodes-a-2"] == nil)
         }
     }
 
     /// Every machine in the copy has been replaced, which must not be mistaken for a lost quorum.
     @Test func recoveryAdoptsClusterRolledAfterCopy() async throws {
-        try await Self.three.copy { bench in
-            let copy = try FolderCopy(of: bench.store.root)
-            _ = try await RollCluster(bench.context)("demo", options: .init(selection: .all), yes: true) { _ in }
-            let machines = try await bench.state().machines
-            try bench.putBack(copy)
-            try await expectRefusedAndTakenIn(bench, "were created after it")
-            #expect(try await Set(bench.state().machines.keys) == Set(machines.keys))
-            _ = try await bench.update(nil)
-            #expect(try await bench.validate() == [:])
+        try await Self.three.copy { harness in
+            let copy = try FolderCopy(of: harness.store.root)
+            _ = try await RollCluster(harness.context)("demo", options: .init(selection: .all), yes: true) { _ in }
+            let machines = try await harness.state().machines
+            try harness.putBack(copy)
+            try await expectRefusedAndTakenIn(harness, "were created after it")
+            #expect(try await Set(harness.state().machines.keys) == Set(machines.keys))
+            _ = try await harness.update(nil)
+            #expect(try await harness.validate() == [:])
         }
     }
 
     // MARK: Keys and authorities
 
     @Test(arguments: [true, false]) func rotationIsNotRolledBack(isWholeStore: Bool) async throws {
-        try await Self.three.copy { bench in
-            let copy = try FolderCopy(of: bench.store.root)
-            let old = try Data(contentsOf: URL(filePath: "\(bench.store.root)/demo/secrets.enc"))
-            _ = try await RotateCluster(bench.context)("demo", [.encryptionKey], yes: true) { _ in }
-            let latest = try await secrets(bench)
+        try await Self.three.copy { harness in
+            let copy = try FolderCopy(of: harness.store.root)
+            let old = try Data(contentsOf: URL(filePath: "\(harness.store.root)/demo/secrets.enc"))
+            _ = try await RotateCluster(harness.context)("demo", [.encryptionKey], yes: true) { _ in }
+            let latest = try await secrets(harness)
             if isWholeStore {
-                try bench.putBack(copy)
+                try harness.putBack(copy)
             } else {
-                try old.write(to: URL(filePath: "\(bench.store.root)/demo/secrets.enc"))
+                try old.write(to: URL(filePath: "\(harness.store.root)/demo/secrets.enc"))
             }
-            #expect(try await secrets(bench).encryptionKey != latest.encryptionKey)
-            try await expectRefusedAndTakenIn(bench, "they were rotated since")
-            #expect(try await secrets(bench).versionID == latest.versionID)
-            #expect(try await secrets(bench).encryptionKeys == latest.encryptionKeys)
+            #expect(try await secrets(harness).encryptionKey != latest.encryptionKey)
+            try await expectRefusedAndTakenIn(harness, "they were rotated since")
+            #expect(try await secrets(harness).versionID == latest.versionID)
+            #expect(try await secrets(harness).encryptionKeys == latest.encryptionKeys)
         }
     }
 
     @Test func recoveryWorksAfterAuthoritiesAndMachinesWereReplaced() async throws {
-        try await Self.three.copy { bench in
-            let copy = try FolderCopy(of: bench.store.root)
+        try await Self.three.copy { harness in
+            let copy = try FolderCopy(of: harness.store.root)
             let kinds = Set(KeyRotation.Kind.allCases).subtracting([.loginKey])
-            _ = try await RotateCluster(bench.context)("demo", kinds, yes: true) { _ in }
-            let latest = try await secrets(bench)
-            try bench.putBack(copy)
-            try await expectRefusedAndTakenIn(bench, "were created after it")
-            #expect(try await secrets(bench).versionID == latest.versionID)
+            _ = try await RotateCluster(harness.context)("demo", kinds, yes: true) { _ in }
+            let latest = try await secrets(harness)
+            try harness.putBack(copy)
+            try await expectRefusedAndTakenIn(harness, "were created after it")
+            #expect(try await secrets(harness).versionID == latest.versionID)
         }
     }
 
     /// No machine can report the rotation, because none accepts the copy's key any more.
     @Test func rotatedLoginKeyRequiresOperatorsKeyToRecover() async throws {
-        try await Self.three.copy { bench in
-            let copy = try FolderCopy(of: bench.store.root)
-            _ = try await RotateCluster(bench.context)("demo", [.loginKey], yes: true) { _ in }
-            let latest = try await secrets(bench)
-            try bench.putBack(copy)
-            bench.world.changes.clear()
-            var context = bench.context
+        try await Self.three.copy { harness in
+            let copy = try FolderCopy(of: harness.store.root)
+            _ = try await RotateCluster(harness.context)("demo", [.loginKey], yes: true) { _ in }
+            let latest = try await secrets(harness)
+            try harness.putBack(copy)
+            harness.world.changes.clear()
+            var context = harness.context
             for recovery in [nil, RecoveryRequest()] {
                 context.recovery = recovery
                 let error = try await expectError(.refused) { _ = try await UpdateCluster(context)("demo", yes: true) { _ in } }
@@ -212,96 +212,96 @@ import Testing
             }
             context.recovery = RecoveryRequest(sshKey: Self.operatorKey.privateKeyFile)
             #expect(try await UpdateCluster(context)("demo", yes: false) { _ in }.plan.isEmpty)
-            #expect(bench.world.changes.all.isEmpty)
-            #expect(try await secrets(bench).versionID == latest.versionID)
-            #expect(try await bench.validate() == [:])
+            #expect(harness.world.changes.all.isEmpty)
+            #expect(try await secrets(harness).versionID == latest.versionID)
+            #expect(try await harness.validate() == [:])
         }
     }
 
     /// Some Secrets are already encrypted with the new key, which the copy doesn't have.
     @Test func interruptedRotationResumesAfterRecovery() async throws {
-        try await Self.three.copy { bench in
-            let copy = try FolderCopy(of: bench.store.root)
-            bench.world.network(try await bench.uid) {
+        try await Self.three.copy { harness in
+            let copy = try FolderCopy(of: harness.store.root)
+            harness.world.network(try await harness.uid) {
                 $0.objects["Secret/default/login"] = ["kind": "Secret", "metadata": ["name": "login", "namespace": "default"]]
             }
-            bench.world.fail { what, _ in
+            harness.world.fail { what, _ in
                 what.hasPrefix("api rewrite") ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil
             }
             await #expect(throws: (any Error).self) {
-                _ = try await RotateCluster(bench.context)("demo", [.encryptionKey], yes: true) { _ in }
+                _ = try await RotateCluster(harness.context)("demo", [.encryptionKey], yes: true) { _ in }
             }
-            bench.world.fail(nil)
-            let begun = try await secrets(bench)
+            harness.world.fail(nil)
+            let begun = try await secrets(harness)
             #expect(begun.rotation?.stage == .keysUsed)
-            try bench.putBack(copy)
-            try await expectRefusedAndTakenIn(bench, "they were rotated since")
-            #expect(try await secrets(bench) == begun)
-            _ = try await RotateCluster(bench.context)("demo", [], yes: true) { _ in }
-            #expect(try await secrets(bench).rotation == nil)
-            #expect(try await bench.validate() == [:])
+            try harness.putBack(copy)
+            try await expectRefusedAndTakenIn(harness, "they were rotated since")
+            #expect(try await secrets(harness) == begun)
+            _ = try await RotateCluster(harness.context)("demo", [], yes: true) { _ in }
+            #expect(try await secrets(harness).rotation == nil)
+            #expect(try await harness.validate() == [:])
         }
     }
 
     /// The machines can't be observed at planning time.
     @Test func stoppedMachinesKeepNewerSecrets() async throws {
-        try await Self.three.copy { bench in
-            let copy = try FolderCopy(of: bench.store.root)
-            _ = try await RotateCluster(bench.context)("demo", [.encryptionKey], yes: true) { _ in }
-            let kits = bench.world.with { $0.machines.mapValues(\.recoveryKit) }
-            try bench.putBack(copy)
+        try await Self.three.copy { harness in
+            let copy = try FolderCopy(of: harness.store.root)
+            _ = try await RotateCluster(harness.context)("demo", [.encryptionKey], yes: true) { _ in }
+            let kits = harness.world.with { $0.machines.mapValues(\.recoveryKit) }
+            try harness.putBack(copy)
             // Earlier releases of Slipway don't set this tag.
-            bench.world.network(try await bench.uid) { $0.tags[Tag.secrets] = nil }
-            try await bench.forgetAppliedSerial()
-            bench.world.reboot()
-            bench.world.changes.clear()
-            let failure = try await #require(throws: RunFailure.self) { _ = try await bench.update() }
+            harness.world.network(try await harness.uid) { $0.tags[Tag.secrets] = nil }
+            try await harness.forgetAppliedSerial()
+            harness.world.reboot()
+            harness.world.changes.clear()
+            let failure = try await #require(throws: RunFailure.self) { _ = try await harness.update() }
             #expect(failure.report.errors.contains { $0.code == .refused && $0.cause.contains("they were rotated since") })
-            #expect(bench.world.with { $0.machines.mapValues(\.recoveryKit) } == kits)
-            #expect(bench.world.changes.all.allSatisfy { !$0.contains("deliver") && !$0.contains("recovery kit") })
-            var context = bench.context
+            #expect(harness.world.with { $0.machines.mapValues(\.recoveryKit) } == kits)
+            #expect(harness.world.changes.all.allSatisfy { !$0.contains("deliver") && !$0.contains("recovery kit") })
+            var context = harness.context
             context.recovery = RecoveryRequest()
             _ = try await UpdateCluster(context)("demo", yes: true) { _ in }
-            #expect(try await bench.validate() == [:])
+            #expect(try await harness.validate() == [:])
         }
     }
 
     /// The latest keys were lost with the control plane, and so was the data that they encrypted.
     @Test func storesKeysAreUsedWhenControlPlaneIsLost() async throws {
-        try await Self.three.copy { bench in
-            let made = try await BackupCluster(bench.context)("demo")
-            let copy = try FolderCopy(of: bench.store.root)
-            _ = try await RotateCluster(bench.context)("demo", [.encryptionKey], yes: true) { _ in }
-            try bench.putBack(copy)
-            for name in try await bench.state().machines.keys where name.contains("control-plane") {
-                bench.world.with { $0.machines[name] = nil }
+        try await Self.three.copy { harness in
+            let made = try await BackupCluster(harness.context)("demo")
+            let copy = try FolderCopy(of: harness.store.root)
+            _ = try await RotateCluster(harness.context)("demo", [.encryptionKey], yes: true) { _ in }
+            try harness.putBack(copy)
+            for name in try await harness.state().machines.keys where name.contains("control-plane") {
+                harness.world.with { $0.machines[name] = nil }
             }
-            try await expectError(.refused) { _ = try await RestoreCluster(bench.context)("demo", backup: made.id, yes: true) { _ in } }
-            var context = bench.context
+            try await expectError(.refused) { _ = try await RestoreCluster(harness.context)("demo", backup: made.id, yes: true) { _ in } }
+            var context = harness.context
             context.recovery = RecoveryRequest()
             _ = try await RestoreCluster(context)("demo", backup: made.id, yes: true) { _ in }
-            #expect(bench.events.all.contains { $0.message.contains("no longer exist anywhere") })
-            #expect(try await bench.validate() == [:])
+            #expect(harness.events.all.contains { $0.message.contains("no longer exist anywhere") })
+            #expect(try await harness.validate() == [:])
         }
     }
 
     // MARK: Slipway versions
 
     @Test func olderSlipwayDoesNotOverwriteNewerFiles() async throws {
-        try await Bench.withCluster { bench in
-            bench.world.machine(Bench.worker) { $0.release = "9.1.0" }
-            #expect(try await bench.update().plan.isEmpty, "an empty plan overwrites nothing")
-            bench.world.changes.clear()
-            let error = try await expectError(.refused) { _ = try await bench.update(Fixtures.cluster(workers: 2)) }
+        try await Harness.withCluster { harness in
+            harness.world.machine(Harness.worker) { $0.release = "9.1.0" }
+            #expect(try await harness.update().plan.isEmpty, "an empty plan overwrites nothing")
+            harness.world.changes.clear()
+            let error = try await expectError(.refused) { _ = try await harness.update(Fixtures.cluster(workers: 2)) }
             #expect(error.cause.contains("the machine has files from Slipway 9.1.0, and this is Slipway \(SlipwayVersion.text)"))
             #expect(error.hint == "install Slipway 9.1.0 or a later release")
-            #expect(bench.world.changes.all.isEmpty)
+            #expect(harness.world.changes.all.isEmpty)
             // A custom build doesn't count as a later release.
             for own in ["\(SlipwayVersion.text)-12-gabcdef0", "mine"] {
-                bench.world.machine(Bench.worker) { $0.release = own }
-                _ = try await bench.update(Fixtures.cluster(workers: 2))
+                harness.world.machine(Harness.worker) { $0.release = own }
+                _ = try await harness.update(Fixtures.cluster(workers: 2))
             }
-            #expect(try await bench.validate() == [:])
+            #expect(try await harness.validate() == [:])
         }
     }
 }

@@ -11,14 +11,14 @@ import Testing
 /// Guarantees that hold for every command that applies a plan.
 @Suite struct PlanRunTests {
     /// Three workers, each running pods whose data a drain would lose.
-    private static let busy = CreatedCluster(Fixtures.cluster(workers: 3)) { bench in
-        bench.world.network(try await bench.uid) { $0.deploy("cache", replicas: 9, usesEmptyDir: true) }
+    private static let busy = CreatedCluster(Fixtures.cluster(workers: 3)) { harness in
+        harness.world.network(try await harness.uid) { $0.deploy("cache", replicas: 9, usesEmptyDir: true) }
     }
 
     enum Verb: CaseIterable { case create, update, rollingUpdate, reconcile, apply }
 
-    private func execute(_ verb: Verb, _ spec: Cluster, on bench: Bench) async throws {
-        let context = bench.context
+    private func execute(_ verb: Verb, _ spec: Cluster, on harness: Harness) async throws {
+        let context = harness.context
         switch verb {
         case .create: _ = try await CreateCluster(context)(spec, yes: true) { _ in }
         case .update: _ = try await UpdateCluster(context)("demo", yes: true) { _ in }
@@ -29,11 +29,11 @@ import Testing
     }
 
     @Test(arguments: Verb.allCases) func drainThatLosesDataIsRefusedBeforeAnyChange(_ verb: Verb) async throws {
-        try await Self.busy.copy { bench in
+        try await Self.busy.copy { harness in
             let spec = Fixtures.cluster(workers: 2)
-            _ = try await ReplaceSpec(bench.context)(spec)
-            bench.world.changes.clear()
-            let error = try await expectError(.refused) { try await execute(verb, spec, on: bench) }
+            _ = try await ReplaceSpec(harness.context)(spec)
+            harness.world.changes.clear()
+            let error = try await expectError(.refused) { try await execute(verb, spec, on: harness) }
             #expect(error.cause.contains("default/cache-"), "\(error)")
             let hint = try #require(error.hint)
             #expect(hint.hasSuffix("--delete-emptydir-data"))
@@ -42,17 +42,17 @@ import Testing
             case .apply: #expect(hint.contains("slipway plan cluster demo --out FILE"), "the flag belongs in the saved plan")
             case .update, .rollingUpdate, .reconcile: #expect(!hint.contains("slipway"))
             }
-            #expect(bench.world.changes.all.isEmpty)
+            #expect(harness.world.changes.all.isEmpty)
         }
     }
 
     @Test func savedPlanCarriesDrainOverrides() async throws {
-        try await Self.busy.copy { bench in
-            _ = try await ReplaceSpec(bench.context)(Fixtures.cluster(workers: 2))
-            let apply = ApplyPlan(bench.context)
+        try await Self.busy.copy { harness in
+            _ = try await ReplaceSpec(harness.context)(Fixtures.cluster(workers: 2))
+            let apply = ApplyPlan(harness.context)
             let file = try await apply.plan("demo", drain: DrainOverrides(deletesEmptyDirData: true))
             _ = try await apply(try PlanFile.decode(try file.encoded(), from: "demo.plan"), yes: true) { _ in }
-            #expect(try await bench.state().machines.count == 3)
+            #expect(try await harness.state().machines.count == 3)
         }
     }
 
@@ -66,10 +66,10 @@ import Testing
     }
 
     /// Runs `body` on a cluster that is stored with `access` but not created yet.
-    private func withPlanned(_ access: [String], _ body: (Bench) async throws -> Void) async throws {
-        try await Bench.with(world: SimulatedWorld(provider: .aws, isIsolated: true)) { bench in
-            _ = try await bench.create(Self.cloudSpec(access), yes: false)
-            try await body(bench)
+    private func withPlanned(_ access: [String], _ body: (Harness) async throws -> Void) async throws {
+        try await Harness.with(world: SimulatedWorld(provider: .aws, isIsolated: true)) { harness in
+            _ = try await harness.create(Self.cloudSpec(access), yes: false)
+            try await body(harness)
         }
     }
 
@@ -88,10 +88,10 @@ import Testing
     ]
 
     @Test func openAPIDoesNotAllowOpeningSSH() async throws {
-        try await withPlanned(["0.0.0.0/0"]) { bench in
+        try await withPlanned(["0.0.0.0/0"]) { harness in
             var wider = Self.cloudSpec(["0.0.0.0/0"])
             wider.spec.access.ssh = wider.spec.access.api
-            let error = try await expectError(.invalidSpec) { try await bench.update(wider, yes: false) }
+            let error = try await expectError(.invalidSpec) { try await harness.update(wider, yes: false) }
             #expect(error.cause.contains("access.ssh"))
         }
     }
@@ -99,11 +99,11 @@ import Testing
     @Test func openingToWorldRequiresFlag() async throws {
         let open = Self.cloudSpec(["0.0.0.0/0"])
         for (verb, take) in Self.takers {
-            try await withPlanned(["10.0.0.0/8"]) { bench in
-                let error = try await expectError(.invalidSpec) { try await take(bench.context, open, false) }
+            try await withPlanned(["10.0.0.0/8"]) { harness in
+                let error = try await expectError(.invalidSpec) { try await take(harness.context, open, false) }
                 #expect(error.cause.contains("access.api") && error.hint?.contains("--open-to-world") == true, "\(verb): \(error)")
-                #expect(try await bench.state().desired == Self.cloudSpec(["10.0.0.0/8"]))
-                try await take(bench.context, open, true)
+                #expect(try await harness.state().desired == Self.cloudSpec(["10.0.0.0/8"]))
+                try await take(harness.context, open, true)
             }
         }
     }

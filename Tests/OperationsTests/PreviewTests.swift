@@ -8,9 +8,9 @@ import Testing
 
 /// The cloud's checks and warnings during a preview.
 @Suite struct PreviewTests {
-    private func context(_ bench: Bench, on cloud: FakeCloud) -> OperationContext {
-        var context = bench.context
-        context.infrastructure = { [world = bench.world] _ in
+    private func context(_ harness: Harness, on cloud: FakeCloud) -> OperationContext {
+        var context = harness.context
+        context.infrastructure = { [world = harness.world] _ in
             Infrastructure(cloud: cloud, hosts: world, assets: { _, _ in world.assets }, connect: { world.connect($0) })
         }
         return context
@@ -24,10 +24,10 @@ import Testing
     }
 
     @Test func failedPreflightRefusesCreatePreviewAndStoresNothing() async throws {
-        try await Bench.with { bench in
-            let create = CreateCluster(context(bench, on: refusingCloud()))
+        try await Harness.with { harness in
+            let create = CreateCluster(context(harness, on: refusingCloud()))
             let error = try await expectError(.refused) { _ = try await create(Fixtures.cluster(), yes: false) { _ in } }
-            let stored = try await bench.store.clusters()
+            let stored = try await harness.store.clusters()
             #expect(error.cause == "no quota" && stored.isEmpty)
         }
     }
@@ -41,32 +41,32 @@ import Testing
                 answers.checkRights = { _ in throw SlipwayError(.refused, doing: "checking permissions", cause: "access denied") }
             }
         }
-        try await Bench.with { bench in
-            let create = CreateCluster(context(bench, on: cloud(bench.world)))
+        try await Harness.with { harness in
+            let create = CreateCluster(context(harness, on: cloud(harness.world)))
             let error = try await expectError(.refused) { _ = try await create(Fixtures.cluster(), yes: false) { _ in } }
             #expect(error.cause == "access denied")
         }
-        try await Bench.withCluster { bench in
-            _ = try await UpdateCluster(context(bench, on: cloud(bench.world)))("demo", yes: false) { _ in }
+        try await Harness.withCluster { harness in
+            _ = try await UpdateCluster(context(harness, on: cloud(harness.world)))("demo", yes: false) { _ in }
         }
     }
 
     @Test func failedPreflightRefusesUpdatePreview() async throws {
-        try await Bench.withCluster { bench in
-            let update = UpdateCluster(context(bench, on: refusingCloud()))
+        try await Harness.withCluster { harness in
+            let update = UpdateCluster(context(harness, on: refusingCloud()))
             let error = try await expectError(.refused) { _ = try await update("demo", yes: false) { _ in } }
             #expect(error.cause == "no quota")
         }
     }
 
     @Test func deletePreviewShowsCloudWarnings() async throws {
-        try await Bench.withCluster { bench in
-            let world = bench.world
+        try await Harness.withCluster { harness in
+            let world = harness.world
             let cloud = FakeCloud { answers in
                 answers.observe = { try await world.observe($0) }
                 answers.remarksOnDeleting = ["a load balancer will be deleted"]
             }
-            let result = try await DeleteCluster(context(bench, on: cloud))("demo", lostAt: CloudPlace(.local), yes: false) { _ in }
+            let result = try await DeleteCluster(context(harness, on: cloud))("demo", lostAt: CloudPlace(.local), yes: false) { _ in }
             #expect(result.plan.warnings == ["a load balancer will be deleted"])
         }
     }

@@ -8,14 +8,14 @@ import Testing
 @Suite struct PreviewedCreateTests {
     /// A later update builds what the preview stores.
     @Test func unreachableAssetSourceDropsNoAddOn() async throws {
-        try await Bench.with(world: SimulatedWorld()) { bench in
+        try await Harness.with(world: SimulatedWorld()) { harness in
             let context = OperationContext(
-                run: bench.clock.context, store: bench.store,
-                infrastructure: { [world = bench.world] _ in
+                run: harness.clock.context, store: harness.store,
+                infrastructure: { [world = harness.world] _ in
                     Infrastructure(cloud: world, hosts: world, assets: { _, _ in UnreachableSource() }, connect: { world.connect($0) })
                 })
             _ = try await CreateCluster(context)(Fixtures.cluster(), yes: false) { _ in }
-            #expect(try await bench.update().plan.targets(of: .applyAddon).contains(AddonSpec.dns))
+            #expect(try await harness.update().plan.targets(of: .applyAddon).contains(AddonSpec.dns))
         }
     }
 }

@@ -10,14 +10,14 @@ import Testing
 /// The rules that turn the machines' probe output into reported problems.
 @Suite struct ProbeRulesTests {
     private static let created = CreatedCluster(Fixtures.cluster(workers: 3))
-    private static let machines = ["cp": Bench.controlPlaneNode, "w1": "demo-nodes-a-1", "w2": "demo-nodes-a-2", "w3": "demo-nodes-a-3"]
+    private static let machines = ["cp": Harness.controlPlaneNode, "w1": "demo-nodes-a-1", "w2": "demo-nodes-a-2", "w3": "demo-nodes-a-3"]
 
     private static func expand(_ text: String) -> String { machines.reduce(text) { $0.replacing($1.key, with: $1.value) } }
 
     /// Returns the problems found in `outputs`, which is keyed by short machine name. The probes run at time 1000.
     private func problems(_ outputs: [String: String], leaseAge: Double = 1) async throws -> [String] {
-        try await Self.created.copy { bench in
-            var state = try await bench.state()
+        try await Self.created.copy { harness in
+            var state = try await harness.state()
             state.desired.spec.addons = [AddonSpec(name: AddonSpec.dns)]
             var probes = Probes()
             probes.api = Probes.API()
@@ -90,12 +90,12 @@ import Testing
     }
 
     @Test func eachWorkerIsPingedByOthersAndNoMachinePingsMoreThanTwo() async throws {
-        try await Self.created.copy { bench in
-            let state = try await bench.state()
+        try await Self.created.copy { harness in
+            let state = try await harness.state()
             let probes = ProbePlan.probes(for: state.machines.values, serving: Set(state.machines.keys), spec: state.desired.spec)
             let targets = probes.flatMap { source, probe in probe.peers.map(\.name).filter { $0 != source } }
             #expect(probes.values.allSatisfy { $0.peers.count == 2 })
-            #expect(Set(targets) == Set(state.machines.keys).subtracting([Bench.controlPlaneNode]))
+            #expect(Set(targets) == Set(state.machines.keys).subtracting([Harness.controlPlaneNode]))
         }
     }
 }

@@ -9,37 +9,37 @@ import Testing
 
 @Suite struct ReadStatusTests {
     @Test func watchSeesChangesAndEndsQuietlyOnAnInterrupt() async throws {
-        try await Bench.withCluster { bench in
+        try await Harness.withCluster { harness in
             var seen: [ClusterStatus] = []
-            try await Interrupt.$current.withValue(bench.interrupt) {
-                try await ReadStatus(bench.context).watch("demo", every: .seconds(5)) { status in
+            try await Interrupt.$current.withValue(harness.interrupt) {
+                try await ReadStatus(harness.context).watch("demo", every: .seconds(5)) { status in
                     seen.append(status)
-                    bench.world.machine(Bench.worker) { $0.record.status = .stopped }
-                    if seen.count == 2 { bench.interrupt.request() }
+                    harness.world.machine(Harness.worker) { $0.record.status = .stopped }
+                    if seen.count == 2 { harness.interrupt.request() }
                     return seen.count < 5
                 }
             }
             try #require(seen.map(\.health) == [.healthy, .unhealthy])
             #expect(seen[1].time.timeIntervalSince(seen[0].time) >= 5)
-            #expect(seen[1].pending == [PendingChange(command: "update", summary: "start 1 machine in nodes", machines: [Bench.worker])])
+            #expect(seen[1].pending == [PendingChange(command: "update", summary: "start 1 machine in nodes", machines: [Harness.worker])])
         }
     }
 
     @Test func watchEndsWhenNothingCanBeShown() async throws {
-        try await Bench.withCluster { bench in
+        try await Harness.withCluster { harness in
             var rounds = 0
-            try await ReadStatus(bench.context).watch("demo", every: .seconds(5)) { _ in
+            try await ReadStatus(harness.context).watch("demo", every: .seconds(5)) { _ in
                 rounds += 1
                 return rounds < 2
             }
             #expect(rounds == 2)
-            try await expectError(.notFound) { try await ReadStatus(bench.context).watch("none", every: .seconds(5)) { _ in true } }
+            try await expectError(.notFound) { try await ReadStatus(harness.context).watch("none", every: .seconds(5)) { _ in true } }
         }
     }
 
     @Test func unreachableCloudLeavesWhatTheStoreKnows() async throws {
-        try await Bench.withCluster { bench in
-            var context = bench.context
+        try await Harness.withCluster { harness in
+            var context = harness.context
             context.infrastructure = { _ in throw SlipwayError(.unreachable, doing: "asking the cloud", cause: "no answer") }
             let status = try await ReadStatus(context)("demo")
             #expect(status.health == .unknown && status.failure?.code == .unreachable)

@@ -27,12 +27,12 @@ import Testing
 
     private static let made = CreatedCluster(spec())
 
-    private func withCluster<Result>(_ body: (Bench) async throws -> Result) async throws -> Result {
+    private func withCluster<Result>(_ body: (Harness) async throws -> Result) async throws -> Result {
         try await Self.made.copy(movesTags: true, body)
     }
 
-    private func recovering(_ bench: Bench, key: SSHKeyPair? = nil, mayStart: Bool = false) -> OperationContext {
-        var context = bench.context
+    private func recovering(_ harness: Harness, key: SSHKeyPair? = nil, mayStart: Bool = false) -> OperationContext {
+        var context = harness.context
         context.recovery = RecoveryRequest(sshKey: key?.privateKeyFile, mayStart: mayStart)
         return context
     }
@@ -40,66 +40,66 @@ import Testing
     /// Runs the equivalent of `slipway update cluster demo --recover [--ssh-key FILE] [--yes]`.
     @discardableResult
     private func recover(
-        _ bench: Bench, key: SSHKeyPair? = nil, spec: Cluster? = nil, yes: Bool = false
+        _ harness: Harness, key: SSHKeyPair? = nil, spec: Cluster? = nil, yes: Bool = false
     ) async throws -> OperationResult {
-        try await UpdateCluster(recovering(bench, key: key, mayStart: yes))("demo", spec: spec, yes: yes) { _ in }
+        try await UpdateCluster(recovering(harness, key: key, mayStart: yes))("demo", spec: spec, yes: yes) { _ in }
     }
 
-    private func lose(_ bench: Bench, _ names: String...) throws {
-        for name in names { try FileManager.default.removeItem(atPath: "\(bench.store.root)/demo/\(name)") }
+    private func lose(_ harness: Harness, _ names: String...) throws {
+        for name in names { try FileManager.default.removeItem(atPath: "\(harness.store.root)/demo/\(name)") }
     }
 
-    private func loseStore(_ bench: Bench) throws {
-        try FileManager.default.removeItem(atPath: bench.store.root)
-        try FileManager.default.removeItem(atPath: bench.store.key.keyFile.path)
+    private func loseStore(_ harness: Harness) throws {
+        try FileManager.default.removeItem(atPath: harness.store.root)
+        try FileManager.default.removeItem(atPath: harness.store.key.keyFile.path)
     }
 
     /// Expects the state to match `before` except for its serial, and the cluster to validate, grow and be deleted normally.
-    private func expectWhole(_ bench: Bench, like before: ClusterState, sourceLocation: SourceLocation = #_sourceLocation) async throws {
-        var after = try await bench.state()
+    private func expectWhole(_ harness: Harness, like before: ClusterState, sourceLocation: SourceLocation = #_sourceLocation) async throws {
+        var after = try await harness.state()
         #expect(after.serial > before.serial, sourceLocation: sourceLocation)
         after.serial = before.serial
         #expect(after == before, sourceLocation: sourceLocation)
-        #expect(try await bench.update(yes: false).plan.isEmpty, "there is nothing to do", sourceLocation: sourceLocation)
-        #expect(try await bench.validate() == [:], sourceLocation: sourceLocation)
-        bench.world.changes.clear()
-        _ = try await bench.update(Self.spec(workers: 3))
-        #expect(bench.world.changes.all.filter { $0.hasPrefix("createMachine") } == ["createMachine demo-nodes-a-3"])
-        #expect(try await bench.validate() == [:], sourceLocation: sourceLocation)
-        _ = try await bench.delete()
-        #expect(bench.world.isEmpty, sourceLocation: sourceLocation)
-        #expect(try await bench.store.clusters().isEmpty, sourceLocation: sourceLocation)
+        #expect(try await harness.update(yes: false).plan.isEmpty, "there is nothing to do", sourceLocation: sourceLocation)
+        #expect(try await harness.validate() == [:], sourceLocation: sourceLocation)
+        harness.world.changes.clear()
+        _ = try await harness.update(Self.spec(workers: 3))
+        #expect(harness.world.changes.all.filter { $0.hasPrefix("createMachine") } == ["createMachine demo-nodes-a-3"])
+        #expect(try await harness.validate() == [:], sourceLocation: sourceLocation)
+        _ = try await harness.delete()
+        #expect(harness.world.isEmpty, sourceLocation: sourceLocation)
+        #expect(try await harness.store.clusters().isEmpty, sourceLocation: sourceLocation)
     }
 
     // MARK: The state document is lost
 
     @Test func lostStateIsRebuiltFromTagsAndRecoveryBundles() async throws {
-        try await withCluster { bench in
-            let before = try await bench.state()
-            let secrets = try await bench.store.readSecrets("demo")
-            try lose(bench, "state.json", "journal.jsonl")
-            let without = try await expectError(.notFound) { _ = try await bench.update() }
+        try await withCluster { harness in
+            let before = try await harness.state()
+            let secrets = try await harness.store.readSecrets("demo")
+            try lose(harness, "state.json", "journal.jsonl")
+            let without = try await expectError(.notFound) { _ = try await harness.update() }
             #expect(without.hint?.contains("--recover") == true)
-            bench.world.changes.clear()
-            let result = try await recover(bench)
+            harness.world.changes.clear()
+            let result = try await recover(harness)
             #expect(result.plan.isEmpty)
-            #expect(bench.world.changes.all.isEmpty, "nothing but the store was touched")
-            #expect(try await bench.store.readSecrets("demo") == secrets)
+            #expect(harness.world.changes.all.isEmpty, "nothing but the store was touched")
+            #expect(try await harness.store.readSecrets("demo") == secrets)
             #expect(
-                bench.events.all.contains {
+                harness.events.all.contains {
                     $0.message == "rebuilt the state of cluster demo: 5 machines by their tags, the spec from its control plane"
                 })
-            #expect(try await bench.store.runs("demo").contains { $0.hasSuffix("-recover") })
-            try await expectWhole(bench, like: before)
+            #expect(try await harness.store.runs("demo").contains { $0.hasSuffix("-recover") })
+            try await expectWhole(harness, like: before)
         }
     }
 
     @Test func recoveryOfIntactStoreDoesNothing() async throws {
-        try await withCluster { bench in
-            let before = try await bench.state()
-            _ = try await recover(bench)
-            #expect(try await bench.state() == before)
-            #expect(try await !bench.store.runs("demo").contains { $0.hasSuffix("-recover") })
+        try await withCluster { harness in
+            let before = try await harness.state()
+            _ = try await recover(harness)
+            #expect(try await harness.state() == before)
+            #expect(try await !harness.store.runs("demo").contains { $0.hasSuffix("-recover") })
         }
     }
 
@@ -112,171 +112,171 @@ import Testing
             ("roll", { try await RollCluster($0)("demo", yes: true) { _ in }.plan.isEmpty }),
         ]
         for (name, command) in commands {
-            try await withCluster { bench in
-                try lose(bench, "state.json")
-                #expect(try await command(recovering(bench)), "\(name)")
-                #expect(try await bench.state().machines.count == 5, "\(name)")
+            try await withCluster { harness in
+                try lose(harness, "state.json")
+                #expect(try await command(recovering(harness)), "\(name)")
+                #expect(try await harness.state().machines.count == 5, "\(name)")
             }
         }
     }
 
     @Test func lostMachinesAreFoundThroughNodesAndEtcdMembers() async throws {
-        try await withCluster { bench in
-            bench.world.with { $0.machines["demo-nodes-a-2"] = nil }
-            bench.world.with { $0.machines["demo-control-plane-a-2"] = nil }
-            let before = try await bench.state()
-            try lose(bench, "state.json")
-            let plan = try await recover(bench).plan
-            #expect(Set(try await bench.state().machines.keys) == Set(before.machines.keys))
+        try await withCluster { harness in
+            harness.world.with { $0.machines["demo-nodes-a-2"] = nil }
+            harness.world.with { $0.machines["demo-control-plane-a-2"] = nil }
+            let before = try await harness.state()
+            try lose(harness, "state.json")
+            let plan = try await recover(harness).plan
+            #expect(Set(try await harness.state().machines.keys) == Set(before.machines.keys))
             #expect(plan.steps.contains { $0.id == "etcd/demo-control-plane-a-2#leave-etcd" })
-            #expect(bench.events.all.contains { $0.message.contains("demo-control-plane-a-2, demo-nodes-a-2") == true })
-            _ = try await bench.update()
-            #expect(try await bench.validate() == [:])
-            #expect(Set(try await bench.state().machines.keys).isSuperset(of: ["demo-control-plane-a-4", "demo-nodes-a-3"]))
+            #expect(harness.events.all.contains { $0.message.contains("demo-control-plane-a-2, demo-nodes-a-2") == true })
+            _ = try await harness.update()
+            #expect(try await harness.validate() == [:])
+            #expect(Set(try await harness.state().machines.keys).isSuperset(of: ["demo-control-plane-a-4", "demo-nodes-a-3"]))
         }
     }
 
     /// Bundles are missing if they were damaged, or if an earlier release created the cluster.
     @Test func recoveryWithoutBundlesRequiresSpec() async throws {
-        try await withCluster { bench in
-            let before = try await bench.state()
-            bench.world.with { contents in for name in contents.machines.keys { contents.machines[name]?.recoveryKit.value = nil } }
-            for name in before.machines.keys { bench.world.machine(name) { $0.recoveryDigest = nil } }
-            try lose(bench, "state.json")
-            let error = try await expectError(.refused) { try await recover(bench) }
+        try await withCluster { harness in
+            let before = try await harness.state()
+            harness.world.with { contents in for name in contents.machines.keys { contents.machines[name]?.recoveryKit.value = nil } }
+            for name in before.machines.keys { harness.world.machine(name) { $0.recoveryDigest = nil } }
+            try lose(harness, "state.json")
+            let error = try await expectError(.refused) { try await recover(harness) }
             #expect(error.hint == "give the spec with -f FILE: the secrets are here, and the rest is in tags")
             #expect(error.cause.contains("the machine has no recovery bundle"))
-            let plan = try await recover(bench, spec: Self.spec()).plan
+            let plan = try await recover(harness, spec: Self.spec()).plan
             #expect(plan.steps.allSatisfy { $0.action.name == .keepRecoveryKit }, "\(plan.steps.map(\.id))")
-            _ = try await bench.update()
+            _ = try await harness.update()
             var expected = before
-            expected.lineage = try await bench.state().lineage
-            try await expectWhole(bench, like: expected)
+            expected.lineage = try await harness.state().lineage
+            try await expectWhole(harness, like: expected)
         }
     }
 
     @Test func interruptedCreateResumesWithoutState() async throws {
-        try await Bench.with { bench in
-            bench.world.fail { what, _ in
+        try await Harness.with { harness in
+            harness.world.fail { what, _ in
                 what.hasPrefix("run on demo-control-plane-a-1") ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil
             }
-            await #expect(throws: RunFailure.self) { _ = try await bench.create(Self.spec(controlPlane: 1)) }
-            bench.world.fail(nil)
-            let uid = try await bench.uid
-            try lose(bench, "state.json")
-            _ = try await CreateCluster(recovering(bench))(Self.spec(controlPlane: 1), yes: true) { _ in }
-            #expect(try await bench.uid == uid)
-            #expect(try await bench.validate() == [:])
+            await #expect(throws: RunFailure.self) { _ = try await harness.create(Self.spec(controlPlane: 1)) }
+            harness.world.fail(nil)
+            let uid = try await harness.uid
+            try lose(harness, "state.json")
+            _ = try await CreateCluster(recovering(harness))(Self.spec(controlPlane: 1), yes: true) { _ in }
+            #expect(try await harness.uid == uid)
+            #expect(try await harness.validate() == [:])
         }
     }
 
     // MARK: The whole store is lost
 
     @Test func lostStoreIsRebuiltWithOperatorsKey() async throws {
-        try await withCluster { bench in
-            let before = try await bench.state()
-            let secrets = try #require(try await bench.store.readSecrets("demo"))
-            try loseStore(bench)
-            _ = try await recover(bench, key: Self.operatorKey)
-            #expect(bench.events.all.contains { $0.message.hasPrefix("created the key \(bench.store.key.keyFile.path)") == true })
-            #expect(try await bench.store.readSecrets("demo") == secrets, "no secret was regenerated")
-            try await expectWhole(bench, like: before)
+        try await withCluster { harness in
+            let before = try await harness.state()
+            let secrets = try #require(try await harness.store.readSecrets("demo"))
+            try loseStore(harness)
+            _ = try await recover(harness, key: Self.operatorKey)
+            #expect(harness.events.all.contains { $0.message.hasPrefix("created the key \(harness.store.key.keyFile.path)") == true })
+            #expect(try await harness.store.readSecrets("demo") == secrets, "no secret was regenerated")
+            try await expectWhole(harness, like: before)
         }
     }
 
     @Test func unauthorizedKeyIsRefused() async throws {
-        try await withCluster { bench in
-            try loseStore(bench)
-            let error = try await expectError(.refused) { try await recover(bench, key: SSHKeyPair()) }
+        try await withCluster { harness in
+            try loseStore(harness)
+            let error = try await expectError(.refused) { try await recover(harness, key: SSHKeyPair()) }
             #expect(error.cause.contains("demo-control-plane-a-1: the host does not let root in with this key"))
-            #expect(try await bench.store.readState("demo") == nil)
+            #expect(try await harness.store.readState("demo") == nil)
         }
     }
 
     /// The newest of the cluster's own bundles wins.
     @Test func oldAndForeignBundlesAreIgnored() async throws {
-        try await withCluster { bench in
-            let old = bench.world.with { $0.machines["demo-control-plane-a-1"]?.recoveryKit }
-            bench.world.machine("demo-control-plane-a-2") { $0.hangs = true }
+        try await withCluster { harness in
+            let old = harness.world.with { $0.machines["demo-control-plane-a-1"]?.recoveryKit }
+            harness.world.machine("demo-control-plane-a-2") { $0.hangs = true }
             var other = Self.spec()
             other.spec.pools[0].labels["tier"] = "new"
-            _ = try? await bench.update(other)
-            let before = try await bench.state()
-            bench.world.machine("demo-control-plane-a-2") { machine in
+            _ = try? await harness.update(other)
+            let before = try await harness.state()
+            harness.world.machine("demo-control-plane-a-2") { machine in
                 machine.hangs = false
                 machine.recoveryKit = old ?? machine.recoveryKit
             }
             // Another cluster's bundle, with its own secrets and the highest serial.
-            let foreign = try ClusterSecrets.generate(clusterName: "demo", now: bench.clock.now)
+            let foreign = try ClusterSecrets.generate(clusterName: "demo", now: harness.clock.now)
             let kit = RecoveryKit(
                 cluster: before.identity, lineage: before.lineage, serial: 9999, desired: Fixtures.cluster(), secrets: foreign.encoded())
-            bench.world.machine("demo-control-plane-a-3") { $0.recoveryKit.value = kit.bytes }
-            try loseStore(bench)
-            _ = try await recover(bench, key: Self.operatorKey)
-            #expect(try await bench.state().desired == other)
+            harness.world.machine("demo-control-plane-a-3") { $0.recoveryKit.value = kit.bytes }
+            try loseStore(harness)
+            _ = try await recover(harness, key: Self.operatorKey)
+            #expect(try await harness.state().desired == other)
         }
     }
 
     @Test func machinesWithoutHostKeyTagAreNotLoggedInTo() async throws {
-        try await withCluster { bench in
+        try await withCluster { harness in
             // Without the tag, Slipway can't tell these machines from an impostor at their addresses.
             let names = ["demo-control-plane-a-1", "demo-control-plane-a-2", "demo-control-plane-a-3"]
-            for name in names { bench.world.machine(name) { $0.record.tags[Tag.hostKey] = nil } }
-            try loseStore(bench)
-            let error = try await expectError(.refused) { try await recover(bench, key: Self.operatorKey) }
+            for name in names { harness.world.machine(name) { $0.record.tags[Tag.hostKey] = nil } }
+            try loseStore(harness)
+            let error = try await expectError(.refused) { try await recover(harness, key: Self.operatorKey) }
             #expect(error.cause.contains("no tag has its host key"))
         }
     }
 
     @Test func lostSecretsAreRecovered() async throws {
-        try await withCluster { bench in
-            let before = try await bench.state()
-            try lose(bench, "secrets.enc")
-            let refused = try await expectError(.refused) { _ = try await bench.update() }
+        try await withCluster { harness in
+            let before = try await harness.state()
+            try lose(harness, "secrets.enc")
+            let refused = try await expectError(.refused) { _ = try await harness.update() }
             #expect(refused.hint?.contains("--recover --ssh-key") == true)
-            try await expectError(.refused) { try await recover(bench) }
-            _ = try await recover(bench, key: Self.operatorKey)
-            #expect(try await bench.state() == before)
-            #expect(try await bench.validate() == [:])
+            try await expectError(.refused) { try await recover(harness) }
+            _ = try await recover(harness, key: Self.operatorKey)
+            #expect(try await harness.state() == before)
+            #expect(try await harness.validate() == [:])
         }
     }
 
     /// Each backup is stored with the secrets that decrypt it.
     @Test(arguments: [["secrets.enc"], ["secrets.enc", "state.json", "journal.jsonl"]])
     func secretsAreRecoveredFromBackup(_ files: [String]) async throws {
-        try await withCluster { bench in
-            let secrets = try await bench.store.readSecrets("demo")
-            _ = try await BackupCluster(bench.context)("demo")
-            for file in files { try lose(bench, file) }
-            _ = try await recover(bench)
-            #expect(try await bench.store.readSecrets("demo") == secrets)
-            #expect(try await bench.validate() == [:])
+        try await withCluster { harness in
+            let secrets = try await harness.store.readSecrets("demo")
+            _ = try await BackupCluster(harness.context)("demo")
+            for file in files { try lose(harness, file) }
+            _ = try await recover(harness)
+            #expect(try await harness.store.readSecrets("demo") == secrets)
+            #expect(try await harness.validate() == [:])
         }
     }
 
     // MARK: No secrets and no key
 
     @Test func deleteIsOnlyOptionWithoutSecretsOrKey() async throws {
-        try await withCluster { bench in
-            try loseStore(bench)
-            let error = try await expectError(.refused) { try await recover(bench) }
+        try await withCluster { harness in
+            try loseStore(harness)
+            let error = try await expectError(.refused) { try await recover(harness) }
             #expect(error.hint?.contains("--ssh-key FILE") == true && error.hint?.contains("slipway delete cluster demo --yes") == true)
-            #expect(try await bench.store.clusters().isEmpty, "nothing was written")
-            _ = try await bench.deleteLost()
-            #expect(bench.world.isEmpty)
-            try await expectError(.notFound) { try await recover(bench, key: Self.operatorKey) }
+            #expect(try await harness.store.clusters().isEmpty, "nothing was written")
+            _ = try await harness.deleteLost()
+            #expect(harness.world.isEmpty)
+            try await expectError(.notFound) { try await recover(harness, key: Self.operatorKey) }
         }
     }
 
     /// The rest of the lost state is deleted too, so that the name can be reused.
     @Test func deleteWithoutStateRemovesSecrets() async throws {
-        try await withCluster { bench in
-            try lose(bench, "state.json")
-            _ = try await bench.deleteLost()
-            #expect(bench.world.isEmpty)
-            #expect(try await bench.store.clusters().isEmpty)
-            _ = try await bench.create()
-            #expect(try await bench.validate() == [:])
+        try await withCluster { harness in
+            try lose(harness, "state.json")
+            _ = try await harness.deleteLost()
+            #expect(harness.world.isEmpty)
+            #expect(try await harness.store.clusters().isEmpty)
+            _ = try await harness.create()
+            #expect(try await harness.validate() == [:])
         }
     }
 
@@ -284,63 +284,63 @@ import Testing
 
     @Test func unreachableClusterIsNeverReinitialised() async throws {
         for key in [nil, Self.operatorKey] {
-            try await withCluster { bench in
-                for number in 1...3 { bench.world.machine("demo-control-plane-a-\(number)") { $0.hangs = true } }
-                if key == nil { try lose(bench, "state.json") } else { try loseStore(bench) }
-                bench.world.changes.clear()
+            try await withCluster { harness in
+                for number in 1...3 { harness.world.machine("demo-control-plane-a-\(number)") { $0.hangs = true } }
+                if key == nil { try lose(harness, "state.json") } else { try loseStore(harness) }
+                harness.world.changes.clear()
                 for spec in [nil, Self.spec()] {
-                    let error = try await expectError(.refused) { try await recover(bench, key: key, spec: spec, yes: true) }
+                    let error = try await expectError(.refused) { try await recover(harness, key: key, spec: spec, yes: true) }
                     #expect(error.cause.contains("no control plane machine is reachable"))
                     #expect(error.cause.contains("it was initialised once, and is never initialised again"))
                 }
-                #expect(bench.world.changes.all.isEmpty)
+                #expect(harness.world.changes.all.isEmpty)
                 // A create is refused too.
-                let create = try await expectError(.refused) { _ = try await bench.create(Self.spec()) }
+                let create = try await expectError(.refused) { _ = try await harness.create(Self.spec()) }
                 #expect(
                     create.cause.contains(
                         key == nil ? "was created from this store, which has lost its state" : "created from a store at this path"))
-                #expect(bench.world.changes.all.isEmpty)
+                #expect(harness.world.changes.all.isEmpty)
             }
         }
     }
 
     /// The control plane is lost with its data, and tags alone aren't enough to recover.
     @Test func clusterWithoutControlPlaneNodesIsRefused() async throws {
-        try await withCluster { bench in
-            bench.world.with { contents in for number in 1...3 { contents.machines["demo-control-plane-a-\(number)"] = nil } }
-            try loseStore(bench)
-            let error = try await expectError(.refused) { try await recover(bench, key: Self.operatorKey) }
+        try await withCluster { harness in
+            harness.world.with { contents in for number in 1...3 { contents.machines["demo-control-plane-a-\(number)"] = nil } }
+            try loseStore(harness)
+            let error = try await expectError(.refused) { try await recover(harness, key: Self.operatorKey) }
             #expect(error.cause.contains("is reachable: it has none"))
         }
     }
 
     /// A host reboot stops all machines. With --yes the control plane is started so that its bundles can be read.
     @Test func stoppedControlPlaneNodesAreStartedOnlyWithYes() async throws {
-        try await withCluster { bench in
-            let before = try await bench.state()
-            try loseStore(bench)
-            bench.world.reboot()
-            bench.world.changes.clear()
-            let error = try await expectError(.refused) { try await recover(bench, key: Self.operatorKey) }
+        try await withCluster { harness in
+            let before = try await harness.state()
+            try loseStore(harness)
+            harness.world.reboot()
+            harness.world.changes.clear()
+            let error = try await expectError(.refused) { try await recover(harness, key: Self.operatorKey) }
             #expect(error.hint == "add --yes to bring up the network and start the control plane, so that it can be read")
-            #expect(bench.world.changes.all.isEmpty)
-            _ = try await recover(bench, key: Self.operatorKey, yes: true)
-            try await expectWhole(bench, like: before)
+            #expect(harness.world.changes.all.isEmpty)
+            _ = try await recover(harness, key: Self.operatorKey, yes: true)
+            try await expectWhole(harness, like: before)
         }
     }
 
     @Test func createRefusesNameOfLostCluster() async throws {
-        try await withCluster { bench in
-            try loseStore(bench)
-            bench.world.changes.clear()
+        try await withCluster { harness in
+            try loseStore(harness)
+            harness.world.changes.clear()
             for yes in [false, true] {
-                let error = try await expectError(.refused) { _ = try await bench.create(Self.spec(), yes: yes) }
+                let error = try await expectError(.refused) { _ = try await harness.create(Self.spec(), yes: yes) }
                 #expect(error.hint?.contains("slipway update cluster demo --recover") == true)
             }
-            #expect(bench.world.changes.all.isEmpty)
-            #expect(try await bench.store.clusters().isEmpty)
+            #expect(harness.world.changes.all.isEmpty)
+            #expect(try await harness.store.clusters().isEmpty)
             // Another store may use the same name.
-            let other = bench.other(store: "other")
+            let other = harness.other(store: "other")
             for _ in 0..<5 { _ = other.context.run.randomHex(8) }
             _ = try await other.create(yes: false)
         }
@@ -349,39 +349,39 @@ import Testing
     // MARK: SSH keys in the spec
 
     @Test func newSSHKeyReachesExistingMachines() async throws {
-        try await withCluster { bench in
+        try await withCluster { harness in
             let new = SSHKeyPair()
             var spec = Self.spec()
             spec.spec.access.sshPublicKeys = [new.authorizedKey(comment: "bob@example.com")]
-            bench.world.changes.clear()
-            let result = try await bench.update(spec)
-            let changes = bench.world.changes.all
+            harness.world.changes.clear()
+            let result = try await harness.update(spec)
+            let changes = harness.world.changes.all
             let others = changes.filter { change in
                 !["deliver", "content", "recovery kit", "api ", Tag.appliedSerial].contains { change.contains($0) }
             }
             #expect(others == [], "machines and services are left alone")
             #expect(result.plan.steps.count { $0.action.name == .installContent } == 5)
-            for name in try await bench.state().machines.keys {
-                let lines = bench.world.with { $0.machines[name]?.files["/root/.ssh/authorized_keys"]?.text } ?? ""
+            for name in try await harness.state().machines.keys {
+                let lines = harness.world.with { $0.machines[name]?.files["/root/.ssh/authorized_keys"]?.text } ?? ""
                 #expect(lines.hasSuffix("\n\(new.authorizedKey(comment: "bob@example.com"))\n") && lines.split(separator: "\n").count == 2)
             }
-            #expect(try await bench.validate() == [:])
-            #expect(try await bench.update().plan.isEmpty)
+            #expect(try await harness.validate() == [:])
+            #expect(try await harness.update().plan.isEmpty)
             // The key that was removed from the spec no longer works.
-            try loseStore(bench)
-            try await expectError(.refused) { try await recover(bench, key: Self.operatorKey) }
-            _ = try await recover(bench, key: new)
-            #expect(try await bench.state().desired == spec)
+            try loseStore(harness)
+            try await expectError(.refused) { try await recover(harness, key: Self.operatorKey) }
+            _ = try await recover(harness, key: new)
+            #expect(try await harness.state().desired == spec)
         }
     }
 
     @Test func unreachableCloudIsNotTreatedAsEmpty() async throws {
-        try await Bench.with { bench in
+        try await Harness.with { harness in
             var context = OperationContext(
-                run: bench.clock.context, store: bench.store,
+                run: harness.clock.context, store: harness.store,
                 infrastructure: { place in
                     guard place.provider == .local else { throw SlipwayError(.unreachable, doing: "asking AWS", cause: "no answer") }
-                    return try bench.context.infrastructure(place)
+                    return try harness.context.infrastructure(place)
                 })
             context.recovery = RecoveryRequest(places: [CloudPlace(.aws), CloudPlace(.local)])
             try await expectError(.unreachable) { _ = try await UpdateCluster(context)("demo", yes: false) { _ in } }

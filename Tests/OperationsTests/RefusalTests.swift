@@ -33,55 +33,55 @@ import Testing
     ]
 
     @Test(arguments: changes) private func unsupportedChangeIsRefused(_ change: Change) async throws {
-        try await Bench.withCluster { bench in
+        try await Harness.withCluster { harness in
             var spec = Fixtures.cluster()
             change.make(&spec.spec)
-            bench.world.changes.clear()
+            harness.world.changes.clear()
             for yes in [false, true] {
-                let error = try await expectError(.refused) { _ = try await bench.update(spec, yes: yes) }
+                let error = try await expectError(.refused) { _ = try await harness.update(spec, yes: yes) }
                 #expect(error.cause.contains(change.cause) && error.hint != nil, "\(error)")
             }
-            let error = try await expectError(.refused) { _ = try await ReplaceSpec(bench.context)(spec) }
+            let error = try await expectError(.refused) { _ = try await ReplaceSpec(harness.context)(spec) }
             #expect(error.cause.contains(change.cause))
-            #expect(try await bench.state().desired == Fixtures.cluster())
-            #expect(bench.world.changes.all.isEmpty)
-            try await bench.expectUnlocked()
+            #expect(try await harness.state().desired == Fixtures.cluster())
+            #expect(harness.world.changes.all.isEmpty)
+            try await harness.expectUnlocked()
         }
     }
 
     @Test func anyChangeIsAllowedBeforeCreation() async throws {
         for change in RefusalTests.changes {
-            try await Bench.with { bench in
-                _ = try await bench.create(yes: false)
+            try await Harness.with { harness in
+                _ = try await harness.create(yes: false)
                 var spec = Fixtures.cluster()
                 change.make(&spec.spec)
-                #expect(try await !ReplaceSpec(bench.context)(spec).isEmpty, "\(change.testDescription)")
-                #expect(try await bench.state().desired == spec)
+                #expect(try await !ReplaceSpec(harness.context)(spec).isEmpty, "\(change.testDescription)")
+                #expect(try await harness.state().desired == spec)
             }
         }
     }
 
     /// New secrets would lock Slipway out of every machine and make the existing etcd data unreadable.
     @Test func lostSecretsAreNotRegenerated() async throws {
-        try await Bench.withCluster { bench in
-            try FileManager.default.removeItem(atPath: "\(bench.store.root)/demo/secrets.enc")
-            bench.world.changes.clear()
-            let error = try await expectError(.refused) { _ = try await bench.update() }
+        try await Harness.withCluster { harness in
+            try FileManager.default.removeItem(atPath: "\(harness.store.root)/demo/secrets.enc")
+            harness.world.changes.clear()
+            let error = try await expectError(.refused) { _ = try await harness.update() }
             #expect(error.cause.contains("secrets are missing"))
-            #expect(bench.world.changes.all.isEmpty)
-            _ = try await bench.delete()
-            #expect(bench.world.isEmpty, "it can still be deleted")
+            #expect(harness.world.changes.all.isEmpty)
+            _ = try await harness.delete()
+            #expect(harness.world.isEmpty, "it can still be deleted")
         }
     }
 
     @Test func lostKeyIsNotRegenerated() async throws {
-        try await Bench.withCluster { bench in
-            try FileManager.default.removeItem(atPath: "\(bench.folder)/key")
-            let error = try await expectError(.notFound) { _ = try await bench.update() }
-            #expect(error.cause.contains("\(bench.folder)/key"))
-            #expect(!FileManager.default.fileExists(atPath: "\(bench.folder)/key"))
-            _ = try await bench.delete()
-            #expect(bench.world.isEmpty, "it can still be deleted")
+        try await Harness.withCluster { harness in
+            try FileManager.default.removeItem(atPath: "\(harness.folder)/key")
+            let error = try await expectError(.notFound) { _ = try await harness.update() }
+            #expect(error.cause.contains("\(harness.folder)/key"))
+            #expect(!FileManager.default.fileExists(atPath: "\(harness.folder)/key"))
+            _ = try await harness.delete()
+            #expect(harness.world.isEmpty, "it can still be deleted")
         }
     }
 }

@@ -9,15 +9,15 @@ import Testing
     private static let made = CreatedCluster(Fixtures.cluster(workers: 1))
 
     @Test func apiServerRepairDoesNotBlockEtcdStart() async throws {
-        try await Self.made.copy { bench in
+        try await Self.made.copy { harness in
             let unit = "/etc/systemd/system/kube-apiserver.service"
-            bench.world.machine(Bench.controlPlaneNode) { machine in
+            harness.world.machine(Harness.controlPlaneNode) { machine in
                 machine.services[.etcd] = "inactive"
                 machine.files[unit] = SimulatedFile("by hand")
                 machine.damagedFiles = [unit]
             }
-            _ = try await bench.update()
-            #expect(try await bench.validate() == [:])
+            _ = try await harness.update()
+            #expect(try await harness.validate() == [:])
         }
     }
 }

@@ -11,13 +11,13 @@ import Testing
 /// Loading a new build every day must not fill the machines' disks.
 @Suite struct ReplacedImagesTests {
     /// Loads an image and returns the plan's warnings.
-    private func load(_ name: String, replacing: Bool = false, _ bench: Bench) async throws -> [String] {
+    private func load(_ name: String, replacing: Bool = false, _ harness: Harness) async throws -> [String] {
         let bytes = Data(name.utf8)
-        let path = "\(bench.folder)/\(UUID().uuidString).tar"
+        let path = "\(harness.folder)/\(UUID().uuidString).tar"
         try bytes.write(to: URL(filePath: path))
         let file = AssetFile(path: path, sha256: SHA256.hash(data: bytes).hexadecimal, size: bytes.count)
         let warnings = Mutex<[String]>([])
-        _ = try await LoadImages(bench.context)("demo", [(file, [#require(ContainerImage(name))])], replacing: replacing, yes: true) {
+        _ = try await LoadImages(harness.context)("demo", [(file, [#require(ContainerImage(name))])], replacing: replacing, yes: true) {
             plan in
             warnings.withLock { $0 = plan.warnings }
         }
@@ -25,16 +25,16 @@ import Testing
     }
 
     @Test func replaceRemovesOtherTags() async throws {
-        try await Bench.withCluster { bench in
-            #expect(try await load("web:1", bench) == [])
-            #expect(try await load("website:1", bench) == [])
-            let warnings = try await load("web:2", bench)
+        try await Harness.withCluster { harness in
+            #expect(try await load("web:1", harness) == [])
+            #expect(try await load("website:1", harness) == [])
+            let warnings = try await load("web:2", harness)
             #expect(warnings == ["machines keep docker.io/library/web:1, too; --replace drops other tags"])
-            #expect(try await load("web:3", replacing: true, bench) == [])
-            let images = try await bench.state().desired.spec.images?.map(\.name)
+            #expect(try await load("web:3", replacing: true, harness) == [])
+            let images = try await harness.state().desired.spec.images?.map(\.name)
             #expect(images == ["docker.io/library/web:3", "docker.io/library/website:1"])
-            #expect(try await bench.store.images.list("demo").count == 4, "two archives, each with its end marker")
-            #expect(try await bench.validate() == [:])
+            #expect(try await harness.store.images.list("demo").count == 4, "two archives, each with its end marker")
+            #expect(try await harness.validate() == [:])
         }
     }
 }

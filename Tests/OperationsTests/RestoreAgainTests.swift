@@ -23,8 +23,8 @@ import Testing
     private static let current = three(SupportedVersions.example)
     private static let controlPlane = ["demo-control-plane-a-1", "demo-control-plane-b-2", "demo-control-plane-c-3"]
 
-    private func restore(_ bench: Bench, _ backup: String? = nil, yes: Bool = true) async throws -> [OperationResult] {
-        try await RestoreCluster(bench.context)("demo", backup: backup, yes: yes) { _ in }
+    private func restore(_ harness: Harness, _ backup: String? = nil, yes: Bool = true) async throws -> [OperationResult] {
+        try await RestoreCluster(harness.context)("demo", backup: backup, yes: yes) { _ in }
     }
 
     /// Returns the id of the backup that a restore used.
@@ -36,20 +36,20 @@ import Testing
     }
 
     /// Counts the etcd data folders that restores have set aside, by machine.
-    private func putAside(_ bench: Bench) -> [String: Int] {
-        bench.world.with { contents in
+    private func putAside(_ harness: Harness) -> [String: Int] {
+        harness.world.with { contents in
             contents.machines.mapValues { $0.files.keys.count { $0.hasPrefix("/var/lib/etcd/before-") } }.filter { $0.value > 0 }
         }
     }
 
-    private func revision(_ bench: Bench) async throws -> Int {
-        let uid = try await bench.uid
-        return bench.world.with { $0.networks[uid]?.etcd.revision ?? 0 }
+    private func revision(_ harness: Harness) async throws -> Int {
+        let uid = try await harness.uid
+        return harness.world.with { $0.networks[uid]?.etcd.revision ?? 0 }
     }
 
-    private func failOnce(_ bench: Bench, after fragment: String) {
-        let hits = Bench.Events()
-        bench.world.fail { what, isDone in
+    private func failOnce(_ harness: Harness, after fragment: String) {
+        let hits = Harness.Events()
+        harness.world.fail { what, isDone in
             guard isDone, what.contains(fragment), hits.all.isEmpty else { return nil }
             hits.add(RunEvent(time: Date(), elapsed: 0, kind: .message, message: what))
             return SlipwayError(.failed, doing: "testing", cause: "it was interrupted")
@@ -64,54 +64,54 @@ import Testing
             "member add",
         ])
     func interruptedRestoreResumes(_ place: String) async throws {
-        try await Self.old.copy { bench in
-            _ = try await BackupCluster(bench.context)("demo")
-            failOnce(bench, after: place)
-            await #expect(throws: (any Error).self) { try await restore(bench) }
-            bench.world.fail(nil)
-            _ = try await restore(bench)
-            #expect(try await bench.validate() == [:])
-            #expect(putAside(bench) == Dictionary(uniqueKeysWithValues: Self.controlPlane.map { ($0, 1) }))
-            let copies = bench.world.changes.all.count { $0.contains("copy etcd's data") }
+        try await Self.old.copy { harness in
+            _ = try await BackupCluster(harness.context)("demo")
+            failOnce(harness, after: place)
+            await #expect(throws: (any Error).self) { try await restore(harness) }
+            harness.world.fail(nil)
+            _ = try await restore(harness)
+            #expect(try await harness.validate() == [:])
+            #expect(putAside(harness) == Dictionary(uniqueKeysWithValues: Self.controlPlane.map { ($0, 1) }))
+            let copies = harness.world.changes.all.count { $0.contains("copy etcd's data") }
             #expect(copies == 1, "the restore resumes with its original backup")
-            #expect(try await bench.state().restoring == nil)
+            #expect(try await harness.state().restoring == nil)
         }
     }
 
     /// The failure may be fixed hours later. An update also finishes a restore.
     @Test func finishingRestoreLaterKeepsNewWrites() async throws {
-        try await Self.current.copy { bench in
-            let copy = try await BackupCluster(bench.context)("demo")
-            failOnce(bench, after: "member add")
-            await #expect(throws: (any Error).self) { try await restore(bench, copy.id) }
-            #expect(try await bench.state().restoring?.isInPlace == true)
-            let uid = try await bench.uid
-            bench.world.network(uid) { $0.objects["ConfigMap/default/written-since"] = ["kind": "ConfigMap"] }
-            let preview = try await restore(bench, copy.id, yes: false)
+        try await Self.current.copy { harness in
+            let copy = try await BackupCluster(harness.context)("demo")
+            failOnce(harness, after: "member add")
+            await #expect(throws: (any Error).self) { try await restore(harness, copy.id) }
+            #expect(try await harness.state().restoring?.isInPlace == true)
+            let uid = try await harness.uid
+            harness.world.network(uid) { $0.objects["ConfigMap/default/written-since"] = ["kind": "ConfigMap"] }
+            let preview = try await restore(harness, copy.id, yes: false)
             #expect(taken(preview) == nil && preview.count == 1)
-            _ = try await bench.update()
-            #expect(try await bench.state().restoring == nil)
-            #expect(bench.world.with { $0.networks[uid]?.objects["ConfigMap/default/written-since"] } != nil)
+            _ = try await harness.update()
+            #expect(try await harness.state().restoring == nil)
+            #expect(harness.world.with { $0.networks[uid]?.objects["ConfigMap/default/written-since"] } != nil)
 
             // The first restore is complete, so this starts a new one.
-            let before = try await revision(bench)
-            #expect(taken(try await restore(bench, copy.id)) == copy.id)
-            #expect(bench.world.with { $0.networks[uid]?.objects["ConfigMap/default/written-since"] } == nil)
-            #expect(putAside(bench)[Self.controlPlane[0]] == 2)
-            #expect(try await revision(bench) > before)
+            let before = try await revision(harness)
+            #expect(taken(try await restore(harness, copy.id)) == copy.id)
+            #expect(harness.world.with { $0.networks[uid]?.objects["ConfigMap/default/written-since"] } == nil)
+            #expect(putAside(harness)[Self.controlPlane[0]] == 2)
+            #expect(try await revision(harness) > before)
         }
     }
 
     @Test func everyRestoreRaisesRevisionAfterClockWasAhead() async throws {
-        try await Self.current.copy { bench in
-            let first = try await BackupCluster(bench.context)("demo")
-            let uid = try await bench.uid
+        try await Self.current.copy { harness in
+            let first = try await BackupCluster(harness.context)("demo")
+            let uid = try await harness.uid
             var highest = 4_000_000_000_000
-            bench.world.network(uid) { $0.etcd.revision = highest }
-            let second = try await BackupCluster(bench.context)("demo")
+            harness.world.network(uid) { $0.etcd.revision = highest }
+            let second = try await BackupCluster(harness.context)("demo")
             for id in [second.id, first.id, first.id, second.id] {
-                _ = try await restore(bench, id)
-                let now = try await revision(bench)
+                _ = try await restore(harness, id)
+                let now = try await revision(harness)
                 #expect(now > highest)
                 highest = now
             }
@@ -121,39 +121,39 @@ import Testing
     // MARK: The newest data
 
     @Test func restoreUsesNewerDataOfSurvivingMachine() async throws {
-        try await Self.old.copy { bench in
-            let copy = try await BackupCluster(bench.context)("demo")
-            let uid = try await bench.uid
-            bench.world.network(uid) { $0.etcd.revision += 500 }
-            bench.world.with { contents in for name in Self.controlPlane.prefix(2) { contents.machines[name] = nil } }
+        try await Self.old.copy { harness in
+            let copy = try await BackupCluster(harness.context)("demo")
+            let uid = try await harness.uid
+            harness.world.network(uid) { $0.etcd.revision += 500 }
+            harness.world.with { contents in for name in Self.controlPlane.prefix(2) { contents.machines[name] = nil } }
             // Restarting etcd for the new content would hang without a quorum.
-            bench.world.machine(Self.controlPlane[2]) { machine in
+            harness.world.machine(Self.controlPlane[2]) { machine in
                 machine.specDigest = "00"
                 machine.files["/etc/systemd/system/etcd.service"] = SimulatedFile("of an earlier Slipway")
             }
-            let preview = try await restore(bench, yes: false)
+            let preview = try await restore(harness, yes: false)
             #expect(taken(preview) == "taken now from what \(Self.controlPlane[2]) has")
-            let made = try await BackupCluster(bench.context)("demo")
+            let made = try await BackupCluster(harness.context)("demo")
             #expect(BackupID.revision(made.id) == BackupID.revision(copy.id) + 500)
-            #expect(bench.events.all.contains { $0.message.contains("etcd has no leader") })
-            let restored = try #require(taken(try await restore(bench)))
+            #expect(harness.events.all.contains { $0.message.contains("etcd has no leader") })
+            let restored = try #require(taken(try await restore(harness)))
             #expect(BackupID.revision(restored) == BackupID.revision(made.id))
-            #expect(try await bench.validate() == [:])
+            #expect(try await harness.validate() == [:])
         }
     }
 
     /// No member responds after a restart, and they had stopped at different revisions.
     @Test func memberWithHighestRevisionWins() async throws {
-        try await Self.old.copy { bench in
-            let uid = try await bench.uid
-            bench.world.network(uid) { $0.etcd.revision = 5000 }
+        try await Self.old.copy { harness in
+            let uid = try await harness.uid
+            harness.world.network(uid) { $0.etcd.revision = 5000 }
             for (name, lag) in zip(Self.controlPlane, [5, 0, 9]) {
-                bench.world.machine(name) { machine in
+                harness.world.machine(name) { machine in
                     machine.etcdLag = lag
                     machine.services[.etcd] = "inactive"
                 }
             }
-            let results = try await restore(bench)
+            let results = try await restore(harness)
             #expect(taken(results).map(BackupID.revision) == 5000)
             #expect(
                 results.first?.plan.steps.contains { $0.address.name == "demo" && "\($0.action)".contains(Self.controlPlane[1]) } == true)
@@ -161,48 +161,48 @@ import Testing
     }
 
     @Test func stoppedControlPlaneRequiresExplicitBackup() async throws {
-        try await Self.old.copy { bench in
-            let copy = try await BackupCluster(bench.context)("demo")
-            bench.world.with { contents in for name in Self.controlPlane { contents.machines[name]?.record.status = .stopped } }
-            let error = try await expectError(.refused) { _ = try await restore(bench) }
+        try await Self.old.copy { harness in
+            let copy = try await BackupCluster(harness.context)("demo")
+            harness.world.with { contents in for name in Self.controlPlane { contents.machines[name]?.record.status = .stopped } }
+            let error = try await expectError(.refused) { _ = try await restore(harness) }
             #expect(error.hint?.contains("slipway start cluster demo --yes") == true)
-            _ = try await restore(bench, copy.id)
-            #expect(try await bench.validate() == [:])
+            _ = try await restore(harness, copy.id)
+            #expect(try await harness.validate() == [:])
         }
     }
 
     /// `slipway start` doesn't know the machine either, so that advice wouldn't help.
     @Test func unrecordedStoppedMachineDoesNotBlockRestore() async throws {
-        try await Bench.withCluster { bench in
-            let copy = try await BackupCluster(bench.context)("demo")
-            var larger = try await bench.state().desired
+        try await Harness.withCluster { harness in
+            let copy = try await BackupCluster(harness.context)("demo")
+            var larger = try await harness.state().desired
             larger.spec.controlPlane.count = 3
-            bench.world.fail { what, isAfter in
+            harness.world.fail { what, isAfter in
                 isAfter && what.hasPrefix("createMachine") ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil
             }
-            await #expect(throws: (any Error).self) { try await bench.update(larger) }
-            bench.world.fail(nil)
-            bench.world.with { contents in
+            await #expect(throws: (any Error).self) { try await harness.update(larger) }
+            harness.world.fail(nil)
+            harness.world.with { contents in
                 contents.machines["demo-control-plane-a-1"] = nil
                 for name in contents.machines.keys { contents.machines[name]?.record.status = .stopped }
             }
-            #expect(taken(try await restore(bench, yes: false)) == copy.id)
+            #expect(taken(try await restore(harness, yes: false)) == copy.id)
         }
     }
 
     // MARK: Nodes
 
     @Test func restoreRemovesDeletedNodesAndTheirPods() async throws {
-        try await Bench.withCluster { bench in
-            let uid = try await bench.uid
-            bench.world.network(uid) { $0.deploy("web", replicas: 2) }
-            _ = try await bench.validate()
-            _ = try await BackupCluster(bench.context)("demo")
-            bench.world.with { $0.machines[Bench.worker] = nil }
-            _ = try await bench.update()
-            _ = try await restore(bench)
-            let network = try #require(bench.world.with { $0.networks[uid] })
-            #expect(!network.nodes.contains { $0.name == Bench.worker } && !network.pods.contains { $0.node == Bench.worker })
+        try await Harness.withCluster { harness in
+            let uid = try await harness.uid
+            harness.world.network(uid) { $0.deploy("web", replicas: 2) }
+            _ = try await harness.validate()
+            _ = try await BackupCluster(harness.context)("demo")
+            harness.world.with { $0.machines[Harness.worker] = nil }
+            _ = try await harness.update()
+            _ = try await restore(harness)
+            let network = try #require(harness.world.with { $0.networks[uid] })
+            #expect(!network.nodes.contains { $0.name == Harness.worker } && !network.pods.contains { $0.node == Harness.worker })
             #expect(network.pods.count { $0.labels["app"] == "web" } == 2)
         }
     }
@@ -210,35 +210,35 @@ import Testing
     // MARK: Retention
 
     @Test func futureDatedBackupDoesNotDisplaceNewOne() async throws {
-        try await Bench.withCluster { bench in
-            _ = try await BackupCluster(bench.context)("demo")
-            let shelf = BackupShelf("demo", in: bench.store)
+        try await Harness.withCluster { harness in
+            _ = try await BackupCluster(harness.context)("demo")
+            let shelf = BackupShelf("demo", in: harness.store)
             var early = try #require(try await shelf.records(uid: nil).first)
             early.id = "20990101T000000Z-0"
             try await shelf.save(early, secrets: [1])
-            let made = try await BackupCluster(bench.context)("demo", keep: 1)
+            let made = try await BackupCluster(harness.context)("demo", keep: 1)
             #expect(try await shelf.records(uid: nil).map(\.id) == [made.id])
             try await shelf.save(early, secrets: [1])
-            #expect(taken(try await restore(bench, yes: false)) == made.id)
+            #expect(taken(try await restore(harness, yes: false)) == made.id)
         }
     }
 
     @Test func partsOfInterruptedBackupAreCleanedUp() async throws {
-        try await Bench.withCluster { bench in
-            let files = bench.store.backups
-            let now = bench.clock.now.formatted(.iso8601).filter { !"-:".contains($0) }
+        try await Harness.withCluster { harness in
+            let files = harness.store.backups
+            let now = harness.clock.now.formatted(.iso8601).filter { !"-:".contains($0) }
             for id in ["20261001T000000Z-3", "\(now)-0"] { try await files.write("demo/\(id)/0000.part", [1]) }
-            let made = try await BackupCluster(bench.context)("demo")
+            let made = try await BackupCluster(harness.context)("demo")
             func folders() async throws -> Set<String> { Set(try await files.list("demo").map { String($0.split(separator: "/")[1]) }) }
             #expect(try await folders() == [made.id, "\(now)-0"], "a recent backup may still be in progress")
-            _ = try await DeleteCluster(bench.context)("demo", lostAt: CloudPlace(.local), yes: true, deletingBackups: true) { _ in }
+            _ = try await DeleteCluster(harness.context)("demo", lostAt: CloudPlace(.local), yes: true, deletingBackups: true) { _ in }
             #expect(try await folders() == [])
         }
     }
 
     @Test func folderIsRejectedAsBackup() async throws {
-        try await Bench.withCluster { bench in
-            let error = try await expectError(.usage) { _ = try await restore(bench, bench.folder) }
+        try await Harness.withCluster { harness in
+            let error = try await expectError(.usage) { _ = try await restore(harness, harness.folder) }
             #expect(error.cause.contains("is a folder"))
         }
     }

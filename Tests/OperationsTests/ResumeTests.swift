@@ -13,10 +13,10 @@ import Testing
 /// Resuming runs that failed or were interrupted.
 @Suite struct ResumeTests {
     /// Describes the final state, without the values that always differ between two clusters.
-    private func outcome(_ bench: Bench) async throws -> [String] {
-        let state = try await bench.state()
-        let network = bench.world.with { $0.networks[state.uid] }
-        let machines = bench.world.with { $0.machines.values.sorted { $0.record.name < $1.record.name } }
+    private func outcome(_ harness: Harness) async throws -> [String] {
+        let state = try await harness.state()
+        let network = harness.world.with { $0.networks[state.uid] }
+        let machines = harness.world.with { $0.machines.values.sorted { $0.record.name < $1.record.name } }
         var lines = machines.flatMap { machine in
             [
                 "\(machine.record.name) \(machine.record.status) \(machine.record.address) etcd data \(machine.hasEtcdData)",
@@ -35,9 +35,9 @@ import Testing
     }
 
     private static let total = Task {
-        try await Bench.with { bench in
-            _ = try await bench.create()
-            return (changes: bench.world.changes.all.count, outcome: try await ResumeTests().outcome(bench))
+        try await Harness.with { harness in
+            _ = try await harness.create()
+            return (changes: harness.world.changes.all.count, outcome: try await ResumeTests().outcome(harness))
         }
     }
 
@@ -48,9 +48,9 @@ import Testing
         #expect(whole.changes > 25)
         // For speed, each pass tries every sixth change from its own offset. Together they cover every third.
         for stop in stride(from: afterwards ? 4 : 1, through: whole.changes, by: 6) {
-            try await Bench.with { bench in
+            try await Harness.with { harness in
                 let count = Mutex(0)
-                bench.world.fail { _, isAfter in
+                harness.world.fail { _, isAfter in
                     let number = count.withLock { count in
                         if !isAfter { count += 1 }
                         return count
@@ -59,33 +59,33 @@ import Testing
                     return isDead ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil
                 }
                 do {
-                    _ = try await bench.create()
+                    _ = try await harness.create()
                     Issue.record("create succeeded despite the failure at change \(stop)")
                 } catch is RunFailure {}
-                bench.world.fail(nil)
-                _ = try await bench.create()
-                #expect(try await outcome(bench) == whole.outcome, "stopped at change \(stop)")
-                #expect(try await bench.validate() == [:], "stopped at change \(stop)")
+                harness.world.fail(nil)
+                _ = try await harness.create()
+                #expect(try await outcome(harness) == whole.outcome, "stopped at change \(stop)")
+                #expect(try await harness.validate() == [:], "stopped at change \(stop)")
             }
         }
     }
 
     /// The secrets were stored, but the network was never created.
     @Test func keysCanBeRotatedBeforeNetworkExists() async throws {
-        try await Bench.with { bench in
-            bench.world.fail { _, _ in SlipwayError(.failed, doing: "acting", cause: "killed") }
-            await #expect(throws: RunFailure.self) { _ = try await bench.create() }
-            bench.world.fail(nil)
-            _ = try await RotateCluster(bench.context)("demo", [.loginKey], yes: true) { _ in }
-            #expect(try await bench.validate() == [:])
+        try await Harness.with { harness in
+            harness.world.fail { _, _ in SlipwayError(.failed, doing: "acting", cause: "killed") }
+            await #expect(throws: RunFailure.self) { _ = try await harness.create() }
+            harness.world.fail(nil)
+            _ = try await RotateCluster(harness.context)("demo", [.loginKey], yes: true) { _ in }
+            #expect(try await harness.validate() == [:])
         }
     }
 
     @Test func failedDeleteResumes() async throws {
         for stop in 1...4 {
-            try await Bench.withCluster { bench in
+            try await Harness.withCluster { harness in
                 let count = Mutex(0)
-                bench.world.fail { _, isAfter in
+                harness.world.fail { _, isAfter in
                     let number = count.withLock { count in
                         if !isAfter { count += 1 }
                         return count
@@ -93,94 +93,94 @@ import Testing
                     return number >= stop ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil
                 }
                 do {
-                    _ = try await bench.delete()
+                    _ = try await harness.delete()
                     #expect(stop > 3, "there are three changes: two machines and the network")
                 } catch is RunFailure {
-                    #expect(try await bench.state().deleting)
-                    try await expectError(.refused) { _ = try await bench.update() }
-                    bench.world.fail(nil)
-                    _ = try await bench.delete()
+                    #expect(try await harness.state().deleting)
+                    try await expectError(.refused) { _ = try await harness.update() }
+                    harness.world.fail(nil)
+                    _ = try await harness.delete()
                 }
-                #expect(bench.world.isEmpty)
-                #expect(try await bench.store.readState("demo") == nil)
+                #expect(harness.world.isEmpty)
+                #expect(try await harness.store.readState("demo") == nil)
             }
         }
     }
 
     @Test func interruptFinishesRunningStepsAndSuggestsRerun() async throws {
-        try await Bench.with { bench in
-            bench.events.watch { [interrupt = bench.interrupt] event in
+        try await Harness.with { harness in
+            harness.events.watch { [interrupt = harness.interrupt] event in
                 if event.kind == .stepDone, event.action == .createMachine { interrupt.request() }
             }
-            let error = try await expectError(.tryAgain) { _ = try await bench.create() }
+            let error = try await expectError(.tryAgain) { _ = try await harness.create() }
             #expect(error.hint?.contains("run the same command again") == true)
-            #expect(bench.events.all.contains { $0.kind == .interrupted })
-            try await bench.expectUnlocked()
-            let state = try await bench.state()
+            #expect(harness.events.all.contains { $0.kind == .interrupted })
+            try await harness.expectUnlocked()
+            let state = try await harness.state()
             #expect(state.machines.values.contains { $0.providerID != nil }, "completed steps are recorded")
-            let log = try await bench.store.runEvents("demo", run: try #require(try await bench.store.runs("demo").last))
+            let log = try await harness.store.runEvents("demo", run: try #require(try await harness.store.runs("demo").last))
             #expect(log.contains { $0.kind == .interrupted } && log.last?.kind == .runFinished)
         }
     }
 
     @Test func interruptBeforeStartChangesNothing() async throws {
-        try await Bench.with { bench in
-            bench.interrupt.request()
-            try await expectError(.tryAgain) { _ = try await bench.create() }
-            #expect(bench.world.isEmpty && bench.world.changes.all.isEmpty)
+        try await Harness.with { harness in
+            harness.interrupt.request()
+            try await expectError(.tryAgain) { _ = try await harness.create() }
+            #expect(harness.world.isEmpty && harness.world.changes.all.isEmpty)
         }
     }
 
     @Test func failureReleasesLockAndIndependentStepsFinish() async throws {
-        try await Bench.with { bench in
-            bench.world.fail { what, isAfter in
-                !isAfter && what.hasSuffix("createMachine \(Bench.worker)")
+        try await Harness.with { harness in
+            harness.world.fail { what, isAfter in
+                !isAfter && what.hasSuffix("createMachine \(Harness.worker)")
                     ? SlipwayError(.failed, doing: "creating it", cause: "no space") : nil
             }
             do {
-                _ = try await bench.create()
+                _ = try await harness.create()
                 Issue.record("it did not fail")
             } catch let failure as RunFailure {
                 #expect(failure.report.errors.count == 1)
-                #expect(failure.report.errors[0].address == Address(.machine, Bench.worker) && failure.report.errors[0].cause == "no space")
+                #expect(failure.report.errors[0].address == Address(.machine, Harness.worker) && failure.report.errors[0].cause == "no space")
                 #expect(!failure.report.skipped.isEmpty)
             }
-            try await bench.expectUnlocked()
-            let services = bench.world.with { $0.machines[Bench.controlPlaneNode]?.services }
+            try await harness.expectUnlocked()
+            let services = harness.world.with { $0.machines[Harness.controlPlaneNode]?.services }
             #expect(services?[.apiserver] == "active", "independent steps finish")
-            bench.world.fail(nil)
-            _ = try await bench.create()
-            #expect(try await bench.validate() == [:])
+            harness.world.fail(nil)
+            _ = try await harness.create()
+            #expect(try await harness.validate() == [:])
         }
     }
 
     @Test func transientErrorsAreRetried() async throws {
-        try await Bench.with { bench in
+        try await Harness.with { harness in
             let failed = Mutex<Set<String>>([])
             // Every call fails once, except uploads: a step with many uploads would run out of retries.
-            bench.world.fail { what, isAfter in
+            harness.world.fail { what, isAfter in
                 guard !isAfter, !what.hasPrefix("upload") else { return nil }
                 let isFirst = failed.withLock { $0.insert(what).inserted }
                 return isFirst ? SlipwayError(.unreachable, doing: "acting", cause: "connection reset", retry: .transient) : nil
             }
-            let result = try await bench.create()
+            let result = try await harness.create()
             #expect(result.report?.errors.isEmpty == true)
-            #expect(bench.events.all.contains { $0.kind == .stepRetry })
-            #expect(try await bench.validate() == [:])
+            #expect(harness.events.all.contains { $0.kind == .stepRetry })
+            #expect(try await harness.validate() == [:])
         }
     }
 
     @Test func commandsAreRefusedWhileLockIsHeld() async throws {
-        try await Bench.with { bench in
-            let session = try await bench.store.lock(
+        try await Harness.with { harness in
+            let session = try await harness.store.lock(
                 "demo", as: .current(operation: "update cluster demo", version: "0"), timeout: .zero, waiting: { _ in })
-            for work in [{ _ = try await bench.create() }, { _ = try await bench.delete() }] as [@Sendable () async throws -> Void] {
+            for work in [{ _ = try await harness.create() }, { _ = try await harness.delete() }] as [@Sendable () async throws -> Void] {
                 let error = try await expectError(.tryAgain) { try await work() }
                 #expect(error.cause.contains("update cluster demo"), "the error names the lock holder: \(error.cause)")
             }
-            #expect(bench.world.changes.all.isEmpty)
+            #expect(harness.world.changes.all.isEmpty)
             await session.release()
-            _ = try await bench.create()
+            _ = try await harness.create()
         }
     }
 }

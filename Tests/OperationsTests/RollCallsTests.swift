@@ -8,29 +8,29 @@ import Testing
 
 /// A roll's machine and API calls grow linearly, not quadratically, with the number of machines it changes.
 @Suite struct RollCallsTests {
-    private static let ten = CreatedCluster(Fixtures.cluster(workers: 10)) { bench in
+    private static let ten = CreatedCluster(Fixtures.cluster(workers: 10)) { harness in
         // The number of calls that wait for pods depends on timing.
-        bench.world.network(try await bench.uid) { $0.pods = [] }
+        harness.world.network(try await harness.uid) { $0.pods = [] }
     }
 
     /// A replacing roll validates only the first machine. An in-place roll validates each one.
     @Test(arguments: [(UpdateStrategy.replace, 1, 251, 338), (.inPlace, 10, 183, 368)])
     func rollOfTenMachinesObservesOnce(_ strategy: UpdateStrategy, validated: Int, mostScripts: Int, mostCalls: Int) async throws {
-        try await Self.ten.copy { bench in
+        try await Self.ten.copy { harness in
             var spec = Fixtures.cluster(workers: 10)
             spec.spec.pools[0].instanceType = "local.medium"
             spec.spec.pools[0].update.strategy = strategy
-            _ = try await RollCluster(bench.context)("demo", spec: spec, yes: true) { _ in }
-            let (scripts, reads) = (bench.world.scripts.all, bench.world.reads.all("api "))
+            _ = try await RollCluster(harness.context)("demo", spec: spec, yes: true) { _ in }
+            let (scripts, reads) = (harness.world.scripts.all, harness.world.reads.all("api "))
             #expect(reads.count { $0 == "api pods" } == 1)
             #expect(reads.count { $0 == "api nodes" } == 2, "for the plan and for the first cordon")
             #expect(reads.count { $0 == "api node changes" } == 9)
             // A validation must pass twice, each time querying the control plane node and its own machine. A new machine is also queried
             // before its files are delivered.
-            let new = bench.world.changes.all("createMachine").count
+            let new = harness.world.changes.all("createMachine").count
             let (asked, needed) = (scripts.count { $0 == ObservationScript.text }, 11 + validated * 4 + new)
             #expect(asked == needed)
-            let calls = reads.count + bench.world.changes.all("api ").count
+            let calls = reads.count + harness.world.changes.all("api ").count
             #expect(scripts.count <= mostScripts && calls <= mostCalls)
         }
     }

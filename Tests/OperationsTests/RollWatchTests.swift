@@ -16,63 +16,63 @@ import Testing
 
     private static let created = CreatedCluster(cluster())
 
-    private func roll(_ bench: Bench, _ strategy: UpdateStrategy) async throws {
-        _ = try await RollCluster(bench.context)("demo", spec: Self.cluster("local.medium", strategy: strategy), yes: true) { _ in }
+    private func roll(_ harness: Harness, _ strategy: UpdateStrategy) async throws {
+        _ = try await RollCluster(harness.context)("demo", spec: Self.cluster("local.medium", strategy: strategy), yes: true) { _ in }
     }
 
     @Test func nodeFailingBetweenCordonsStopsRoll() async throws {
-        try await Self.created.copy { bench in
-            let cluster = try await bench.state().identity
+        try await Self.created.copy { harness in
+            let cluster = try await harness.state().identity
             let failure = await #expect(throws: RunFailure.self) {
-                var context = bench.context
+                var context = harness.context
                 // Stop the machine through the cloud, so that the change arrives through the watch instead of a new list.
                 context.approve = { question in
-                    if question.contains("demo-nodes-a-2") { try? await bench.world.stopMachine(cluster, name: "demo-nodes-a-5") }
+                    if question.contains("demo-nodes-a-2") { try? await harness.world.stopMachine(cluster, name: "demo-nodes-a-5") }
                     return true
                 }
-                bench.world.monitor?.allow(.drainFirst)
+                harness.world.monitor?.allow(.drainFirst)
                 _ = try await RollCluster(context)("demo", spec: Self.cluster("local.medium", strategy: .inPlace), yes: true) { _ in }
             }
             #expect(failure?.report.errors.map(\.cause) == ["fewer than 4 other nodes of pool 'nodes' are ready to take pods"])
             #expect(failure?.report.errors.map(\.hint) == ["fix demo-nodes-a-5 first: slipway validate cluster demo"])
-            #expect(bench.world.changes.all("resizeMachine").count == 1)
+            #expect(harness.world.changes.all("resizeMachine").count == 1)
         }
     }
 
     @Test(arguments: [UpdateStrategy.replace, .inPlace])
     func applicationOnOneNodeKeepsAReadyPod(_ strategy: UpdateStrategy) async throws {
-        try await Self.created.copy { bench in
-            bench.world.network(try await bench.uid) { network in
-                for index in network.pods.indices { network.pods[index].node = Bench.worker }
+        try await Self.created.copy { harness in
+            harness.world.network(try await harness.uid) { network in
+                for index in network.pods.indices { network.pods[index].node = Harness.worker }
             }
-            bench.world.fail { [world = bench.world] call, isDone in
+            harness.world.fail { [world = harness.world] call, isDone in
                 if isDone, call.hasPrefix("api evict") {
                     #expect(world.with { $0.networks.values.flatMap(\.pods) }.contains { $0.isReady })
                 }
                 return nil
             }
-            try await roll(bench, strategy)
-            #expect(bench.world.changes.all("api evict").count >= 2)
+            try await roll(harness, strategy)
+            #expect(harness.world.changes.all("api evict").count >= 2)
         }
     }
 
     @Test func resumedInPlaceRollWaitsForPodsOfLastMachine() async throws {
-        try await Self.created.copy { bench in
-            let uid = try await bench.uid
+        try await Self.created.copy { harness in
+            let uid = try await harness.uid
             // No node accepts the evicted pod.
-            bench.world.network(uid) { network in
+            harness.world.network(uid) { network in
                 for index in network.nodes.indices { network.nodes[index].taints.append(Taint(key: "full", effect: .noSchedule)) }
             }
             for _ in 1...2 {
-                let failure = await #expect(throws: RunFailure.self) { try await roll(bench, .inPlace) }
+                let failure = await #expect(throws: RunFailure.self) { try await roll(harness, .inPlace) }
                 #expect(failure?.report.errors.first?.hint?.contains("--skip-pod-wait") == true)
-                #expect(bench.world.changes.all("api evict").count == 1)
+                #expect(harness.world.changes.all("api evict").count == 1)
             }
-            bench.world.network(uid) { network in
+            harness.world.network(uid) { network in
                 for index in network.nodes.indices { network.nodes[index].taints.removeAll { $0.key == "full" } }
             }
-            try await roll(bench, .inPlace)
-            let notes = bench.world.with { $0.networks.values.flatMap(\.nodes).flatMap(\.annotations.keys) }
+            try await roll(harness, .inPlace)
+            let notes = harness.world.with { $0.networks.values.flatMap(\.nodes).flatMap(\.annotations.keys) }
             #expect(!notes.contains { $0.hasSuffix("-pods") })
         }
     }

@@ -19,22 +19,22 @@ import Testing
         return CreatedCluster(cluster, versions: [version])
     }()
 
-    private func rotate(_ bench: Bench, _ kinds: Set<KeyRotation.Kind> = [], yes: Bool = true) async throws -> [OperationResult] {
-        try await RotateCluster(bench.context)("demo", kinds, yes: yes) { _ in }
+    private func rotate(_ harness: Harness, _ kinds: Set<KeyRotation.Kind> = [], yes: Bool = true) async throws -> [OperationResult] {
+        try await RotateCluster(harness.context)("demo", kinds, yes: yes) { _ in }
     }
 
-    private func secrets(_ bench: Bench) async throws -> ClusterSecrets {
-        try ClusterSecrets(decoding: try #require(try await bench.store.readSecrets("demo")))
+    private func secrets(_ harness: Harness) async throws -> ClusterSecrets {
+        try ClusterSecrets(decoding: try #require(try await harness.store.readSecrets("demo")))
     }
 
     /// Returns the distinct Kubernetes CA bundles on the machines.
-    private func trusted(_ bench: Bench) -> Set<String> {
-        bench.world.with { contents in Set(contents.machines.values.map { $0.files["/etc/kubernetes/pki/ca.crt"]?.text ?? "" }) }
+    private func trusted(_ harness: Harness) -> Set<String> {
+        harness.world.with { contents in Set(contents.machines.values.map { $0.files["/etc/kubernetes/pki/ca.crt"]?.text ?? "" }) }
     }
 
     /// Returns the authorized SSH keys, by machine.
-    private func logins(_ bench: Bench) -> [String: [String]] {
-        bench.world.with { contents in
+    private func logins(_ harness: Harness) -> [String: [String]] {
+        harness.world.with { contents in
             contents.machines.mapValues { machine in
                 (machine.files["/root/.ssh/authorized_keys"]?.text ?? "").split(separator: "\n")
                     .map { $0.split(separator: " ").prefix(2).joined(separator: " ") }
@@ -43,134 +43,134 @@ import Testing
     }
 
     @Test func fullRotationReplacesAllKeysAndAuthorities() async throws {
-        try await Self.made.copy { bench in
-            let before = try await secrets(bench)
+        try await Self.made.copy { harness in
+            let before = try await secrets(harness)
             // API servers only ever add to this ConfigMap.
             let published = "ConfigMap/kube-system/extension-apiserver-authentication"
-            bench.world.network(try await bench.uid) { $0.objects[published] = ["data": ["client-ca-file": "old"]] }
-            let copy = try await BackupCluster(bench.context)("demo")
-            let machines = bench.world.with { Set($0.machines.keys) }
-            let shown = try await rotate(bench, Set(KeyRotation.Kind.allCases), yes: false)
+            harness.world.network(try await harness.uid) { $0.objects[published] = ["data": ["client-ca-file": "old"]] }
+            let copy = try await BackupCluster(harness.context)("demo")
+            let machines = harness.world.with { Set($0.machines.keys) }
+            let shown = try await rotate(harness, Set(KeyRotation.Kind.allCases), yes: false)
             #expect(shown.count == 1 && shown[0].report == nil && !shown[0].plan.isEmpty)
-            #expect(try await secrets(bench) == before)
+            #expect(try await secrets(harness) == before)
 
-            _ = try await rotate(bench, Set(KeyRotation.Kind.allCases))
-            let after = try await secrets(bench)
+            _ = try await rotate(harness, Set(KeyRotation.Kind.allCases))
+            let after = try await secrets(harness)
             #expect(after.rotation == nil && after.authority(.etcd) != before.authority(.etcd))
             #expect(after.serviceAccountKey != before.serviceAccountKey && after.encryptionKey != before.encryptionKey)
-            #expect(trusted(bench) == [after.trusted(.kubernetes)])
-            #expect(logins(bench).values.allSatisfy { $0 == [after.sshKey.authorizedKey(comment: "")] } && after.sshKey != before.sshKey)
-            let changes = bench.world.changes.all
+            #expect(trusted(harness) == [after.trusted(.kubernetes)])
+            #expect(logins(harness).values.allSatisfy { $0 == [after.sshKey.authorizedKey(comment: "")] } && after.sshKey != before.sshKey)
+            let changes = harness.world.changes.all
             let (told, deleted) = (
                 changes.lastIndex { $0.hasSuffix(": deliver") },
                 changes.lastIndex { $0.hasSuffix("delete ConfigMap/extension-apiserver-authentication") }
             )
             #expect(try #require(told) < (try #require(deleted)), "the ConfigMap must be deleted after the last restart")
-            #expect(bench.world.with { Set($0.machines.keys) } != machines, "pods keep trusting the CA they started with")
-            #expect(try await bench.validate() == [:])
-            #expect(try await bench.update().plan.isEmpty)
-            _ = try await RestoreCluster(bench.context)("demo", backup: copy.id, yes: true) { _ in }
-            #expect(try await bench.validate() == [:])
+            #expect(harness.world.with { Set($0.machines.keys) } != machines, "pods keep trusting the CA they started with")
+            #expect(try await harness.validate() == [:])
+            #expect(try await harness.update().plan.isEmpty)
+            _ = try await RestoreCluster(harness.context)("demo", backup: copy.id, yes: true) { _ in }
+            #expect(try await harness.validate() == [:])
         }
     }
 
     @Test func encryptionKeyRotationReplacesNoMachine() async throws {
-        try await Self.made.copy { bench in
-            let machines = bench.world.with { Set($0.machines.keys) }
-            let results = try await rotate(bench, [.encryptionKey])
+        try await Self.made.copy { harness in
+            let machines = harness.world.with { Set($0.machines.keys) }
+            let results = try await rotate(harness, [.encryptionKey])
             #expect(results.allSatisfy { $0.plan.newMachines.isEmpty })
-            #expect(bench.world.with { Set($0.machines.keys) } == machines)
-            #expect(try await secrets(bench).encryptionKeys.count == 2)
+            #expect(harness.world.with { Set($0.machines.keys) } == machines)
+            #expect(try await secrets(harness).encryptionKeys.count == 2)
         }
     }
 
     @Test func secretsAreRewrittenAfterAnInterruptedRollOfAll() async throws {
-        try await Self.made.copy { bench in
+        try await Self.made.copy { harness in
             let secret: JSONValue = ["kind": "Secret", "metadata": ["name": "db", "namespace": "default"]]
-            bench.world.network(try await bench.uid) { $0.objects["Secret/default/db"] = secret }
+            harness.world.network(try await harness.uid) { $0.objects["Secret/default/db"] = secret }
             func fail(at call: String) {
-                bench.world.fail { what, _ in what.hasPrefix(call) ? SlipwayError(.failed, doing: what, cause: "killed") : nil }
+                harness.world.fail { what, _ in what.hasPrefix(call) ? SlipwayError(.failed, doing: what, cause: "killed") : nil }
             }
             fail(at: "api rewrite")
-            await #expect(throws: (any Error).self) { try await rotate(bench, [.encryptionKey, .serviceAccountKey]) }
+            await #expect(throws: (any Error).self) { try await rotate(harness, [.encryptionKey, .serviceAccountKey]) }
             fail(at: "createMachine")
             await #expect(throws: (any Error).self) {
-                try await RollCluster(bench.context)("demo", options: RollCluster.Options(selection: .all), yes: true) { _ in }
+                try await RollCluster(harness.context)("demo", options: RollCluster.Options(selection: .all), yes: true) { _ in }
             }
-            try #require(try await bench.state().rolling != nil && bench.world.changes.all("api rewrite").isEmpty)
-            bench.world.fail(nil)
-            _ = try await rotate(bench)
-            #expect(bench.world.changes.all("api rewrite") == ["api rewrite /api/v1/namespaces/default/secrets/db"])
+            try #require(try await harness.state().rolling != nil && harness.world.changes.all("api rewrite").isEmpty)
+            harness.world.fail(nil)
+            _ = try await rotate(harness)
+            #expect(harness.world.changes.all("api rewrite") == ["api rewrite /api/v1/namespaces/default/secrets/db"])
         }
     }
 
     @Test func loginKeyRotationReplacesAndRestartsNothing() async throws {
-        try await Self.made.copy { bench in
-            let machines = bench.world.with { Set($0.machines.keys) }
-            bench.world.changes.clear()
-            let results = try await rotate(bench, [.loginKey])
+        try await Self.made.copy { harness in
+            let machines = harness.world.with { Set($0.machines.keys) }
+            harness.world.changes.clear()
+            let results = try await rotate(harness, [.loginKey])
             let steps = Set(results.flatMap(\.plan.steps).map(\.action.name))
             #expect(steps == [.connect, .installContent, .keepRecoveryKit, .waitForAPI, .admitNode], "\(steps)")
-            #expect(bench.world.changes.all.allSatisfy { !$0.contains("restart") })
-            let new = try await secrets(bench).sshKey.authorizedKey(comment: "")
-            #expect(logins(bench) == Dictionary(uniqueKeysWithValues: machines.map { ($0, [new]) }))
-            #expect(try await bench.validate() == [:])
+            #expect(harness.world.changes.all.allSatisfy { !$0.contains("restart") })
+            let new = try await secrets(harness).sshKey.authorizedKey(comment: "")
+            #expect(logins(harness) == Dictionary(uniqueKeysWithValues: machines.map { ($0, [new]) }))
+            #expect(try await harness.validate() == [:])
         }
     }
 
     /// An older copy of the store has only the old key.
     @Test func loginKeyRotationWarnsWithoutOperatorKey() async throws {
-        try await Self.made.copy { bench in
+        try await Self.made.copy { harness in
             func isWarned(_ kinds: Set<KeyRotation.Kind>) async throws -> Bool {
-                let warnings = try await rotate(bench, kinds, yes: false).flatMap(\.plan.warnings)
+                let warnings = try await rotate(harness, kinds, yes: false).flatMap(\.plan.warnings)
                 return warnings.contains { $0.contains("access.sshPublicKeys is empty") }
             }
             #expect(try await isWarned([.loginKey]))
             #expect(try await !isWarned([.encryptionKey]))
-            var cluster = try await bench.state().desired
+            var cluster = try await harness.state().desired
             var onHosts = cluster
             onHosts.spec.cloud = CloudSpec(provider: .hosts, hosts: HostsCloudSpec())
-            let begun = try await secrets(bench).introducing([.loginKey], clusterName: "demo", now: bench.clock.context.now())
+            let begun = try await secrets(harness).introducing([.loginKey], clusterName: "demo", now: harness.clock.context.now())
             #expect(begun.warning(onCopiesOf: cluster) != nil)
             #expect(begun.warning(onCopiesOf: onHosts) == nil)
             cluster.spec.access.sshPublicKeys = [SSHKeyPair().authorizedKey(comment: "ann")]
-            _ = try await bench.update(cluster)
+            _ = try await harness.update(cluster)
             #expect(try await !isWarned([.loginKey]))
         }
     }
 
     /// The old key is kept until every machine has the new one.
     @Test func unreachableOrStoppedMachinesStayAccessible() async throws {
-        try await Self.made.copy { bench in
-            bench.world.machine(Bench.worker) { $0.hangs = true }
-            await #expect(throws: (any Error).self) { _ = try await rotate(bench, [.loginKey]) }
-            #expect(try await secrets(bench).rotation?.stage == .introduced)
-            bench.world.machine(Bench.worker) { $0.hangs = false }
-            #expect(logins(bench)[Bench.worker]?.count == 1 && logins(bench)[Bench.controlPlaneNode]?.count == 2)
-            _ = try await StopCluster(bench.context)("demo", yes: true) { _ in }
-            _ = try await rotate(bench)
-            #expect(logins(bench).values.allSatisfy { $0.count == 1 })
-            #expect(try await bench.validate() == [:])
+        try await Self.made.copy { harness in
+            harness.world.machine(Harness.worker) { $0.hangs = true }
+            await #expect(throws: (any Error).self) { _ = try await rotate(harness, [.loginKey]) }
+            #expect(try await secrets(harness).rotation?.stage == .introduced)
+            harness.world.machine(Harness.worker) { $0.hangs = false }
+            #expect(logins(harness)[Harness.worker]?.count == 1 && logins(harness)[Harness.controlPlaneNode]?.count == 2)
+            _ = try await StopCluster(harness.context)("demo", yes: true) { _ in }
+            _ = try await rotate(harness)
+            #expect(logins(harness).values.allSatisfy { $0.count == 1 })
+            #expect(try await harness.validate() == [:])
         }
     }
 
     /// A pod trusts the CA it started with for its whole lifetime, and the only control plane node is not replaced.
     @Test func podsOnKeptMachineAreRestarted() async throws {
-        try await Self.made.copy { bench in
-            bench.world.network(try await bench.uid) { network in
+        try await Self.made.copy { harness in
+            harness.world.network(try await harness.uid) { network in
                 network.deploy("web", replicas: 2, minAvailable: 1)
                 for index in network.pods.indices {
-                    (network.pods[index].node, network.pods[index].phase) = (Bench.controlPlaneNode, "Running")
+                    (network.pods[index].node, network.pods[index].phase) = (Harness.controlPlaneNode, "Running")
                     network.pods[index].isReady = true
                 }
             }
             func pods() async throws -> Set<String> {
-                let uid = try await bench.uid
-                return bench.world.with { Set($0.networks[uid]?.pods.filter { !$0.isEnding }.map(\.uid) ?? []) }
+                let uid = try await harness.uid
+                return harness.world.with { Set($0.networks[uid]?.pods.filter { !$0.isEnding }.map(\.uid) ?? []) }
             }
             let before = try await pods()
-            _ = try await rotate(bench, [.authorities])
-            #expect(bench.world.with { $0.machines[Bench.controlPlaneNode] != nil })
+            _ = try await rotate(harness, [.authorities])
+            #expect(harness.world.with { $0.machines[Harness.controlPlaneNode] != nil })
             let after = try await pods()
             #expect(after.count == before.count && after.isDisjoint(with: before))
         }
@@ -197,43 +197,43 @@ import Testing
     /// No certificate can outlive its CA, so an update doesn't help once the CA is about to expire.
     @Test func expiringAndExpiredAuthoritiesRequireRotation() async throws {
         let command = "slipway rotate cluster demo --authorities --yes"
-        try await Self.made.copy { bench in
-            try await bench.clock.context.sleep(.seconds(3600 * 86_400))
-            let problems = try await ValidateCluster(bench.context)("demo").conditions.flatMap(\.problems)
+        try await Self.made.copy { harness in
+            try await harness.clock.context.sleep(.seconds(3600 * 86_400))
+            let problems = try await ValidateCluster(harness.context)("demo").conditions.flatMap(\.problems)
             #expect(problems.map(\.remedy) == ["run: \(command)"])
-            let plan = try await bench.update().plan
+            let plan = try await harness.update().plan
             #expect(plan.isEmpty && plan.warnings.count { $0.hasSuffix(command) } == 1)
 
-            try await bench.clock.context.sleep(.seconds(60 * 86_400))
-            let error = try await expectError(.refused) { _ = try await rotate(bench, Set(KeyRotation.Kind.allCases)) }
+            try await harness.clock.context.sleep(.seconds(60 * 86_400))
+            let error = try await expectError(.refused) { _ = try await rotate(harness, Set(KeyRotation.Kind.allCases)) }
             #expect(error.hint?.hasSuffix(command) == true)
-            _ = try await rotate(bench, [.authorities])
-            #expect(try await secrets(bench).caExpiry > bench.clock.now)
-            #expect(trusted(bench) == [try await secrets(bench).apiAuthority])
-            #expect(try await bench.validate() == [:])
-            #expect(try await bench.update().plan.isEmpty)
+            _ = try await rotate(harness, [.authorities])
+            #expect(try await secrets(harness).caExpiry > harness.clock.now)
+            #expect(trusted(harness) == [try await secrets(harness).apiAuthority])
+            #expect(try await harness.validate() == [:])
+            #expect(try await harness.update().plan.isEmpty)
         }
     }
 
     /// Rotates everything in a run that the failpoints may kill.
     /// - Returns: A harness for the next run.
-    private func rotateAll(_ bench: Bench, through failpoints: Failpoints) async throws -> Bench {
-        let world = SimulatedWorld(copying: bench.world, failpoints: failpoints)
-        var context = Bench(folder: bench.folder, world: world, store: "state", clock: bench.clock).context
-        context.store = FailpointStore(bench.store, failpoints: failpoints)
+    private func rotateAll(_ harness: Harness, through failpoints: Failpoints) async throws -> Harness {
+        let world = SimulatedWorld(copying: harness.world, failpoints: failpoints)
+        var context = Harness(folder: harness.folder, world: world, store: "state", clock: harness.clock).context
+        context.store = FailpointStore(harness.store, failpoints: failpoints)
         do {
             _ = try await RotateCluster(context)("demo", Set(KeyRotation.Kind.allCases), yes: true) { _ in }
         } catch {
             guard failpoints.isDead else { throw error }
         }
-        return Bench(folder: bench.folder, world: SimulatedWorld(copying: world), store: "state", clock: bench.clock)
+        return Harness(folder: harness.folder, world: SimulatedWorld(copying: world), store: "state", clock: harness.clock)
     }
 
     /// The run is killed right after each stage is stored, and at failpoints in between. The same command must finish that rotation without
     /// starting a new one.
     @Test func killedRotationResumes() async throws {
         let all = Failpoints()
-        _ = try await Self.made.copy { bench in try await rotateAll(bench, through: all) }
+        _ = try await Self.made.copy { harness in try await rotateAll(harness, through: all) }
         let names = all.names
         let stored: [Int] = names.indices.filter { names[$0] == "secrets: recorded" }.map { $0 + 1 }
         let first = try #require(stored.first)
@@ -243,9 +243,9 @@ import Testing
         let parts = Length.isLong ? 60 : 6
         let spread: [Int] = (1..<parts).map { part in first + part * (end - first) / parts }
         for last in Set(stored.dropLast()).union(spread).sorted() {
-            try await Self.made.copy { bench in
+            try await Self.made.copy { harness in
                 let failpoints = Failpoints(last: last)
-                let next = try await rotateAll(bench, through: failpoints)
+                let next = try await rotateAll(harness, through: failpoints)
                 let place = "killed at \(last), \(failpoints.names.last ?? "")"
                 try #require(failpoints.isDead, "there was no point \(last)")
                 let begun = try await secrets(next)
@@ -261,11 +261,11 @@ import Testing
     }
 
     @Test func invalidRotationsAreRefused() async throws {
-        try await Bench.withCluster { bench in
-            try await expectError(.usage) { _ = try await rotate(bench) }
-            let error = try await expectError(.refused) { _ = try await rotate(bench, [.serviceAccountKey]) }
+        try await Harness.withCluster { harness in
+            try await expectError(.usage) { _ = try await rotate(harness) }
+            let error = try await expectError(.refused) { _ = try await rotate(harness, [.serviceAccountKey]) }
             #expect(error.cause.contains("1.20.2 have tokens that never expire"))
-            #expect(try await secrets(bench).rotation == nil)
+            #expect(try await secrets(harness).rotation == nil)
         }
     }
 }

@@ -38,22 +38,22 @@ import Testing
     private static func cluster(onHosts: Bool) -> CreatedCluster { onHosts ? hosts : created }
 
     /// Returns the workers' host numbers, oldest worker first.
-    private func taken(_ bench: Bench) async throws -> [Int] {
-        let designs: [MachineDesign] = try await bench.state().machines.values.map(\.design)
+    private func taken(_ harness: Harness) async throws -> [Int] {
+        let designs: [MachineDesign] = try await harness.state().machines.values.map(\.design)
         let workers = designs.filter { $0.role == .worker }.sorted { $0.ordinal < $1.ordinal }
         return workers.compactMap(\.host).map { Int($0.address.rawValue & 255) }
     }
 
-    private func withKeeper(onHosts: Bool = false, _ body: (Bench, KeptCluster) async throws -> Void) async throws {
-        try await Self.cluster(onHosts: onHosts).copy { bench in
-            let keeper = bench.keeper()
-            try await bench.turn(keeper, after: 3600)
-            try await body(bench, keeper)
+    private func withKeeper(onHosts: Bool = false, _ body: (Harness, KeptCluster) async throws -> Void) async throws {
+        try await Self.cluster(onHosts: onHosts).copy { harness in
+            let keeper = harness.keeper()
+            try await harness.turn(keeper, after: 3600)
+            try await body(harness, keeper)
         }
     }
 
-    private func ordinals(_ bench: Bench) async throws -> [Int] {
-        try await bench.state().machines.values.filter { $0.design.role == .worker }.map { $0.design.ordinal }.sorted()
+    private func ordinals(_ harness: Harness) async throws -> [Int] {
+        try await harness.state().machines.values.filter { $0.design.role == .worker }.map { $0.design.ordinal }.sorted()
     }
 
     private func ids(_ keeper: KeptCluster) throws -> [String] { try keeper.scaler.pool("nodes").instances.map(\.id) }
@@ -63,142 +63,142 @@ import Testing
     }
 
     @Test func poolGrowsImmediatelyAndUpdateKeepsSize() async throws {
-        try await withKeeper { bench, keeper in
+        try await withKeeper { harness, keeper in
             let bell = keeper.scaler.newBell()
             try keeper.scaler.wish("nodes") { try $0.grow(by: 2) }
             #expect(try keeper.scaler.pool("nodes").size == 4)
             #expect(bell.isRequested)
             try await expectError(.refused) { try keeper.scaler.wish("nodes") { try $0.grow(by: 1) } }
-            #expect(try await bench.turn(keeper, after: 0) == .watching, "\(keeper.status.detail)")
-            #expect(try await ordinals(bench) == [1, 2, 3, 4])
+            #expect(try await harness.turn(keeper, after: 0) == .watching, "\(keeper.status.detail)")
+            #expect(try await ordinals(harness) == [1, 2, 3, 4])
             let statuses: [ScaledPool.Status] = try keeper.scaler.pool("nodes").instances.map(\.status)
             #expect(statuses == [.running, .running, .running, .running])
-            #expect(try await bench.validate() == [:])
-            #expect(try await bench.update(Self.spec()).plan.isEmpty)
+            #expect(try await harness.validate() == [:])
+            #expect(try await harness.update(Self.spec()).plan.isEmpty)
             #expect(try keeper.scaler.template(of: "nodes").allocatable["memory"] == "1664Mi")
         }
     }
 
     @Test func updateAfterFailedRollKeepsSize() async throws {
-        try await Self.created.copy { bench in
+        try await Self.created.copy { harness in
             var spec = Self.spec()
             spec.spec.pools[0].instanceType = "local.medium"
-            bench.world.fail { what, isAfter in
+            harness.world.fail { what, isAfter in
                 isAfter && what == "createMachine demo-nodes-a-3" ? SlipwayError(.failed, doing: what, cause: "no answer") : nil
             }
-            _ = try? await RollCluster(bench.context)("demo", spec: spec, yes: true) { _ in }
-            bench.world.fail(nil)
-            for _ in 1...2 { _ = try await bench.update() }
-            #expect(try await ordinals(bench) == [2, 3])
+            _ = try? await RollCluster(harness.context)("demo", spec: spec, yes: true) { _ in }
+            harness.world.fail(nil)
+            for _ in 1...2 { _ = try await harness.update() }
+            #expect(try await ordinals(harness) == [2, 3])
         }
     }
 
     @Test func rollInterruptedBeforeReplacementKeepsSize() async throws {
-        try await Self.created.copy { bench in
+        try await Self.created.copy { harness in
             var spec = Self.spec()
             spec.spec.pools[0].update = UpdateSpec(maxSurge: .count(0), maxUnavailable: .count(1))
             let interrupt = Interrupt()
-            var context = bench.context
+            var context = harness.context
             context.interrupt = interrupt
-            bench.world.fail { what, isAfter in
+            harness.world.fail { what, isAfter in
                 if isAfter, what == "deleteMachine demo-nodes-a-1" { interrupt.request() }
                 return nil
             }
-            let options = RollCluster.Options(selection: .machine(Bench.worker))
+            let options = RollCluster.Options(selection: .machine(Harness.worker))
             _ = try? await RollCluster(context)("demo", spec: spec, options: options, yes: true) { _ in }
-            #expect(bench.world.with { $0.machines.count } == 2)
-            _ = try await bench.update()
-            #expect(try await ordinals(bench) == [2, 3])
-            #expect(try await bench.validate() == [:])
+            #expect(harness.world.with { $0.machines.count } == 2)
+            _ = try await harness.update()
+            #expect(try await ordinals(harness) == [2, 3])
+            #expect(try await harness.validate() == [:])
         }
     }
 
     @Test func soldOutZoneDoesNotShrinkPool() async throws {
-        try await Self.created.copy { bench in
+        try await Self.created.copy { harness in
             var spec = Self.spec()
             spec.spec.pools[0].zones = ["local-a", "local-b"]
             spec.spec.pools[0].spot = true
             spec.spec.pools[0].update = UpdateSpec(maxSurge: .count(0), maxUnavailable: .count(1))
-            bench.world.sellOut(["local.small"], in: "local-a")
-            _ = try await RollCluster(bench.context)("demo", spec: spec, yes: true) { _ in }
-            #expect(try await ordinals(bench).count == 2)
+            harness.world.sellOut(["local.small"], in: "local-a")
+            _ = try await RollCluster(harness.context)("demo", spec: spec, yes: true) { _ in }
+            #expect(try await ordinals(harness).count == 2)
         }
     }
 
     @Test func replacementInAnotherZoneDoesNotGrowPool() async throws {
-        try await Self.created.copy { bench in
+        try await Self.created.copy { harness in
             var spec = Self.spec()
             spec.spec.pools[0].zones = ["local-a", "local-b"]
-            bench.world.with { $0.machines[Bench.worker] = nil }
-            let new: [MachineDesign] = try await bench.update(spec, yes: false).plan.newMachines
-            #expect(new.count == 1 && new.first?.zone == "local-b" && new.first?.replaces == Bench.worker)
+            harness.world.with { $0.machines[Harness.worker] = nil }
+            let new: [MachineDesign] = try await harness.update(spec, yes: false).plan.newMachines
+            #expect(new.count == 1 && new.first?.zone == "local-b" && new.first?.replaces == Harness.worker)
         }
     }
 
     @Test func clusterSummaryShowsActualPoolSize() async throws {
-        try await Self.created.copy { bench in
-            let summary = try await Inspect(bench.context).cluster("demo")
+        try await Self.created.copy { harness in
+            let summary = try await Inspect(harness.context).cluster("demo")
             #expect(summary.workers == 2)
         }
     }
 
     @Test func hourlyLimitIsBasedOnPoolMaximum() async throws {
-        try await withKeeper { bench, keeper in
+        try await withKeeper { harness, keeper in
             for ordinal in 1...3 {
-                bench.world.with { $0.machines["demo-nodes-a-\(ordinal)"] = nil }
-                try await bench.turn(keeper, times: 2)
+                harness.world.with { $0.machines["demo-nodes-a-\(ordinal)"] = nil }
+                try await harness.turn(keeper, times: 2)
             }
-            #expect(try await ordinals(bench) == [4, 5])
+            #expect(try await ordinals(harness) == [4, 5])
         }
     }
 
     /// An update would remove the youngest machine instead.
     @Test func namedMachineIsRemovedButNotBelowMinimum() async throws {
-        try await withKeeper { bench, keeper in
+        try await withKeeper { harness, keeper in
             let all = try ids(keeper)
             try await expectError(.refused) { try keeper.scaler.wish("nodes") { try $0.remove(all) } }
             try await expectError(.refused) { try keeper.scaler.wish("nodes") { try $0.remove(["local:///other"]) } }
             for _ in 1...2 { try keeper.scaler.wish("nodes") { try $0.remove([all[0]]) } }
             #expect(try keeper.scaler.pool("nodes").size == 1)
-            #expect(try await bench.turn(keeper) == .watching, "\(keeper.status.detail)")
-            #expect(try await ordinals(bench) == [2])
-            #expect(try await bench.validate() == [:])
+            #expect(try await harness.turn(keeper) == .watching, "\(keeper.status.detail)")
+            #expect(try await ordinals(harness) == [2])
+            #expect(try await harness.validate() == [:])
         }
     }
 
     @Test func rollAndRepairKeepSize() async throws {
-        try await withKeeper { bench, keeper in
-            bench.world.with { $0.machines[Bench.worker] = nil }
-            #expect(try await bench.turn(keeper, times: 2) == .watching, "\(keeper.status.detail)")
-            _ = try await RollCluster(bench.context)("demo", options: RollCluster.Options(selection: .machine("demo-nodes-a-2")), yes: true)
+        try await withKeeper { harness, keeper in
+            harness.world.with { $0.machines[Harness.worker] = nil }
+            #expect(try await harness.turn(keeper, times: 2) == .watching, "\(keeper.status.detail)")
+            _ = try await RollCluster(harness.context)("demo", options: RollCluster.Options(selection: .machine("demo-nodes-a-2")), yes: true)
             { _ in }
-            #expect(try await ordinals(bench) == [3, 4])
+            #expect(try await ordinals(harness) == [3, 4])
         }
     }
 
     @Test func failedLaunchIsReportedAndCancelled() async throws {
-        try await withKeeper { bench, keeper in
-            bench.world.fail { what, isAfter in
+        try await withKeeper { harness, keeper in
+            harness.world.fail { what, isAfter in
                 !isAfter && what == "createMachine demo-nodes-a-3" ? SlipwayError(.failed, doing: what, cause: "no room") : nil
             }
             try keeper.scaler.wish("nodes") { try $0.grow(by: 1) }
-            #expect(try await bench.turn(keeper) == .waiting)
+            #expect(try await harness.turn(keeper) == .waiting)
             let lost = try failed(keeper)
             try #require(lost.count == 1)
             try keeper.scaler.wish("nodes") { try $0.remove(lost) }
-            #expect(try await bench.turn(keeper, after: 0) == .watching, "\(keeper.status.detail)")
-            #expect(try await ordinals(bench) == [1, 2])
+            #expect(try await harness.turn(keeper, after: 0) == .watching, "\(keeper.status.detail)")
+            #expect(try await ordinals(harness) == [1, 2])
             #expect(try keeper.scaler.pool("nodes").size == 2)
         }
     }
 
     @Test func failedReplacementIsReportedAndRetried() async throws {
-        try await withKeeper { bench, keeper in
-            bench.world.with { $0.machines[Bench.worker] = nil }
-            bench.world.fail { what, isAfter in
+        try await withKeeper { harness, keeper in
+            harness.world.with { $0.machines[Harness.worker] = nil }
+            harness.world.fail { what, isAfter in
                 !isAfter && what == "createMachine demo-nodes-a-3" ? SlipwayError(.failed, doing: what, cause: "no room") : nil
             }
-            #expect(try await bench.turn(keeper, times: 2) == .waiting)
+            #expect(try await harness.turn(keeper, times: 2) == .waiting)
             let lost = try failed(keeper)
             try #require(lost.count == 1)
             try keeper.scaler.wish("nodes") { try $0.remove(lost) }
@@ -209,54 +209,54 @@ import Testing
             let wished = try failed(keeper)
             try #require(wished.count == 1)
             try keeper.scaler.wish("nodes") { try $0.remove(wished) }
-            bench.world.fail(nil)
-            #expect(try await bench.turn(keeper, after: 60) == .watching, "\(keeper.status.detail)")
-            #expect(try await ordinals(bench) == [2, 3])
+            harness.world.fail(nil)
+            #expect(try await harness.turn(keeper, after: 60) == .watching, "\(keeper.status.detail)")
+            #expect(try await ordinals(harness) == [2, 3])
             #expect(try keeper.scaler.pool("nodes").size == 2)
         }
     }
 
     @Test(arguments: [false, true]) func nextKeeperReportsFailureBeforeRetrying(grows: Bool) async throws {
-        try await withKeeper { bench, keeper in
-            bench.world.fail { what, isAfter in
+        try await withKeeper { harness, keeper in
+            harness.world.fail { what, isAfter in
                 !isAfter && what == "createMachine demo-nodes-a-3" ? SlipwayError(.failed, doing: what, cause: "no room") : nil
             }
             if grows {
                 try keeper.scaler.wish("nodes") { try $0.grow(by: 1) }
             } else {
-                bench.world.with { $0.machines[Bench.worker] = nil }
+                harness.world.with { $0.machines[Harness.worker] = nil }
             }
-            try await bench.turn(keeper, times: 2)
+            try await harness.turn(keeper, times: 2)
             var farewell: KeeperStatus = keeper.status
             farewell.phase = .ended
-            try await KeeperFiles("demo", in: bench.store).save(farewell)
-            bench.world.fail(nil)
-            let next = bench.keeper()
-            #expect(try await bench.turn(next, after: 0) == .waiting, "\(next.status.detail)")
+            try await KeeperFiles("demo", in: harness.store).save(farewell)
+            harness.world.fail(nil)
+            let next = harness.keeper()
+            #expect(try await harness.turn(next, after: 0) == .waiting, "\(next.status.detail)")
             let lost = try failed(next)
             try #require(lost.count == 1)
             try next.scaler.wish("nodes") { try $0.remove(lost) }
-            #expect(try await bench.turn(next, after: 60) == .watching, "\(next.status.detail)")
+            #expect(try await harness.turn(next, after: 60) == .watching, "\(next.status.detail)")
             let wanted: [Int] = grows ? [1, 2] : [2, 3]
-            #expect(try await ordinals(bench) == wanted)
+            #expect(try await ordinals(harness) == wanted)
         }
     }
 
     @Test func pauseAndUnappliedSpecBlockScaling() async throws {
-        try await withKeeper { bench, keeper in
+        try await withKeeper { harness, keeper in
             try keeper.scaler.checkAttended()
             try keeper.scaler.wish("nodes") { try $0.grow(by: 1) }
-            _ = try await PauseKeeper(bench.context)("demo", for: Seconds(100))
-            #expect(try await bench.turn(keeper) == .paused)
+            _ = try await PauseKeeper(harness.context)("demo", for: Seconds(100))
+            #expect(try await harness.turn(keeper) == .paused)
             try await expectError(.tryAgain) { try keeper.scaler.checkAttended() }
             var spec = Self.spec()
             spec.spec.pools[0].labels = ["tier": "web"]
-            _ = try await ReplaceSpec(bench.context)(spec)
-            #expect(try await bench.turn(keeper, after: 100) == .needsPerson)
+            _ = try await ReplaceSpec(harness.context)(spec)
+            #expect(try await harness.turn(keeper, after: 100) == .needsPerson)
             let lost = try failed(keeper)
-            #expect(lost.count == 1 && bench.world.changes.all.isEmpty)
+            #expect(lost.count == 1 && harness.world.changes.all.isEmpty)
             try keeper.scaler.wish("nodes") { try $0.remove(lost) }
-            #expect(try await bench.turn(keeper) == .watching)
+            #expect(try await harness.turn(keeper) == .watching)
         }
     }
 
@@ -289,40 +289,40 @@ import Testing
     }
 
     @Test func stuckRemovalBlocksNeitherGrowthNorRepairs() async throws {
-        try await withKeeper { bench, keeper in
-            let uid = try await bench.uid
-            bench.world.network(uid) { $0.deploy("web", replicas: 2, minAvailable: 2) }
+        try await withKeeper { harness, keeper in
+            let uid = try await harness.uid
+            harness.world.network(uid) { $0.deploy("web", replicas: 2, minAvailable: 2) }
             let oldest = try ids(keeper)[0]
             try keeper.scaler.wish("nodes") { try $0.remove([oldest]) }
-            #expect(try await bench.turn(keeper) == .waiting)
+            #expect(try await harness.turn(keeper) == .waiting)
             #expect(keeper.status.detail.contains("timed out after 2m"), "\(keeper.status.detail)")
             try keeper.scaler.wish("nodes") { try $0.grow(by: 1) }
-            try await bench.turn(keeper, after: 0)
-            #expect(try await ordinals(bench) == [1, 2, 3], "\(keeper.status.detail)")
-            bench.world.with { $0.machines["demo-nodes-a-2"] = nil }
-            try await bench.turn(keeper, times: 2)
-            #expect(try await ordinals(bench) == [1, 3, 4], "\(keeper.status.detail)")
+            try await harness.turn(keeper, after: 0)
+            #expect(try await ordinals(harness) == [1, 2, 3], "\(keeper.status.detail)")
+            harness.world.with { $0.machines["demo-nodes-a-2"] = nil }
+            try await harness.turn(keeper, times: 2)
+            #expect(try await ordinals(harness) == [1, 3, 4], "\(keeper.status.detail)")
             // The removal is in the store, so a keeper that never received the request finishes it.
-            bench.world.network(uid) { $0.budgets = [] }
-            try await bench.turn(bench.keeper(), after: 3600)
-            #expect(try await ordinals(bench) == [3, 4])
+            harness.world.network(uid) { $0.budgets = [] }
+            try await harness.turn(harness.keeper(), after: 3600)
+            #expect(try await ordinals(harness) == [3, 4])
         }
     }
 
     @Test func standbyKeeperClosesSocket() async throws {
-        try await withKeeper { bench, kept throws in
-            let context = bench.context
+        try await withKeeper { harness, kept throws in
+            let context = harness.context
             let closed = Interrupt()
             var keeper = Keeper(
-                store: bench.store, run: context.run, acts: true, stop: Interrupt(), emit: { _ in },
+                store: harness.store, run: context.run, acts: true, stop: Interrupt(), emit: { _ in },
                 open: { _ in Keeper.Ways(context, close: {}) })
             let close: @Sendable () async -> Void = { closed.request() }
             keeper.listen = { _, _ in close }
             var door = ScalerDoor(cluster: "demo", scaler: kept.scaler, keeper: keeper)
             await door.open()
             #expect(!closed.isRequested)
-            #expect(try await bench.turn(bench.keeper(), after: 200) == .watching)
-            #expect(try await bench.turn(kept, after: 0) == .standingBy)
+            #expect(try await harness.turn(harness.keeper(), after: 200) == .watching)
+            #expect(try await harness.turn(kept, after: 0) == .standingBy)
             await door.open()
             #expect(closed.isRequested)
         }
@@ -336,96 +336,96 @@ import Testing
     }
 
     @Test func namedHostIsDrainedAndBecomesSpare() async throws {
-        try await withKeeper(onHosts: true) { bench, keeper in
+        try await withKeeper(onHosts: true) { harness, keeper in
             let oldest = try ids(keeper)[0]
             try keeper.scaler.wish("nodes") { try $0.remove([oldest]) }
-            #expect(try await bench.turn(keeper) == .watching, "\(keeper.status.detail)")
-            #expect(try await taken(bench) == [12])
-            let drains: [RunEvent] = bench.events.all.filter { $0.kind == .stepStarted && $0.action == .drainNode }
+            #expect(try await harness.turn(keeper) == .watching, "\(keeper.status.detail)")
+            #expect(try await taken(harness) == [12])
+            let drains: [RunEvent] = harness.events.all.filter { $0.kind == .stepStarted && $0.action == .drainNode }
             let drained: [String] = drains.compactMap { $0.address?.name }
-            #expect(drained == [Bench.worker])
+            #expect(drained == [Harness.worker])
             try keeper.scaler.wish("nodes") { try $0.grow(by: 2) }
-            #expect(try await bench.turn(keeper) == .watching, "\(keeper.status.detail)")
-            #expect(try await taken(bench) == [12, 11, 13])
-            #expect(try await bench.validate() == [:])
-            #expect(try await bench.update().plan.isEmpty)
+            #expect(try await harness.turn(keeper) == .watching, "\(keeper.status.detail)")
+            #expect(try await taken(harness) == [12, 11, 13])
+            #expect(try await harness.validate() == [:])
+            #expect(try await harness.update().plan.isEmpty)
         }
     }
 
     @Test func unfitSpareIsSkippedAndCapacityRunsOut() async throws {
-        try await withKeeper(onHosts: true) { bench, keeper in
+        try await withKeeper(onHosts: true) { harness, keeper in
             let unfit: IPv4Address = Self.host(13).address
-            bench.world.with { $0.unfitHosts = [unfit] }
+            harness.world.with { $0.unfitHosts = [unfit] }
             try keeper.scaler.wish("nodes") { try $0.grow(by: 2) }
-            #expect(try await bench.turn(keeper, times: 2) == .waiting, "\(keeper.status.detail)")
-            #expect(try await taken(bench) == [11, 12, 14])
+            #expect(try await harness.turn(keeper, times: 2) == .waiting, "\(keeper.status.detail)")
+            #expect(try await taken(harness) == [11, 12, 14])
             let last = try #require(try keeper.scaler.pool("nodes").instances.last)
             var lacksCapacity = false
             if case .failed(let failure) = last.status { lacksCapacity = failure.lacksCapacity }
             #expect(lacksCapacity, "\(last)")
             try keeper.scaler.wish("nodes") { try $0.remove([last.id]) }
-            #expect(try await bench.turn(keeper) == .watching, "\(keeper.status.detail)")
+            #expect(try await harness.turn(keeper) == .watching, "\(keeper.status.detail)")
         }
     }
 
     @Test func spareThatFailedToJoinIsChosenLast() async throws {
-        try await withKeeper(onHosts: true) { bench, keeper in
-            bench.world.fail { what, isAfter in
+        try await withKeeper(onHosts: true) { harness, keeper in
+            harness.world.fail { what, isAfter in
                 !isAfter && what == "createMachine demo-nodes-a-3" ? SlipwayError(.failed, doing: what, cause: "disk full") : nil
             }
             try keeper.scaler.wish("nodes") { try $0.grow(by: 1) }
-            try await bench.turn(keeper)
-            #expect(try await taken(bench) == [11, 12, 13], "\(keeper.status.detail)")
+            try await harness.turn(keeper)
+            #expect(try await taken(harness) == [11, 12, 13], "\(keeper.status.detail)")
             let lost = try failed(keeper)
             try keeper.scaler.wish("nodes") { try $0.remove(lost) }
-            try await bench.turn(keeper)
-            let next = bench.keeper()
-            try await bench.turn(next, after: 3600)
+            try await harness.turn(keeper)
+            let next = harness.keeper()
+            try await harness.turn(next, after: 3600)
             try next.scaler.wish("nodes") { try $0.grow(by: 2) }
-            #expect(try await bench.turn(next) == .watching, "\(next.status.detail)")
-            #expect(try await taken(bench) == [11, 12, 14, 13])
+            #expect(try await harness.turn(next) == .watching, "\(next.status.detail)")
+            #expect(try await taken(harness) == [11, 12, 14, 13])
         }
     }
 
     @Test func onlyOneOfTwoClonedSparesIsClaimed() async throws {
-        try await withKeeper(onHosts: true) { bench, keeper in
+        try await withKeeper(onHosts: true) { harness, keeper in
             let copies: [IPv4Address] = [Self.host(13).address, Self.host(14).address]
-            bench.world.with { $0.clonedHosts = copies }
+            harness.world.with { $0.clonedHosts = copies }
             try keeper.scaler.wish("nodes") { try $0.grow(by: 2) }
-            try await bench.turn(keeper)
-            #expect(try await taken(bench) == [11, 12, 13], "\(keeper.status.detail)")
+            try await harness.turn(keeper)
+            #expect(try await taken(harness) == [11, 12, 13], "\(keeper.status.detail)")
         }
     }
 
     @Test func unreachableHostIsNotRemovedAndPoolStillGrows() async throws {
-        try await withKeeper(onHosts: true) { bench, keeper in
-            bench.world.machine(Bench.worker) { machine in
+        try await withKeeper(onHosts: true) { harness, keeper in
+            harness.world.machine(Harness.worker) { machine in
                 machine.hangs = true
                 machine.record.isSilent = true
                 machine.services[.kubelet] = "failed"
             }
-            #expect(try await bench.turn(keeper, times: 2, after: 3600) == .needsPerson)
+            #expect(try await harness.turn(keeper, times: 2, after: 3600) == .needsPerson)
             let oldest = try ids(keeper)[0]
             try keeper.scaler.wish("nodes") { try $0.remove([oldest]) }
-            #expect(try await bench.turn(keeper) == .needsPerson)
-            #expect(bench.world.changes.all.isEmpty)
+            #expect(try await harness.turn(keeper) == .needsPerson)
+            #expect(harness.world.changes.all.isEmpty)
             try keeper.scaler.wish("nodes") { try $0.grow(by: 1) }
-            try await bench.turn(keeper)
-            #expect(try await taken(bench) == [11, 12, 13], "\(keeper.status.detail)")
+            try await harness.turn(keeper)
+            #expect(try await taken(harness) == [11, 12, 13], "\(keeper.status.detail)")
         }
     }
 
     @Test func poolGrowsWhileHostLacksClaimFile() async throws {
-        try await withKeeper(onHosts: true) { bench, keeper in
-            bench.world.with { $0.machines[Bench.worker] = nil }
-            #expect(try await bench.turn(keeper, times: 2) == .needsPerson)
+        try await withKeeper(onHosts: true) { harness, keeper in
+            harness.world.with { $0.machines[Harness.worker] = nil }
+            #expect(try await harness.turn(keeper, times: 2) == .needsPerson)
             try keeper.scaler.wish("nodes") { try $0.grow(by: 1) }
-            try await bench.turn(keeper)
-            let grown = try await taken(bench)
+            try await harness.turn(keeper)
+            let grown = try await taken(harness)
             #expect(grown == [11, 12, 13], "\(keeper.status.detail)")
-            #expect(try await bench.turn(keeper) == .needsPerson)
-            _ = try await bench.update()
-            let updated = try await taken(bench)
+            #expect(try await harness.turn(keeper) == .needsPerson)
+            _ = try await harness.update()
+            let updated = try await taken(harness)
             #expect(updated == [12, 13, 11])
         }
     }
@@ -435,17 +435,17 @@ import Testing
         var point = Length.isLong ? 1 : 14
         while true {
             let failpoints = Failpoints(last: point)
-            try await Self.cluster(onHosts: onHosts).copy { bench in
-                let world = SimulatedWorld(copying: bench.world, failpoints: failpoints)
-                let dying = Bench(folder: bench.folder, world: world, store: "state", clock: bench.clock)
-                let first = dying.keeper(store: FailpointStore(bench.store, failpoints: failpoints))
-                first.scaler.note(try await bench.state(), history: KeeperHistory())
+            try await Self.cluster(onHosts: onHosts).copy { harness in
+                let world = SimulatedWorld(copying: harness.world, failpoints: failpoints)
+                let dying = Harness(folder: harness.folder, world: world, store: "state", clock: harness.clock)
+                let first = dying.keeper(store: FailpointStore(harness.store, failpoints: failpoints))
+                first.scaler.note(try await harness.state(), history: KeeperHistory())
                 let oldest = try ids(first)[0]
                 try first.scaler.wish("nodes") { pool in
                     if grows { try pool.grow(by: 1) } else { try pool.remove([oldest]) }
                 }
                 try await dying.turn(first, after: 3600)
-                let next = Bench(folder: bench.folder, world: SimulatedWorld(copying: world), store: "state", clock: bench.clock)
+                let next = Harness(folder: harness.folder, world: SimulatedWorld(copying: world), store: "state", clock: harness.clock)
                 let keeper = next.keeper()
                 try await next.turn(keeper, times: 3, after: 600)
                 let place = "killed at \(failpoints.names.last ?? ""): \(keeper.status.detail)"

@@ -31,9 +31,9 @@ import Testing
 
     /// Runs `body` on a cluster whose only control plane node has uploaded three backups.
     /// - Parameter padding: The number of extra bytes in the last backup.
-    private func withCopies(padding: Int = 0, _ body: (Bench, OperationContext, _ ids: [String]) async throws -> Void) async throws {
-        try await Self.made.copy(movesTags: true) { bench in
-            let state = try await bench.state()
+    private func withCopies(padding: Int = 0, _ body: (Harness, OperationContext, _ ids: [String]) async throws -> Void) async throws {
+        try await Self.made.copy(movesTags: true) { harness in
+            let state = try await harness.state()
             let permission = try #require(AWSNetworkDesign(state.desired.spec).permitted.last)
             let policy = try RolePermissions.document(for: permission, cluster: state.identity, region: "us-east-1")
             let script = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("instance.py").path
@@ -43,28 +43,28 @@ import Testing
             defer { process.end() }
             let service = try JSONDecoder().decode(Service.self, from: Data(process.firstLine.utf8))
             let ids = ["20261221T100000Z-7", "20261221T110000Z-8", "20261221T120000Z-9"]
-            for id in ids { try await send(id, padding: id == ids.last ? padding : 0, from: state, bench, service) }
-            var context = bench.context
+            for id in ids { try await send(id, padding: id == ids.last ? padding : 0, from: state, harness, service) }
+            var context = harness.context
             context.sentBackups = { folder, _ in
                 try S3StateStore(bucket: folder.bucket, prefix: folder.prefix, environment: service.admin).backups
             }
-            try await body(bench, context, ids)
+            try await body(harness, context, ids)
         }
     }
 
     /// Runs the machine's upload script against temporary folders.
-    private func send(_ id: String, padding: Int, from state: ClusterState, _ bench: Bench, _ service: Service) async throws {
+    private func send(_ id: String, padding: Int, from state: ClusterState, _ harness: Harness, _ service: Service) async throws {
         let files = FileManager.default
         for folder in ["etc", "var/etcd-backups"] {
-            try files.createDirectory(atPath: "\(bench.folder)/\(folder)", withIntermediateDirectories: true)
+            try files.createDirectory(atPath: "\(harness.folder)/\(folder)", withIntermediateDirectories: true)
         }
-        let secrets = try ClusterSecrets(decoding: try #require(try await bench.store.readSecrets("demo")))
+        let secrets = try ClusterSecrets(decoding: try #require(try await harness.store.readSecrets("demo")))
         try secrets.bytes(of: .encryptionKeys).revealText().write(
-            toFile: "\(bench.folder)/etc/encryption.yaml", atomically: true, encoding: .utf8)
+            toFile: "\(harness.folder)/etc/encryption.yaml", atomically: true, encoding: .utf8)
         try ("etcd at \(id)" + String(repeating: "x", count: padding)).write(
-            toFile: "\(bench.folder)/var/etcd-backups/\(id).db.gz", atomically: true, encoding: .utf8)
+            toFile: "\(harness.folder)/var/etcd-backups/\(id).db.gz", atomically: true, encoding: .utf8)
 
-        let controlPlaneNode = try #require(state.machines[Bench.controlPlaneNode])
+        let controlPlaneNode = try #require(state.machines[Harness.controlPlaneNode])
         let content = try NodeContent.render(
             NodeContentInput(
                 cluster: state.identity, spec: state.desired.spec, machine: controlPlaneNode.design,
@@ -74,7 +74,7 @@ import Testing
             return text
         }
         let script = try text("/slipway-etcd-backup-send")
-            .replacing("/var/lib/slipway", with: "\(bench.folder)/var").replacing("/etc/kubernetes", with: "\(bench.folder)/etc")
+            .replacing("/var/lib/slipway", with: "\(harness.folder)/var").replacing("/etc/kubernetes", with: "\(harness.folder)/etc")
         let command = try text("/slipway-etcd-backup.service").firstMatch(of: /ExecStart=(.*)/).map { $0.1.split(separator: " ") }
         let arguments = try #require(command).dropFirst().map {
             String($0).replacing("https://slipway-test.s3.us-east-1.amazonaws.com", with: "\(service.s3)/slipway-test")
@@ -92,35 +92,35 @@ import Testing
     }
 
     @Test func newestAreKeptAndRestoreLostControlPlane() async throws {
-        try await withCopies { bench, context, ids in
+        try await withCopies { harness, context, ids in
             let listed = try await Inspect(context).backups("demo")
             #expect(listed.map(\.id) == ids.suffix(2) && listed.allSatisfy { $0.places == [Self.store] && $0.size > 0 })
-            bench.world.with { $0.machines[Bench.controlPlaneNode] = nil }
+            harness.world.with { $0.machines[Harness.controlPlaneNode] = nil }
             try await restore(context)
-            #expect(try await bench.validate() == [:])
+            #expect(try await harness.validate() == [:])
         }
     }
 
     @Test func largeBackupIsDownloadedInRanges() async throws {
         let padding = 2 * BackupShelf.partSize
-        try await withCopies(padding: padding) { bench, context, ids in
-            let state = try await bench.state()
+        try await withCopies(padding: padding) { harness, context, ids in
+            let state = try await harness.state()
             let sent = try #require(try SentBackups(Self.store, of: state.identity, state.desired.spec, context))
-            let key = BackupKey(try ClusterSecrets(decoding: try #require(try await bench.store.readSecrets("demo"))))
+            let key = BackupKey(try ClusterSecrets(decoding: try #require(try await harness.store.readSecrets("demo"))))
             let copy = try await sent.open(ids[2], key: key)
             #expect(copy.file.size == "etcd at \(ids[2])".utf8.count + padding)
         }
     }
 
     @Test func deletedClusterIsRestoredFromUploadedBackups() async throws {
-        try await withCopies { bench, context, ids in
+        try await withCopies { harness, context, ids in
             func delete(backups: Bool) async throws {
                 _ = try await DeleteCluster(context)("demo", lostAt: CloudPlace(.aws), yes: true, deletingBackups: backups) { _ in }
             }
             try await delete(backups: false)
             #expect(try await Inspect(context).backups("demo").map(\.places) == [[Self.store], [Self.store]])
             try await restore(context)
-            #expect(try await bench.validate() == [:])
+            #expect(try await harness.validate() == [:])
             try await delete(backups: true)
             let none = try await expectError(.notFound) { _ = try await Inspect(context).backups("demo") }
             #expect(none.cause != "")
@@ -130,12 +130,12 @@ import Testing
     }
 
     @Test func unreachableBucketHidesNoOtherBackup() async throws {
-        try await Self.made.copy(movesTags: true) { bench in
-            var context = bench.context
+        try await Self.made.copy(movesTags: true) { harness in
+            var context = harness.context
             context.sentBackups = { _, _ in throw SlipwayError(.unreachable, doing: "listing backups", cause: "no route to the bucket") }
             let made = try await BackupCluster(context)("demo")
             #expect(try await Inspect(context).backups("demo").map(\.id) == [made.id])
-            #expect(bench.events.all.contains { $0.message.contains("no route to the bucket") })
+            #expect(harness.events.all.contains { $0.message.contains("no route to the bucket") })
         }
     }
 }

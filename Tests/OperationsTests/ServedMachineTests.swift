@@ -12,38 +12,38 @@ import Testing
     private static let made = CreatedCluster(Fixtures.cluster(workers: 2))
 
     @Test func machineWhoseNodeWasDeletedIsKept() async throws {
-        try await Self.made.copy { bench in
+        try await Self.made.copy { harness in
             let (served, rolled) = ("demo-nodes-a-1", "demo-nodes-a-2")
-            #expect(try await bench.state().machines[served] != nil)
-            bench.world.machine(served) { $0.hangs = true }
-            bench.world.network(try await bench.uid) { $0.nodes.removeAll { $0.name == served } }
+            #expect(try await harness.state().machines[served] != nil)
+            harness.world.machine(served) { $0.hangs = true }
+            harness.world.network(try await harness.uid) { $0.nodes.removeAll { $0.name == served } }
             do {
-                _ = try await RollCluster(bench.context)(
+                _ = try await RollCluster(harness.context)(
                     "demo", options: .init(selection: .machine(rolled), removesOnFailure: true), yes: true
                 ) { _ in }
                 Issue.record("the roll continued without \(served)")
             } catch let failure as RunFailure {
                 #expect(failure.report.errors.contains { $0.address?.name == served }, "\(failure.report.errors)")
             }
-            #expect(try await bench.state().machines[served] != nil && bench.world.with { $0.machines[served] } != nil)
+            #expect(try await harness.state().machines[served] != nil && harness.world.with { $0.machines[served] } != nil)
         }
     }
 
     /// A stopped machine can't report what is on its disk.
     @Test func stoppedUnreachableMachineWithoutNodeIsKept() async throws {
-        try await Self.made.copy { bench in
+        try await Self.made.copy { harness in
             let (served, rolled) = ("demo-nodes-a-1", "demo-nodes-a-2")
-            bench.world.with { contents in
+            harness.world.with { contents in
                 contents.machines[served]?.halt()
                 contents.machines[served]?.hangs = true
             }
-            bench.world.network(try await bench.uid) { $0.nodes.removeAll { $0.name == served } }
+            harness.world.network(try await harness.uid) { $0.nodes.removeAll { $0.name == served } }
             await #expect(throws: RunFailure.self) {
-                _ = try await RollCluster(bench.context)(
+                _ = try await RollCluster(harness.context)(
                     "demo", options: .init(selection: .machine(rolled), removesOnFailure: true), yes: true
                 ) { _ in }
             }
-            #expect(try await bench.state().machines[served] != nil && bench.world.with { $0.machines[served] } != nil)
+            #expect(try await harness.state().machines[served] != nil && harness.world.with { $0.machines[served] } != nil)
         }
     }
 }

@@ -21,93 +21,93 @@ import Testing
     /// The only worker is `demo-nodes-a-1`, so the next one is placed in the other zone.
     private static let made = CreatedCluster(spec(1))
 
-    private func workers(_ bench: Bench) async throws -> [String] {
-        let designs: [MachineDesign] = try await bench.state().machines.values.map(\.design)
+    private func workers(_ harness: Harness) async throws -> [String] {
+        let designs: [MachineDesign] = try await harness.state().machines.values.map(\.design)
         return designs.filter { $0.role == .worker }.map { "\($0.name) \($0.instanceType)" }.sorted()
     }
 
-    private func expectAtRest(_ bench: Bench) async throws {
-        #expect(try await bench.validate() == [:])
-        let plan = try await RollCluster(bench.context)("demo", yes: false) { _ in }.plan
+    private func expectAtRest(_ harness: Harness) async throws {
+        #expect(try await harness.validate() == [:])
+        let plan = try await RollCluster(harness.context)("demo", yes: false) { _ in }.plan
         #expect(plan.isEmpty)
     }
 
     @Test func fallbackTypeIsUsedAndIsNotOutdated() async throws {
-        try await Self.made.copy { bench in
-            bench.world.sellOut(["local.small"], in: "local-b")
-            try await bench.update(Self.spec(2))
-            let names = try await workers(bench)
+        try await Self.made.copy { harness in
+            harness.world.sellOut(["local.small"], in: "local-b")
+            try await harness.update(Self.spec(2))
+            let names = try await workers(harness)
             #expect(names == ["demo-nodes-a-1 local.small", "demo-nodes-b-2 local.medium"])
-            try await expectAtRest(bench)
+            try await expectAtRest(harness)
         }
     }
 
     /// The first type is available again by then, but the simulator rejects it for a machine that it created with another type.
     @Test func retryAfterLostResponseRequestsLastTriedType() async throws {
-        try await Self.made.copy { bench in
-            bench.world.sellOut(["local.small"], in: "local-b")
-            bench.world.fail { what, isDone in
+        try await Self.made.copy { harness in
+            harness.world.sellOut(["local.small"], in: "local-b")
+            harness.world.fail { what, isDone in
                 isDone && what.hasPrefix("createMachine") ? SlipwayError(.failed, doing: what, cause: "no answer") : nil
             }
-            await #expect(throws: RunFailure.self) { try await bench.update(Self.spec(2)) }
-            bench.world.fail(nil)
-            bench.world.sellOut([], in: "local-b")
-            try await bench.update()
-            let names = try await workers(bench)
+            await #expect(throws: RunFailure.self) { try await harness.update(Self.spec(2)) }
+            harness.world.fail(nil)
+            harness.world.sellOut([], in: "local-b")
+            try await harness.update()
+            let names = try await workers(harness)
             #expect(names == ["demo-nodes-a-1 local.small", "demo-nodes-b-2 local.medium"])
         }
     }
 
     @Test func rollOfAllDoesNotReselectResizedMachine() async throws {
-        try await Self.made.copy { bench in
+        try await Self.made.copy { harness in
             var cluster = Self.spec(1)
             cluster.spec.controlPlane.instanceType = "local.medium"
-            bench.world.sellOut(Self.types, in: "local-a")
+            harness.world.sellOut(Self.types, in: "local-a")
             let options = RollCluster.Options(selection: .all)
-            let last = try await RollCluster(bench.context)("demo", spec: cluster, options: options, yes: true) { _ in }.plan
+            let last = try await RollCluster(harness.context)("demo", spec: cluster, options: options, yes: true) { _ in }.plan
             #expect(last.newMachines.map(\.zone) == ["local-b"])
             #expect(!last.warnings.joined().contains("is the only control plane node"))
         }
     }
 
     @Test func fallbackZoneIsUsedAndMachineStaysThere() async throws {
-        try await Self.made.copy { bench in
-            bench.world.sellOut(Self.types, in: "local-b")
-            try await bench.update(Self.spec(2))
-            let names = try await workers(bench)
+        try await Self.made.copy { harness in
+            harness.world.sellOut(Self.types, in: "local-b")
+            try await harness.update(Self.spec(2))
+            let names = try await workers(harness)
             #expect(names == ["demo-nodes-a-1 local.small", "demo-nodes-a-3 local.small"])
-            bench.world.sellOut([], in: "local-b")
-            try await expectAtRest(bench)
+            harness.world.sellOut([], in: "local-b")
+            try await expectAtRest(harness)
         }
     }
 
     @Test func singleZonePoolGetsMachineAfterSpotIsTurnedOff() async throws {
-        try await Self.made.copy { bench in
+        try await Self.made.copy { harness in
             var cluster = Self.spec(2)
             cluster.spec.pools[0].zones = ["local-a"]
-            bench.world.sellOut(Self.types, in: "local-a")
-            await #expect(throws: RunFailure.self) { try await bench.update(cluster) }
+            harness.world.sellOut(Self.types, in: "local-a")
+            await #expect(throws: RunFailure.self) { try await harness.update(cluster) }
             cluster.spec.pools[0].spot = false
             cluster.spec.pools[0].otherInstanceTypes = nil
-            try await bench.update(cluster)
-            let names = try await workers(bench)
+            try await harness.update(cluster)
+            let names = try await workers(harness)
             #expect(names == ["demo-nodes-a-1 local.small", "demo-nodes-a-3 local.small"])
         }
     }
 
     @Test func rollKeepsOldMachineUntilAZoneHasCapacity() async throws {
-        try await Self.made.copy { bench in
-            let options = RollCluster.Options(selection: .machine(Bench.worker))
-            for zone in ["local-a", "local-b"] { bench.world.sellOut(Self.types, in: zone) }
+        try await Self.made.copy { harness in
+            let options = RollCluster.Options(selection: .machine(Harness.worker))
+            for zone in ["local-a", "local-b"] { harness.world.sellOut(Self.types, in: zone) }
             let failure = await #expect(throws: RunFailure.self) {
-                try await RollCluster(bench.context)("demo", options: options, yes: true) { _ in }
+                try await RollCluster(harness.context)("demo", options: options, yes: true) { _ in }
             }
             #expect(failure?.report.errors.map(\.cause) == ["no local.medium in local-b; tried before: local.small"])
-            let waiting = try await workers(bench)
+            let waiting = try await workers(harness)
             #expect(waiting == ["demo-nodes-a-1 local.small", "demo-nodes-b-3 local.small"])
-            bench.world.sellOut([], in: "local-b")
-            _ = try await RollCluster(bench.context)("demo", options: options, yes: true) { _ in }
-            let names = try await workers(bench)
+            harness.world.sellOut([], in: "local-b")
+            _ = try await RollCluster(harness.context)("demo", options: options, yes: true) { _ in }
+            let names = try await workers(harness)
             #expect(names == ["demo-nodes-b-3 local.small"])
         }
     }

@@ -12,7 +12,7 @@ import Testing
 @testable import Operations
 
 /// A test harness that runs operations against a temporary store and an in-memory simulator.
-struct Bench: Sendable {
+struct Harness: Sendable {
     let folder: String
     let world: SimulatedWorld
     let clock: TestClock
@@ -37,7 +37,7 @@ struct Bench: Sendable {
     /// Runs `body` with a new harness.
     /// - Parameter world: The simulator that the harness copies as its initial state.
     static func with<Result>(
-        world: SimulatedWorld = SimulatedWorld(isIsolated: true), store name: String = "state", _ body: (Bench) async throws -> Result
+        world: SimulatedWorld = SimulatedWorld(isIsolated: true), store name: String = "state", _ body: (Harness) async throws -> Result
     ) async throws -> Result {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent("slipway-operations-\(UUID().uuidString)").path
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
@@ -46,7 +46,7 @@ struct Bench: Sendable {
         let monitor = SafetyMonitor()
         defer { #expect(monitor.violations == []) }
         let world = SimulatedWorld(copying: world, run: clock.context, monitor: monitor)
-        return try await body(Bench(folder: folder, world: world, store: name, clock: clock))
+        return try await body(Harness(folder: folder, world: world, store: name, clock: clock))
     }
 
     init(folder: String, world: SimulatedWorld, store name: String, clock: TestClock = TestClock()) {
@@ -57,14 +57,14 @@ struct Bench: Sendable {
     }
 
     /// Runs `body` on a copy of `Fixtures.cluster()`, which is created once for all tests.
-    static func withCluster<Result>(_ body: (Bench) async throws -> Result) async throws -> Result {
+    static func withCluster<Result>(_ body: (Harness) async throws -> Result) async throws -> Result {
         try await made.copy(body)
     }
 
     private static let made = CreatedCluster()
 
     /// Returns a harness with another store and the same simulator.
-    func other(store name: String) -> Bench { Bench(folder: folder, world: world, store: name) }
+    func other(store name: String) -> Harness { Harness(folder: folder, world: world, store: name) }
 
     /// Replaces the store with an older copy.
     func putBack(_ copy: FolderCopy) throws {

@@ -21,18 +21,18 @@ import Testing
     }
 
     private struct Stage {
-        let bench: Bench
+        let harness: Harness
         let accounts = [SimulatedWorld(isIsolated: true, account: "account one"), SimulatedWorld(isIsolated: true, account: "account two")]
         let stores: [FileStateStore]
         var copies: [FolderCopy?] = [nil, nil]
 
-        init(_ bench: Bench) {
-            self.bench = bench
-            stores = ["ann", "bob"].map { FileStateStore(root: "\(bench.folder)/\($0)", keyFile: bench.store.key.keyFile) }
+        init(_ harness: Harness) {
+            self.harness = harness
+            stores = ["ann", "bob"].map { FileStateStore(root: "\(harness.folder)/\($0)", keyFile: harness.store.key.keyFile) }
         }
 
         func context(_ store: Int, _ account: Int) -> OperationContext {
-            var context = bench.context
+            var context = harness.context
             context.store = stores[store]
             context.infrastructure = { [world = accounts[account]] _ in
                 Infrastructure(cloud: world, hosts: world, assets: { _, _ in world.assets }, connect: { world.connect($0) })
@@ -77,8 +77,8 @@ import Testing
 
     @Test(arguments: UInt64(1)...16) func nothingIsDeletedOrForgottenUnlessRequested(_ seed: UInt64) async throws {
         var generator = SeededGenerator(seed: seed)
-        try await Bench.with { bench in
-            var stage = Stage(bench)
+        try await Harness.with { harness in
+            var stage = Stage(harness)
             var story: [String] = []
             for _ in 0..<14 {
                 let (act, store, account) = (generator.pick(UserAction.allCases), generator.pick([0, 1]), generator.pick([0, 1]))

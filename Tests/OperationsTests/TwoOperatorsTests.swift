@@ -13,14 +13,14 @@ import Testing
     /// Runs `work` while another session holds the lock. That session records `change` once all commands are waiting.
     /// - Parameter waiting: The number of commands that `work` runs at once.
     private func withChange(
-        _ change: @escaping @Sendable (ClusterState) -> StateChange, waiting count: Int = 1, _ bench: Bench,
+        _ change: @escaping @Sendable (ClusterState) -> StateChange, waiting count: Int = 1, _ harness: Harness,
         _ work: (OperationContext) async throws -> Void
     ) async throws {
-        var context = bench.context
+        var context = harness.context
         context.lockTimeout = .seconds(600)
-        let session = try await bench.store.lock("demo", as: .current(operation: "test", version: "0"), timeout: .zero, waiting: { _ in })
+        let session = try await harness.store.lock("demo", as: .current(operation: "test", version: "0"), timeout: .zero, waiting: { _ in })
         let (waits, signal) = AsyncStream<Void>.makeStream()
-        bench.events.watch { if $0.message.hasPrefix("waiting for the lock") { signal.yield() } }
+        harness.events.watch { if $0.message.hasPrefix("waiting for the lock") { signal.yield() } }
         async let other: Void = {
             var left = count
             for await _ in waits {
@@ -40,46 +40,46 @@ import Testing
         return .desired(more)
     }
 
-    private func archive(_ text: String, in bench: Bench) throws -> (file: AssetFile, images: [ContainerImage]) {
-        let path = "\(bench.folder)/\(text).tar"
+    private func archive(_ text: String, in harness: Harness) throws -> (file: AssetFile, images: [ContainerImage]) {
+        let path = "\(harness.folder)/\(text).tar"
         try Data(text.utf8).write(to: URL(filePath: path))
         let file = AssetFile(path: path, sha256: SHA256.hash(data: Data(text.utf8)).hexadecimal, size: text.utf8.count)
         return (file, [try #require(ContainerImage("\(text):1"))])
     }
 
     @Test func imageLoadKeepsConcurrentChange() async throws {
-        try await Bench.withCluster { bench in
-            let web = try archive("web", in: bench)
-            try await withChange(Self.oneMore, bench) { context in _ = try await LoadImages(context)("demo", [web], yes: true) { _ in } }
-            let spec = try await bench.state().desired.spec
+        try await Harness.withCluster { harness in
+            let web = try archive("web", in: harness)
+            try await withChange(Self.oneMore, harness) { context in _ = try await LoadImages(context)("demo", [web], yes: true) { _ in } }
+            let spec = try await harness.state().desired.spec
             #expect(spec.pools[0].count == 2 && spec.images?.count == 1)
-            #expect(try await bench.validate() == [:])
+            #expect(try await harness.validate() == [:])
         }
     }
 
     @Test func registryLoginKeepsConcurrentChange() async throws {
-        try await Bench.withCluster { bench in
-            try await withChange(Self.oneMore, bench) { context in
+        try await Harness.withCluster { harness in
+            try await withChange(Self.oneMore, harness) { context in
                 _ = try await LoginToRegistry(context)("demo", registry: "registry.example", login: Secret("ann:one"), yes: true) { _ in }
             }
-            let spec = try await bench.state().desired.spec
+            let spec = try await harness.state().desired.spec
             #expect(spec.pools[0].count == 2 && spec.registries?.count == 1)
-            #expect(try await bench.validate() == [:])
+            #expect(try await harness.validate() == [:])
         }
     }
 
     @Test func concurrentLoadsKeepBothImages() async throws {
-        try await Bench.withCluster { bench in
-            let (web, api) = (try archive("web", in: bench), try archive("api", in: bench))
-            try await withChange(Self.oneMore, waiting: 2, bench) { context in
+        try await Harness.withCluster { harness in
+            let (web, api) = (try archive("web", in: harness), try archive("api", in: harness))
+            try await withChange(Self.oneMore, waiting: 2, harness) { context in
                 async let first = LoadImages(context)("demo", [web], yes: true) { _ in }
                 async let second = LoadImages(context)("demo", [api], yes: true) { _ in }
                 _ = try await (first, second)
             }
-            #expect(try await bench.state().desired.spec.images?.count == 2)
-            let shelf = ImageShelf("demo", in: bench.store)
+            #expect(try await harness.state().desired.spec.images?.count == 2)
+            let shelf = ImageShelf("demo", in: harness.store)
             for archive in [web, api] { #expect(try await shelf.open(archive.file.sha256) != nil) }
-            #expect(try await bench.update().plan.isEmpty)
+            #expect(try await harness.update().plan.isEmpty)
         }
     }
 
@@ -88,32 +88,32 @@ import Testing
         let releases = [KubernetesVersion(major: 1, minor: 35, patch: 6), KubernetesVersion(major: 1, minor: 35, patch: 7)]
         var cluster = Fixtures.cluster()
         cluster.spec.kubernetesVersion = releases[0]
-        try await CreatedCluster(cluster, versions: releases).copy { bench in
+        try await CreatedCluster(cluster, versions: releases).copy { harness in
             let change: @Sendable (ClusterState) -> StateChange = { state in
                 var newer = state.desired
                 newer.spec.kubernetesVersion = KubernetesVersion(major: 1, minor: 35, patch: 8)
                 return .desired(newer)
             }
-            try await withChange(change, bench) { context in
+            try await withChange(change, harness) { context in
                 let error = try await expectError(.tryAgain) { _ = try await UpgradeCluster(context)("demo", yes: true) { _ in } }
                 #expect(error.cause.contains("another command changed the Kubernetes version"))
             }
-            #expect(try await bench.state().desired.spec.kubernetesVersion?.patch == 8)
+            #expect(try await harness.state().desired.spec.kubernetesVersion?.patch == 8)
         }
     }
 
     /// The second command finds the secrets that the first one recovered.
     @Test func concurrentRecoveriesRecoverOnce() async throws {
-        try await Bench.withCluster { bench in
-            let secrets = try #require(try await bench.store.readSecrets("demo"))
-            try FileManager.default.removeItem(atPath: "\(bench.store.root)/demo/secrets.enc")
-            var context = bench.context
+        try await Harness.withCluster { harness in
+            let secrets = try #require(try await harness.store.readSecrets("demo"))
+            try FileManager.default.removeItem(atPath: "\(harness.store.root)/demo/secrets.enc")
+            var context = harness.context
             context.lockTimeout = .seconds(600)
             context.recovery = RecoveryRequest()
-            let session = try await bench.store.lock(
+            let session = try await harness.store.lock(
                 "demo", as: .current(operation: "test", version: "0"), timeout: .zero, waiting: { _ in })
             let (waits, signal) = AsyncStream<Void>.makeStream()
-            bench.events.watch { if $0.message.hasPrefix("waiting for the lock") { signal.yield() } }
+            harness.events.watch { if $0.message.hasPrefix("waiting for the lock") { signal.yield() } }
             async let other: Void = {
                 for await _ in waits { break }
                 _ = try await session.saveSecrets(secrets)
@@ -122,7 +122,7 @@ import Testing
             // This command has no SSH key that the machines accept, so it couldn't recover the secrets itself.
             _ = try await UpdateCluster(context)("demo", yes: false) { _ in }
             try await other
-            #expect(try await bench.store.readSecrets("demo") == secrets)
+            #expect(try await harness.store.readSecrets("demo") == secrets)
         }
     }
 }

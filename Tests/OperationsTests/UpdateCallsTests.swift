@@ -20,21 +20,21 @@ import Testing
 
     /// When images are available, the cluster gets the default add-ons, whose objects are of twelve kinds.
     @Test(arguments: [(false, 0), (true, 12)]) func emptyUpdateMakesMinimalCalls(hasAddons: Bool, lists: Int) async throws {
-        try await Bench.with(world: SimulatedWorld(isIsolated: !hasAddons)) { bench in
-            _ = try await bench.create(Self.cluster(workers: 3))
-            let before = bench.world.calls
-            let result = try await bench.update()
+        try await Harness.with(world: SimulatedWorld(isIsolated: !hasAddons)) { harness in
+            _ = try await harness.create(Self.cluster(workers: 3))
+            let before = harness.world.calls
+            let result = try await harness.update()
             #expect(result.plan.isEmpty)
-            let made = bench.world.calls.merging(before, uniquingKeysWith: -).filter { $0.value > 0 }
+            let made = harness.world.calls.merging(before, uniquingKeysWith: -).filter { $0.value > 0 }
             // The four reads are the API's health, the nodes, and two records of what was applied.
             #expect(made == [.preflight: 1, .observe: 1, .script: 6, .apiRead: 4 + lists])
         }
     }
 
     @Test func scaleDownPlanReadsWorkloadsOnce() async throws {
-        try await Self.six.copy { bench in
-            _ = try await bench.update(Self.cluster(workers: 2), yes: false)
-            let reads = bench.world.reads.all
+        try await Self.six.copy { harness in
+            _ = try await harness.update(Self.cluster(workers: 2), yes: false)
+            let reads = harness.world.reads.all
             for read in ["api nodes", "api pods", "api budgets", "api volumes"] {
                 let times = reads.count { $0 == read }
                 #expect(times == 1, "\(read)")

@@ -14,7 +14,7 @@ import Testing
         var testDescription: String
         /// The conditions that must fail, each with text from one of its problems.
         var wanted: [String: String]
-        var act: @Sendable (Bench, String) -> Void
+        var act: @Sendable (Harness, String) -> Void
     }
 
     private static let damages: [Damage] = [
@@ -22,8 +22,8 @@ import Testing
             testDescription: "a stopped kubelet",
             wanted: ["services": "demo-nodes-a-1/kubelet: the service is inactive", "nodes": "not ready"]
         ) {
-            bench, _ in
-            bench.world.machine(Bench.worker) { $0.services[.kubelet] = "inactive" }
+            harness, _ in
+            harness.world.machine(Harness.worker) { $0.services[.kubelet] = "inactive" }
         },
         Damage(
             testDescription: "etcd down",
@@ -31,95 +31,95 @@ import Testing
                 "etcd": "the member is failed", "api": "not reachable", "nodes": "cannot be read while the API is not ready",
                 "system-pods": "cannot be read",
             ]
-        ) { bench, _ in
-            bench.world.machine(Bench.controlPlaneNode) { $0.services[.etcd] = "failed" }
+        ) { harness, _ in
+            harness.world.machine(Harness.controlPlaneNode) { $0.services[.etcd] = "failed" }
         },
         Damage(
             testDescription: "etcd's data gone",
             wanted: [
                 "etcd": "/var/lib/etcd/member) is gone", "api": "not reachable", "nodes": "cannot be read", "system-pods": "cannot be read",
             ]
-        ) { bench, _ in
-            bench.world.machine(Bench.controlPlaneNode) { machine in
+        ) { harness, _ in
+            harness.world.machine(Harness.controlPlaneNode) { machine in
                 machine.hasEtcdData = false
                 machine.services[.etcd] = "failed"
             }
         },
         Damage(
             testDescription: "a node missing", wanted: ["nodes": "node/demo-nodes-a-1: the machine has not joined", "services": "kubelet"]
-        ) { bench, uid in
-            bench.world.machine(Bench.worker) { $0.services[.kubelet] = "inactive" }
-            bench.world.network(uid) { network in network.nodes.removeAll { $0.name == Bench.worker } }
+        ) { harness, uid in
+            harness.world.machine(Harness.worker) { $0.services[.kubelet] = "inactive" }
+            harness.world.network(uid) { network in network.nodes.removeAll { $0.name == Harness.worker } }
         },
         Damage(testDescription: "a foreign node", wanted: ["nodes": "node/stranger: no machine of this cluster has its providerID (none)"])
-        { bench, uid in
-            bench.world.network(uid) { $0.nodes.append(NodeObservation(name: "stranger")) }
+        { harness, uid in
+            harness.world.network(uid) { $0.nodes.append(NodeObservation(name: "stranger")) }
         },
         Damage(
             testDescription: "a pod of the system that is not ready",
             wanted: ["system-pods": "pod/kube-system/name-service: the pod is Running and not ready"]
-        ) { bench, uid in
+        ) { harness, uid in
             func pod(_ name: String, namespace: String = "kube-system", phase: String = "Running", isReady: Bool = false) -> PodObservation
             {
                 PodObservation(
-                    namespace: namespace, name: name, uid: name, node: Bench.worker, phase: phase, isReady: isReady, podIP: nil,
+                    namespace: namespace, name: name, uid: name, node: Harness.worker, phase: phase, isReady: isReady, podIP: nil,
                     labels: [:],
                     controller: nil)
             }
-            bench.world.network(uid) { network in
+            harness.world.network(uid) { network in
                 network.pods += [
                     pod("name-service"), pod("well", isReady: true), pod("done", phase: "Succeeded"), pod("theirs", namespace: "default"),
                 ]
             }
         },
-        Damage(testDescription: "a cordoned node", wanted: ["nodes": "node/demo-nodes-a-1: the node is cordoned"]) { bench, uid in
-            bench.world.node(uid, Bench.worker) { $0.unschedulable = true }
+        Damage(testDescription: "a cordoned node", wanted: ["nodes": "node/demo-nodes-a-1: the node is cordoned"]) { harness, uid in
+            harness.world.node(uid, Harness.worker) { $0.unschedulable = true }
         },
         Damage(testDescription: "the startup taint left", wanted: ["nodes": "taint slipway.dev/starting: NoSchedule -> none"]) {
-            bench, uid in
-            bench.world.node(uid, Bench.worker) { $0.taints.append(NodeDesign.startupTaint) }
+            harness, uid in
+            harness.world.node(uid, Harness.worker) { $0.taints.append(NodeDesign.startupTaint) }
         },
-        Damage(testDescription: "a label gone", wanted: ["nodes": "label slipway.dev/pool: none -> nodes"]) { bench, uid in
-            bench.world.node(uid, Bench.worker) { $0.labels["slipway.dev/pool"] = nil }
+        Damage(testDescription: "a label gone", wanted: ["nodes": "label slipway.dev/pool: none -> nodes"]) { harness, uid in
+            harness.world.node(uid, Harness.worker) { $0.labels["slipway.dev/pool"] = nil }
         },
         Damage(testDescription: "a kubelet of another version", wanted: ["nodes": "its kubelet is v1.19.9 and should be v1.20.2"]) {
-            bench, _ in
-            bench.world.machine(Bench.worker) { $0.kubeletRelease = "1.19.9" }
+            harness, _ in
+            harness.world.machine(Harness.worker) { $0.kubeletRelease = "1.19.9" }
         },
         Damage(
             testDescription: "binaries of another version", wanted: ["content": "the machine has Kubernetes 1.20.1 and should have 1.20.2"]
         ) {
-            bench, _ in
-            bench.world.machine(Bench.worker) { $0.files["/opt/slipway/bin/.version"] = SimulatedFile("1.20.1\n") }
+            harness, _ in
+            harness.world.machine(Harness.worker) { $0.files["/opt/slipway/bin/.version"] = SimulatedFile("1.20.1\n") }
         },
-        Damage(testDescription: "a changed file", wanted: ["content": "changed since they were delivered: /etc/hosts.allow"]) { bench, _ in
-            bench.world.machine(Bench.worker) { $0.damagedFiles = ["/etc/hosts.allow"] }
+        Damage(testDescription: "a changed file", wanted: ["content": "changed since they were delivered: /etc/hosts.allow"]) { harness, _ in
+            harness.world.machine(Harness.worker) { $0.damagedFiles = ["/etc/hosts.allow"] }
         },
-        Damage(testDescription: "content of another spec", wanted: ["content": "its content is not what the spec asks for"]) { bench, _ in
-            bench.world.machine(Bench.worker) { $0.specDigest = "0000" }
+        Damage(testDescription: "content of another spec", wanted: ["content": "its content is not what the spec asks for"]) { harness, _ in
+            harness.world.machine(Harness.worker) { $0.specDigest = "0000" }
         },
         Damage(testDescription: "certificates about to expire", wanted: ["certificates": "host/demo-nodes-a-1: certificates: 88 days left"])
-        { bench, _ in
-            bench.world.machine(Bench.worker) { $0.certificatesUntil = Int(bench.clock.now.timeIntervalSince1970) + 88 * 86_400 + 10 }
+        { harness, _ in
+            harness.world.machine(Harness.worker) { $0.certificatesUntil = Int(harness.clock.now.timeIntervalSince1970) + 88 * 86_400 + 10 }
         },
         Damage(testDescription: "a route missing", wanted: ["routes": "route/demo-nodes-a-1: no route sends 10.244.1.0/24 to it"]) {
-            bench, uid in
-            bench.world.network(uid) { $0.routes["10.244.1.0/24"] = nil }
+            harness, uid in
+            harness.world.network(uid) { $0.routes["10.244.1.0/24"] = nil }
         },
-        Damage(testDescription: "a route to another machine", wanted: ["routes": "route/demo-nodes-a-1: no route sends"]) { bench, uid in
-            bench.world.network(uid) { $0.routes["10.244.1.0/24"] = Bench.controlPlaneNode }
+        Damage(testDescription: "a route to another machine", wanted: ["routes": "route/demo-nodes-a-1: no route sends"]) { harness, uid in
+            harness.world.network(uid) { $0.routes["10.244.1.0/24"] = Harness.controlPlaneNode }
         },
         Damage(
             testDescription: "a machine that hangs",
             wanted: ["logins": "host/demo-nodes-a-1: no answer from", "services": "not known", "content": "not known"]
-        ) { bench, _ in
-            bench.world.machine(Bench.worker) { $0.hangs = true }
+        ) { harness, _ in
+            harness.world.machine(Harness.worker) { $0.hangs = true }
         },
         Damage(
             testDescription: "another host key",
             wanted: ["logins": "it has another host key", "services": "not known", "content": "not known"]
-        ) { bench, _ in
-            bench.world.machine(Bench.worker) { $0.record.tags[Tag.hostKey] = "SHA256:other" }
+        ) { harness, _ in
+            harness.world.machine(Harness.worker) { $0.record.tags[Tag.hostKey] = "SHA256:other" }
         },
         Damage(
             testDescription: "a machine gone",
@@ -127,8 +127,8 @@ import Testing
                 "machines": "machine/demo-nodes-a-1: the cloud does not have it", "logins": "not known", "services": "not known",
                 "content": "not known",
             ]
-        ) { bench, _ in
-            bench.world.with { $0.machines[Bench.worker] = nil }
+        ) { harness, _ in
+            harness.world.with { $0.machines[Harness.worker] = nil }
         },
         Damage(
             testDescription: "a machine in an unknown state",
@@ -138,8 +138,8 @@ import Testing
                 "content": "not known",
             ]
         ) {
-            bench, _ in
-            bench.world.machine(Bench.worker) { $0.record.status = .unknown }
+            harness, _ in
+            harness.world.machine(Harness.worker) { $0.record.status = .unknown }
         },
         Damage(
             testDescription: "everything stopped",
@@ -151,30 +151,30 @@ import Testing
                 "content": "the cluster is stopped",
                 "system-pods": "the cluster is stopped",
             ]
-        ) { bench, _ in
-            bench.world.reboot()
+        ) { harness, _ in
+            harness.world.reboot()
         },
     ]
 
     @Test(arguments: damages) private func everyKindOfDamageIsReported(_ damage: Damage) async throws {
-        try await Bench.withCluster { bench in
-            #expect(try await bench.validate() == [:])
-            damage.act(bench, try await bench.uid)
-            bench.world.changes.clear()
-            let failed = try await bench.validate()
+        try await Harness.withCluster { harness in
+            #expect(try await harness.validate() == [:])
+            damage.act(harness, try await harness.uid)
+            harness.world.changes.clear()
+            let failed = try await harness.validate()
             #expect(Set(failed.keys) == Set(damage.wanted.keys), "\(failed)")
             for (condition, text) in damage.wanted {
                 #expect(failed[condition]?.contains { $0.contains(text) } == true, "\(condition): \(failed[condition] ?? [])")
             }
-            #expect(bench.world.changes.all.isEmpty, "validation changes nothing")
-            try await bench.expectUnlocked()
+            #expect(harness.world.changes.all.isEmpty, "validation changes nothing")
+            try await harness.expectUnlocked()
         }
     }
 
     @Test func everyProblemHasARemedy() async throws {
-        try await Bench.withCluster { bench in
-            bench.world.machine(Bench.worker) { $0.services[.kubelet] = "failed" }
-            let report = try await ValidateCluster(bench.context)("demo")
+        try await Harness.withCluster { harness in
+            harness.world.machine(Harness.worker) { $0.services[.kubelet] = "failed" }
+            let report = try await ValidateCluster(harness.context)("demo")
             for problem in report.conditions.flatMap(\.problems) {
                 #expect(problem.remedy.contains("slipway") || problem.remedy.contains("kubectl"), "\(problem)")
             }
@@ -184,33 +184,33 @@ import Testing
     /// A host reboot also takes the network down. The remedy is then the documented command that starts everything.
     @Test(arguments: [(true, "slipway start cluster demo --yes"), (false, "slipway update cluster demo --yes")])
     func stoppedClusterHasOneRemedy(isNetworkUp: Bool, remedy: String) async throws {
-        try await Bench.withCluster { bench in
-            bench.world.reboot()
-            bench.world.network(try await bench.uid) { $0.isUp = isNetworkUp }
-            let problems = try await ValidateCluster(bench.context)("demo").conditions.flatMap(\.problems)
+        try await Harness.withCluster { harness in
+            harness.world.reboot()
+            harness.world.network(try await harness.uid) { $0.isUp = isNetworkUp }
+            let problems = try await ValidateCluster(harness.context)("demo").conditions.flatMap(\.problems)
             #expect(!problems.isEmpty && problems.allSatisfy { $0.remedy == "run: \(remedy)" }, "\(problems)")
         }
     }
 
     @Test func validationCanUseAnotherSpec() async throws {
-        try await Bench.withCluster { bench in
-            let report = try await ValidateCluster(bench.context)("demo", spec: Fixtures.cluster(workers: 2))
+        try await Harness.withCluster { harness in
+            let report = try await ValidateCluster(harness.context)("demo", spec: Fixtures.cluster(workers: 2))
             #expect(!report.isHealthy)
             #expect(report.conditions.flatMap(\.problems).map(\.cause) == ["pool nodes has 1 machine and should have 2"])
         }
     }
 
     @Test func previewedClusterIsNotHealthy() async throws {
-        try await Bench.with { bench in
-            _ = try await bench.create(yes: false)
-            let failed = try await bench.validate()
+        try await Harness.with { harness in
+            _ = try await harness.create(yes: false)
+            let failed = try await harness.validate()
             #expect(failed["network"] != nil && failed["machines"] != nil && failed["etcd"] != nil)
         }
     }
 
     @Test func reportListsAllConditionsAndRoundTrips() async throws {
-        try await Bench.withCluster { bench in
-            let report = try await ValidateCluster(bench.context)("demo")
+        try await Harness.withCluster { harness in
+            let report = try await ValidateCluster(harness.context)("demo")
             #expect(
                 report.conditions.map(\.name) == [
                     "network", "machines", "logins", "services", "etcd", "content", "certificates", "api", "nodes",
@@ -222,22 +222,22 @@ import Testing
     }
 
     @Test func waitingEndsWhenClusterIsHealthy() async throws {
-        try await Bench.withCluster { bench in
-            bench.world.machine(Bench.worker) { $0.services[.kubelet] = "inactive" }
+        try await Harness.withCluster { harness in
+            harness.world.machine(Harness.worker) { $0.services[.kubelet] = "inactive" }
             let told = CallLog()
-            let report = try await ValidateCluster(bench.context).waiting("demo", timeout: .seconds(600)) { report in
+            let report = try await ValidateCluster(harness.context).waiting("demo", timeout: .seconds(600)) { report in
                 told.add(report.conditions.filter { !$0.passed }.map(\.name).joined(separator: " "))
-                bench.world.machine(Bench.worker) { $0.services[.kubelet] = "active" }
+                harness.world.machine(Harness.worker) { $0.services[.kubelet] = "active" }
             }
             #expect(report.isHealthy && told.all == ["services nodes"])
         }
     }
 
     @Test func waitingEndsWithAnInterrupt() async throws {
-        try await Bench.withCluster { bench in
-            bench.world.machine(Bench.worker) { $0.services[.kubelet] = "inactive" }
+        try await Harness.withCluster { harness in
+            harness.world.machine(Harness.worker) { $0.services[.kubelet] = "inactive" }
             try await expectError(.tryAgain) {
-                _ = try await ValidateCluster(bench.context).waiting("demo", timeout: .seconds(600)) { _ in bench.interrupt.request() }
+                _ = try await ValidateCluster(harness.context).waiting("demo", timeout: .seconds(600)) { _ in harness.interrupt.request() }
             }
         }
     }

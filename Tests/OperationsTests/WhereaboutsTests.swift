@@ -11,10 +11,10 @@ import Testing
 /// Machines that run in another account must not be treated as deleted.
 @Suite struct WhereaboutsTests {
     /// Creates the cluster in `account` (`there`), and pairs the same store with an empty second account (`here`).
-    private func withTwoAccounts(_ account: String?, _ body: (_ there: Bench, _ here: Bench) async throws -> Void) async throws {
-        try await Bench.with(world: SimulatedWorld(isIsolated: true, account: account)) { there in
+    private func withTwoAccounts(_ account: String?, _ body: (_ there: Harness, _ here: Harness) async throws -> Void) async throws {
+        try await Harness.with(world: SimulatedWorld(isIsolated: true, account: account)) { there in
             _ = try await there.create()
-            let here = Bench(folder: there.folder, world: SimulatedWorld(isIsolated: true, account: "account two"), store: "state")
+            let here = Harness(folder: there.folder, world: SimulatedWorld(isIsolated: true, account: "account two"), store: "state")
             try await body(there, here)
         }
     }
@@ -55,10 +55,10 @@ import Testing
     }
 
     @Test func machinesMissingFromOwnAccountAreForgotten() async throws {
-        try await Bench.withCluster { bench in
-            bench.world.with { $0 = SimulatedWorld.Contents() }
-            _ = try await bench.delete()
-            #expect(try await bench.store.clusters().isEmpty)
+        try await Harness.withCluster { harness in
+            harness.world.with { $0 = SimulatedWorld.Contents() }
+            _ = try await harness.delete()
+            #expect(try await harness.store.clusters().isEmpty)
         }
     }
 

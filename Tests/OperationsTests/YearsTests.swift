@@ -16,18 +16,18 @@ import Testing
 
     /// A cluster whose machines have their own clock, which advances together with the operator's.
     private struct Life {
-        let bench: Bench
+        let harness: Harness
         let clock: TestClock
 
         static func with(controlPlane: Int, _ body: (Life) async throws -> Void) async throws {
             let clock = TestClock()
             let world = SimulatedWorld(isIsolated: true, versions: [version], run: clock.context)
-            try await Bench.with(world: world) { bench in
+            try await Harness.with(world: world) { harness in
                 var cluster = Fixtures.cluster(workers: 1)
                 cluster.spec.kubernetesVersion = version
                 cluster.spec.controlPlane.count = controlPlane
-                _ = try await bench.create(cluster)
-                try await body(Life(bench: bench, clock: clock))
+                _ = try await harness.create(cluster)
+                try await body(Life(harness: harness, clock: clock))
             }
         }
 
@@ -35,14 +35,14 @@ import Testing
         func pass(days: Int) async throws {
             for _ in 0..<days / 10 {
                 try await clock.context.sleep(.seconds(10 * 86_400))
-                try await bench.clock.context.sleep(.seconds(10 * 86_400))
-                let secrets = try ClusterSecrets(decoding: try #require(try await bench.store.readSecrets("demo")))
-                let now = bench.clock.now
-                for name in bench.world.with({ Array($0.machines.keys) }) {
-                    let inUse = bench.world.with { $0.machines[name]?.files["\(kubeletClient)-current.pem"]?.text ?? "" }
+                try await harness.clock.context.sleep(.seconds(10 * 86_400))
+                let secrets = try ClusterSecrets(decoding: try #require(try await harness.store.readSecrets("demo")))
+                let now = harness.clock.now
+                for name in harness.world.with({ Array($0.machines.keys) }) {
+                    let inUse = harness.world.with { $0.machines[name]?.files["\(kubeletClient)-current.pem"]?.text ?? "" }
                     let left = try CertificateDates.notAfter(pem: inUse).timeIntervalSince(now) / 86_400
                     // Only a running API can sign a new certificate.
-                    let isServed = bench.world.with { contents in
+                    let isServed = harness.world.with { contents in
                         contents.machines[name]?.services[.kubelet] == "active"
                             && contents.machines.values.allSatisfy { $0.servesUntil.map { $0 > now } ?? true }
                     }
@@ -51,11 +51,11 @@ import Testing
                             name: "kubelet-client", authority: .kubernetes, commonName: "system:node:\(name)",
                             organizations: ["system:nodes"], usages: [.client])
                         let issued = try secrets.issue(request, now: now)
-                        bench.world.machine(name) {
+                        harness.world.machine(name) {
                             $0.files["\(kubeletClient)-current.pem"] = SimulatedFile(issued.certificatePEM)
                         }
                     } else if left <= 0 {
-                        bench.world.machine(name) { $0.hasOldKubeletClient = true }
+                        harness.world.machine(name) { $0.hasOldKubeletClient = true }
                     }
                 }
             }
@@ -63,8 +63,8 @@ import Testing
 
         /// Returns the expired certificates on the machines, except the kubelet's initial one, which is no longer used.
         func ended() throws -> [String] {
-            let now = bench.clock.now
-            return try bench.world.with { $0.machines }.flatMap { name, machine in
+            let now = harness.clock.now
+            return try harness.world.with { $0.machines }.flatMap { name, machine in
                 try machine.files.filter { path, file in
                     guard file.text.contains("-----BEGIN CERTIFICATE-----"), path != "\(kubeletClient)-initial.pem" else { return false }
                     return try CertificateDates.notAfter(pem: file.text) <= now
@@ -74,15 +74,15 @@ import Testing
 
         /// Returns the remedies that `validate` suggests.
         func remedies() async throws -> Set<String> {
-            Set(try await ValidateCluster(bench.context)("demo").conditions.flatMap(\.problems).map(\.remedy))
+            Set(try await ValidateCluster(harness.context)("demo").conditions.flatMap(\.problems).map(\.remedy))
         }
 
         func run(_ remedy: String) async throws {
             switch remedy {
-            case "run: slipway update cluster demo --yes": try await bench.update()
-            case "run: slipway start cluster demo --yes": _ = try await StartCluster(bench.context)("demo", yes: true) { _ in }
+            case "run: slipway update cluster demo --yes": try await harness.update()
+            case "run: slipway start cluster demo --yes": _ = try await StartCluster(harness.context)("demo", yes: true) { _ in }
             case "run: slipway rotate cluster demo --authorities --yes":
-                _ = try await RotateCluster(bench.context)("demo", [.authorities], yes: true) { _ in }
+                _ = try await RotateCluster(harness.context)("demo", [.authorities], yes: true) { _ in }
             default: Issue.record("validate says: \(remedy)")
             }
         }
@@ -90,16 +90,16 @@ import Testing
         /// Adds a worker, then removes one.
         func replaceWorker() async throws {
             for count in [2, 1] {
-                var cluster = try await bench.state().desired
+                var cluster = try await harness.state().desired
                 cluster.spec.pools[0].count = count
-                try await bench.update(cluster)
+                try await harness.update(cluster)
             }
         }
     }
 
     @Test func tenYearOldClusterIsHealthyAndAcceptsNewMachines() async throws {
         try await Life.with(controlPlane: 3) { life in
-            let start = life.bench.clock.now
+            let start = life.harness.clock.now
             var done: [String] = []
             for look in 1...46 {
                 try await life.pass(days: 80)
@@ -110,9 +110,9 @@ import Testing
                 }
                 guard look % 11 == 0 || look > 44 else { continue }
                 try await life.replaceWorker()
-                #expect(try await life.bench.validate() == [:], "at check \(look)")
+                #expect(try await life.harness.validate() == [:], "at check \(look)")
             }
-            #expect(life.bench.clock.now.timeIntervalSince(start) > 3653 * 86_400)
+            #expect(life.harness.clock.now.timeIntervalSince(start) > 3653 * 86_400)
             #expect(done == ["run: slipway rotate cluster demo --authorities --yes"])
         }
     }
@@ -123,30 +123,30 @@ import Testing
             #expect(try life.ended() == [])
             #expect(try await life.remedies() == [])
             try await life.replaceWorker()
-            #expect(try await life.bench.validate() == [:])
+            #expect(try await life.harness.validate() == [:])
         }
     }
 
     @Test(arguments: [1, 3]) func startRevivesClusterStoppedForTwoYears(controlPlane: Int) async throws {
         try await Life.with(controlPlane: controlPlane) { life in
-            _ = try await StopCluster(life.bench.context)("demo", yes: true) { _ in }
+            _ = try await StopCluster(life.harness.context)("demo", yes: true) { _ in }
             try await life.pass(days: 730)
             let remedies = try await life.remedies()
             #expect(remedies == ["run: slipway start cluster demo --yes"])
             for remedy in remedies { try await life.run(remedy) }
             #expect(try life.ended() == [])
-            #expect(try await life.bench.validate() == [:])
+            #expect(try await life.harness.validate() == [:])
         }
     }
 
     /// Earlier releases issued all certificates for one year. Once they expire, the etcd members reject each other.
     @Test(arguments: [1, 3]) func updateRevivesClusterWithExpiredCertificates(controlPlane: Int) async throws {
         try await Life.with(controlPlane: controlPlane) { life in
-            let secrets = try ClusterSecrets(decoding: try #require(try await life.bench.store.readSecrets("demo")))
+            let secrets = try ClusterSecrets(decoding: try #require(try await life.harness.store.readSecrets("demo")))
             let request = CertificateRequest(name: "old", authority: .etcd, commonName: "old", usages: [.client])
-            let old = try secrets.issue(request, now: life.bench.clock.now)
-            for name in life.bench.world.with({ Array($0.machines.keys) }) {
-                life.bench.world.machine(name) { machine in
+            let old = try secrets.issue(request, now: life.harness.clock.now)
+            for name in life.harness.world.with({ Array($0.machines.keys) }) {
+                life.harness.world.machine(name) { machine in
                     for (path, file) in machine.files where file.text.contains("-----BEGIN CERTIFICATE-----") && !path.hasSuffix("ca.crt") {
                         machine.files[path] = SimulatedFile(old.certificatePEM)
                     }
@@ -157,11 +157,11 @@ import Testing
             try await life.pass(days: 300)
             #expect(try await life.remedies() == ["run: slipway update cluster demo --yes"], "validate warns before they expire")
             try await life.pass(days: 430)
-            let problems = try await ValidateCluster(life.bench.context)("demo").conditions.first { $0.name == "certificates" }?.problems
+            let problems = try await ValidateCluster(life.harness.context)("demo").conditions.first { $0.name == "certificates" }?.problems
             #expect(problems?.first?.remedy == "run: slipway update cluster demo --yes")
-            try await life.bench.update()
+            try await life.harness.update()
             #expect(try life.ended() == [])
-            #expect(try await life.bench.validate() == [:])
+            #expect(try await life.harness.validate() == [:])
         }
     }
 }

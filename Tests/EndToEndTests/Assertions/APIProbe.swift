@@ -13,9 +13,9 @@ struct APIProbe: Decodable, Sendable {
     ///   - mock: The AWS mock, if the API's name only resolves there.
     ///   - timeout: The timeout of a request, in seconds.
     static func during(
-        _ cluster: String, on bench: Bench, in world: AWSWorld? = nil, patience: Int = 1, _ body: () async throws -> Void
+        _ cluster: String, on harness: Harness, in world: AWSWorld? = nil, patience: Int = 1, _ body: () async throws -> Void
     ) async throws -> APIProbe {
-        let stop = "\(bench.folder)/probe-\(UUID().uuidString)"
+        let stop = "\(harness.folder)/probe-\(UUID().uuidString)"
         func meanwhile(_ probe: RunningProgram) async throws {
             _ = try await until("the probe has its first answer") { probe.errors.contains("began") ? true : nil }
             do {
@@ -31,11 +31,11 @@ struct APIProbe: Decodable, Sendable {
         if let world {
             result = try await world.run("python3", arguments) { try await meanwhile($0) }
         } else {
-            result = try await bench.run("python3", arguments) { try await meanwhile($0) }
+            result = try await harness.run("python3", arguments) { try await meanwhile($0) }
         }
         let found = try result.expect(0).json(APIProbe.self)
         try check(found.answered > 0, "the probe got no answer")
-        bench.say(
+        harness.say(
             "the API answered \(found.answered) times, failed \(found.failed) times, longest gap \(String(format: "%.2f s", found.longestGap))"
         )
         return found

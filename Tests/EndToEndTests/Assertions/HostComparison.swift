@@ -1,7 +1,7 @@
 import Foundation
 import TestSupport
 
-extension Bench {
+extension Harness {
     /// Returns how the host differs from before the first test. On a shared host, only this run's resources count.
     func hostDifferences() async throws -> [String] {
         var found: [String] = []

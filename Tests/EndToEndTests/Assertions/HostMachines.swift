@@ -13,7 +13,7 @@ struct HostMachines: Sendable {
         uid = try await store.slipway("get", "cluster", cluster, "-o", "json").expect(0).json(Cluster.self).uid
     }
 
-    func folder(in bench: Bench) -> String { "\(bench.localRoot)/\(uid)" }
+    func folder(in harness: Harness) -> String { "\(harness.localRoot)/\(uid)" }
 
     // MARK: Processes
 
@@ -100,18 +100,18 @@ struct HostMachines: Sendable {
 
     /// Simulates a host reboot: removes the machines' processes, namespaces, links, mounts, cgroups and files under /run, but keeps their
     /// disks.
-    func reboot(_ bench: Bench) async throws {
+    func reboot(_ harness: Harness) async throws {
         _ = try await until(every: .milliseconds(50), "all processes are gone") { () -> Bool? in
             let members = members()
             for member in members { kill(member.pid, SIGKILL) }
             return members.isEmpty ? true : nil
         }
         for name in Self.names(in: "/run/netns") where name == "slw-\(uid)" || name.hasPrefix("slw-\(uid)-") {
-            try await bench.run("ip", ["netns", "delete", name]).expect(0)
+            try await harness.run("ip", ["netns", "delete", name]).expect(0)
         }
         if FileManager.default.fileExists(atPath: "/sys/class/net/slw\(uid)") {
             // The link may disappear by itself, with the namespace at its other end.
-            _ = try await bench.run("ip", ["link", "delete", "slw\(uid)"])
+            _ = try await harness.run("ip", ["link", "delete", "slw\(uid)"])
         }
         for folder in cgroups() { try await Self.removeCgroup(folder) }
         let left = traces()

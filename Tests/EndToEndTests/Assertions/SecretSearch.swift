@@ -30,11 +30,11 @@ struct SecretSearch: Sendable {
         for line in encryption.split(separator: "\n") where line.contains("secret:") {
             add("the key that encrypts Secrets", line.split(separator: " ").last.map(String.init) ?? "")
         }
-        let kubeconfig = try String(contentsOfFile: standing.bench.kubeconfig, encoding: .utf8)
+        let kubeconfig = try String(contentsOfFile: standing.harness.kubeconfig, encoding: .utf8)
         for line in kubeconfig.split(separator: "\n") where line.contains("client-key-data:") {
             add("the kubeconfig's key", line.split(separator: " ").last.map(String.init) ?? "")
         }
-        let key = try String(contentsOfFile: standing.bench.keyFile, encoding: .utf8)
+        let key = try String(contentsOfFile: standing.harness.keyFile, encoding: .utf8)
         for line in key.split(separator: "\n") where !line.hasPrefix("#") { add("the key file", String(line)) }
         try check(needles.count > 100, "only \(needles.count) forms of secrets were found to search for")
         // The search depends on recognizing keys, as opposed to certificates.
@@ -74,18 +74,18 @@ actor ArgumentWatch {
     /// Runs Slipway, which must succeed. Its child processes record their own arguments, since most exit too quickly to be seen. All other
     /// processes, such as those on machines, are sampled five times a second.
     nonisolated func run(_ arguments: [String], in store: Store) async throws -> ProgramResult {
-        let bench = store.bench
-        let notes = "\(bench.folder)/arguments"
+        let harness = store.harness
+        let notes = "\(harness.folder)/arguments"
         let (source, library) = ("\(notes).c", "\(notes).so")
         try FileManager.default.createDirectory(atPath: notes, withIntermediateDirectories: true)
         try Data(Self.recorder.utf8).write(to: URL(filePath: source))
         let compiler = try unwrap(Setup.find("gcc") ?? Setup.find("clang"), "there is no C compiler on PATH")
         let definitions = ["-DNOTES=\"\(notes)\"", "-DTESTS=\(getpid())"]
-        try await bench.run(compiler, definitions + ["-shared", "-fPIC", "-o", library, source]).expect(0)
+        try await harness.run(compiler, definitions + ["-shared", "-fPIC", "-o", library, source]).expect(0)
 
         var environment = store.environment
         environment["LD_PRELOAD"] = library
-        let result = try await bench.run(bench.binary, arguments, environment: environment) { program in
+        let result = try await harness.run(harness.binary, arguments, environment: environment) { program in
             while program.isRunning {
                 await self.add(HostMachines.names(in: "/proc").filter { Int32($0) != nil }.map { HostMachines.text("/proc/\($0)/cmdline") })
                 try await Task.sleep(for: .milliseconds(200))

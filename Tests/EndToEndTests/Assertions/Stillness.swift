@@ -13,14 +13,14 @@ struct Stillness: Sendable {
     init(_ standing: Standing) async throws {
         self.standing = standing
         let host = try await HostMachines(Standing.name, of: standing.store)
-        let cloud = host.folder(in: standing.bench)
+        let cloud = host.folder(in: standing.harness)
         auditLog = "\(cloud)/machines/\(try standing.control.name)/root/upper/var/log/kubernetes/audit.log"
         // The lock files are stored beside the state, but aren't part of it.
         for path in Self.files(under: standing.store.path) where !path.hasSuffix("/lock") && !path.hasSuffix("/lock.owner") {
             facts[path] = try Self.fingerprint(path)
         }
         for path in Self.files(under: cloud, below: 3) where path.hasSuffix(".json") { facts[path] = try Self.fingerprint(path) }
-        for path in [standing.bench.keyFile] { facts[path] = try Self.fingerprint(path) }
+        for path in [standing.harness.keyFile] { facts[path] = try Self.fingerprint(path) }
         for machine in standing.machines {
             facts["services of \(machine.name)"] = try await standing.on(machine, Self.services)
             facts["files of \(machine.name)"] = try await standing.on(machine, Self.deliveredFiles)

@@ -18,12 +18,12 @@ struct Terminal: Decodable, Sendable {
 
     /// Runs Slipway, and types Ctrl-C once `mark` appears in its output.
     static func run(_ store: Store, typingControlCAt mark: String, _ arguments: [String]) async throws -> Terminal {
-        let bench = store.bench
-        let result = try await bench.run(
-            "python3", ["-c", script, mark, bench.binary] + arguments, environment: store.environment.merging(["TERM": "xterm"]) { $1 },
+        let harness = store.harness
+        let result = try await harness.run(
+            "python3", ["-c", script, mark, harness.binary] + arguments, environment: store.environment.merging(["TERM": "xterm"]) { $1 },
             limit: .seconds(700))
         let terminal = try result.expect(0).json(Terminal.self)
-        bench.say("\(text(result.seconds))  \(terminal.status)  at a terminal: slipway \(arguments.prefix(3).joined(separator: " "))")
+        harness.say("\(text(result.seconds))  \(terminal.status)  at a terminal: slipway \(arguments.prefix(3).joined(separator: " "))")
         return terminal
     }
 

@@ -52,18 +52,18 @@ extension AWSCluster {
             print(json.dumps({"apiVersion": "slipway.dev/v1alpha1", "kind": "Cluster", "metadata": {"name": "\(Self.name)"}, "spec": {
                 "cloud": {"provider": "aws", "aws": settings}, "access": {"api": access, "ssh": access},
                 "controlPlane": {"zones": zones[:1], "count": 1}, "pools": [{"name": "nodes", "zones": zones[1:], "count": 1}],
-                "assets": {"source": "\(bench.mirror)"}}}))
+                "assets": {"source": "\(harness.mirror)"}}}))
             """)
     }
 
     /// Runs the Terraform integration commands from docs/reference/aws.md. A shell function stands in for Terraform.
     func createBesideTerraform(_ output: String) async throws {
         let commands = try Manual.examples("sh", in: "docs/reference/aws.md", under: "Terraform for the network").joined()
-        let folder = "\(bench.folder)/terraform"
+        let folder = "\(harness.folder)/terraform"
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         let programs = """
             cd "$0"
-            slipway() { '\(bench.binary)' "$@"; }
+            slipway() { '\(harness.binary)' "$@"; }
             terraform() { [ "$2" != output ] || echo "$spec"; }
             spec=$(cat)
 
@@ -108,7 +108,7 @@ extension AWSCluster {
           pools:
             - {name: nodes, zones: [us-east-1b], count: 1}
             - {name: spare, zones: [us-east-1a], count: 1, spot: true}
-          assets: {source: "\(bench.mirror)"}
+          assets: {source: "\(harness.mirror)"}
 
         """
     }

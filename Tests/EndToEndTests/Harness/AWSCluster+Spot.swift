@@ -29,7 +29,7 @@ extension AWSCluster {
                   spot: true
                   instanceType: t3a.medium
                   otherInstanceTypes: [t3.large]
-              assets: {source: "\(bench.mirror)"}
+              assets: {source: "\(harness.mirror)"}
 
             """)
         let type = try await spareNode(#"{.metadata.labels.node\.kubernetes\.io/instance-type}"#)

@@ -11,7 +11,7 @@ struct AWSCluster: Sendable {
     let store: Store
     let world: AWSWorld
 
-    var bench: Bench { store.bench }
+    var harness: Harness { store.harness }
 
     // MARK: Lifecycle steps
 
@@ -21,10 +21,10 @@ struct AWSCluster: Sendable {
         let created = try await store.slipway(
             "create", "cluster", Self.name, "--cloud", "aws", "--zones", AWSClusterTests.zones.joined(separator: ","), "--access",
             "10.0.0.0/8", "--node-count", "\(Self.workers)",
-            "--assets", assets ?? bench.mirror, "--yes"
+            "--assets", assets ?? harness.mirror, "--yes"
         ).expect(0)
         let made = try await self.calls() - calls
-        bench.say("created with \(made) calls")
+        harness.say("created with \(made) calls")
         // A slower run polls more often.
         try check(made <= 200 + Int(max(0, created.seconds - 120) * 2), "the create made \(made) calls")
         try await store.expectHealthy(Self.name, wait: "8m")
@@ -32,11 +32,11 @@ struct AWSCluster: Sendable {
 
     /// Creates the cluster from a custom spec.
     func create(_ specification: String) async throws {
-        let path = "\(bench.folder)/aws.yaml"
+        let path = "\(harness.folder)/aws.yaml"
         try Data(specification.utf8).write(to: URL(filePath: path))
         let calls = try await self.calls()
         try await store.slipway("create", "cluster", Self.name, "-f", path, "--yes").expect(0)
-        bench.say("created with \(try await self.calls() - calls) calls")
+        harness.say("created with \(try await self.calls() - calls) calls")
         try await store.expectHealthy(Self.name, wait: "8m")
     }
 
@@ -48,7 +48,7 @@ struct AWSCluster: Sendable {
         try check(
             result.errors.contains("no changes") || result.output.contains("no changes"), "there is something to do:\(result.lastWords)")
         let made = try await self.calls() - calls
-        bench.say("a no-op update made \(made) calls")
+        harness.say("a no-op update made \(made) calls")
         try check(made <= most, "a no-op update made \(made) calls")
         let changed = try await mutatingCalls() - mutating
         try check(changed == 0, "\(changed) calls changed something")
@@ -58,7 +58,7 @@ struct AWSCluster: Sendable {
     func expectFirstKeysDead() async throws {
         for machine in try await store.machines(Self.name) {
             let address = try unwrap(machine.accessAddress, "\(machine.name) has no public address")
-            let scanned = try await bench.run("sh", ["-c", "ssh-keyscan -T 60 -t ed25519 \"$0\" 2>/dev/null | ssh-keygen -lf -", address])
+            let scanned = try await harness.run("sh", ["-c", "ssh-keyscan -T 60 -t ed25519 \"$0\" 2>/dev/null | ssh-keygen -lf -", address])
                 .expect(0)
             let id = try unwrap(machine.providerID?.split(separator: "/").last, "\(machine.name) has no id")
             let seed = try await python(
@@ -91,7 +91,7 @@ struct AWSCluster: Sendable {
 
     /// Adds a second pool for the clients, which must not be rolled.
     func addPool() async throws {
-        let path = "\(bench.folder)/aws.yaml"
+        let path = "\(harness.folder)/aws.yaml"
         try Data(specification(type: "t3.medium").utf8).write(to: URL(filePath: path))
         try await store.slipway("replace", "-f", path).expect(0)
         try await store.slipway("update", "cluster", Self.name, "--yes").expect(0)
@@ -111,8 +111,8 @@ struct AWSCluster: Sendable {
         let traffic = Traffic(store, cluster: Self.name)
         try await traffic.deploy()
         let old = try await machines("nodes")
-        try Data(specification(type: "t3.large").utf8).write(to: URL(filePath: "\(bench.folder)/aws.yaml"))
-        try await store.slipway("replace", "-f", "\(bench.folder)/aws.yaml").expect(0)
+        try Data(specification(type: "t3.large").utf8).write(to: URL(filePath: "\(harness.folder)/aws.yaml"))
+        try await store.slipway("replace", "-f", "\(harness.folder)/aws.yaml").expect(0)
         var rolls: [ProgramResult] = []
         let (all, fewest) = try await withLoadBalancer { loadBalancer in
             try await traffic.during(loadBalancer: loadBalancer) {
@@ -122,14 +122,14 @@ struct AWSCluster: Sendable {
                     ).expect(0))
             }
         }
-        let counted = try RollReport.expectNoFailure(all, in: try RollReport.window(of: rolls), bench)
+        let counted = try RollReport.expectNoFailure(all, in: try RollReport.window(of: rolls), harness)
         try check(counted.count { $0.client == "balancer" } * 20 >= counted.count, "too few requests went through the load balancer")
         try check(fewest >= Traffic.replicas - 1, "only \(fewest) pods were available")
         let new = try await machines("nodes")
         try check(new.count == Self.workers && Set(new).isDisjoint(with: old), "the pool is now \(new)")
         let types = try await store.kubectl(
             Self.name, "get", "nodes", "-l", "slipway.dev/pool=nodes", "-o", "jsonpath={.items[*].status.capacity.memory}")
-        bench.say("the new nodes have \(types)")
+        harness.say("the new nodes have \(types)")
         try await store.expectHealthy(Self.name, wait: "8m")
     }
 
@@ -138,7 +138,7 @@ struct AWSCluster: Sendable {
         let old = try await machines("control-plane")
         try await store.slipway("set", "cluster", Self.name, "spec.controlPlane.instanceType=t3.large").expect(0)
         // A slow response on a busy host isn't a failure. A deleted machine never responds.
-        let probe = try await APIProbe.during(Self.name, on: bench, in: world, patience: 15) {
+        let probe = try await APIProbe.during(Self.name, on: harness, in: world, patience: 15) {
             try await store.slipway("rolling-update", "cluster", Self.name, "--yes").expect(0)
         }
         try check(probe.failed == 0, "\(probe.failed) requests to the API failed")
@@ -203,7 +203,7 @@ struct AWSCluster: Sendable {
             try check(report.problems.contains { $0.cause.contains(loss[5]) }, "the loss of '\(loss[5])' is not reported:\(report.text)")
             try await store.slipway("update", "cluster", Self.name, "--yes").expect(0)
         }
-        bench.say("\(tried.count) of \(losses.count) deleted rules and routes were reported and restored")
+        harness.say("\(tried.count) of \(losses.count) deleted rules and routes were reported and restored")
         try await store.expectHealthy(Self.name, wait: "8m")
     }
 
@@ -261,7 +261,7 @@ struct AWSCluster: Sendable {
               pools:
                 - {name: nodes, zones: [\(zones)], count: \(Self.workers), instanceType: \(type), update: {maxSurge: 2}}
                 - {name: other, zones: [us-east-1a], count: 1}
-              assets: {source: "\(bench.mirror)"}
+              assets: {source: "\(harness.mirror)"}
 
             """
     }

@@ -20,7 +20,7 @@ final class AWSWorld: Sendable {
     private static let sources = URL(filePath: #filePath).appending(path: "../../../Mocks/AWS").standardizedFileURL.path
 
     let ready: Ready
-    let bench: Bench
+    let harness: Harness
     private let process: ServerProcess
 
     /// Why the mock cannot run here, or nil if it can.
@@ -40,9 +40,9 @@ final class AWSWorld: Sendable {
     static var serviceController: String { "\(sources)/service_controller.py" }
     static var python: String { get throws { try unwrap(S3Server.python, missing ?? "no Python") } }
 
-    private init(_ process: ServerProcess, bench: Bench) throws {
+    private init(_ process: ServerProcess, harness: Harness) throws {
         self.process = process
-        self.bench = bench
+        self.harness = harness
         do {
             ready = try JSONDecoder().decode(Ready.self, from: Data(process.firstLine.utf8))
         } catch {
@@ -52,8 +52,8 @@ final class AWSWorld: Sendable {
     }
 
     /// Runs `body` with a new mock, and always stops the mock afterwards. Console logs are saved as artifacts.
-    static func with<Result>(_ bench: Bench, _ body: (AWSWorld) async throws -> Result) async throws -> Result {
-        let world = try await start(bench)
+    static func with<Result>(_ harness: Harness, _ body: (AWSWorld) async throws -> Result) async throws -> Result {
+        let world = try await start(harness)
         do {
             let result = try await body(world)
             await world.process.finish()
@@ -65,13 +65,13 @@ final class AWSWorld: Sendable {
     }
 
     /// Starts the mock. The first start on a host builds the machine image, which takes two minutes.
-    static func start(_ bench: Bench) async throws -> AWSWorld {
+    static func start(_ harness: Harness) async throws -> AWSWorld {
         if let missing { throw Failure("the AWS mock cannot run: \(missing)") }
         let python = try python
-        var environment = ["PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "\(bench.folder)/home"]
+        var environment = ["PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "\(harness.folder)/home"]
         environment["SLIPWAY_CACHE"] = Setup.environment["SLIPWAY_CACHE"]
-        let arguments = ["-B", "\(sources)/main.py", "--logs", "\(bench.artifacts)/consoles"]
-        return try AWSWorld(try await ServerProcess.started(python, arguments, environment: environment), bench: bench)
+        let arguments = ["-B", "\(sources)/main.py", "--logs", "\(harness.artifacts)/consoles"]
+        return try AWSWorld(try await ServerProcess.started(python, arguments, environment: environment), harness: harness)
     }
 
     /// Kills the mock without letting it clean up. The next one cleans up instead.
@@ -95,7 +95,7 @@ final class AWSWorld: Sendable {
     ) async throws -> ProgramResult {
         // The final exec keeps the process ID, so signals reach the program itself.
         let script = "mount -n --bind \"$1\" /etc/hosts; shift; exec \"$@\""
-        return try await bench.run(
+        return try await harness.run(
             "unshare", ["--mount", "--propagation", "private", "--", "sh", "-euc", script, "sh", ready.hosts, program] + arguments,
             input: input, environment: environment.merging(added) { $1 }, limit: limit, meanwhile: meanwhile)
     }
@@ -133,7 +133,7 @@ final class AWSWorld: Sendable {
     func settle() async throws { try await tell("settle") }
 
     private func curl(_ verb: String, _ arguments: [String]) async throws -> ProgramResult {
-        try await bench.run(
+        try await harness.run(
             "curl", ["--silent", "--show-error", "--fail-with-body"] + arguments + ["http://127.0.0.1:\(ready.control)/\(verb)"]
         ).expect(0)
     }

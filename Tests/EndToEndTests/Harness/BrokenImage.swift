@@ -10,13 +10,13 @@ struct BrokenImage: Sendable {
     private var wants: [String] = []
 
     /// Hard-links the files of the real images, without changing them.
-    init(_ bench: Bench) async throws {
-        cache = "\(bench.folder)/broken-cache"
+    init(_ harness: Harness) async throws {
+        cache = "\(harness.folder)/broken-cache"
         let real = "\(Setup.environment["SLIPWAY_CACHE"] ?? "/var/cache/slipway")/images"
         try FileManager.default.createDirectory(atPath: "\(cache)/images", withIntermediateDirectories: true)
         // Skip images whose name starts with a dot: they are still being built.
         let images = try FileManager.default.contentsOfDirectory(atPath: real).filter { !$0.hasPrefix(".") }
-        try await bench.run("cp", ["--archive", "--link"] + images.map { "\(real)/\($0)" } + ["\(cache)/images"]).expect(0)
+        try await harness.run("cp", ["--archive", "--link"] + images.map { "\(real)/\($0)" } + ["\(cache)/images"]).expect(0)
         let unit = """
             [Unit]
             DefaultDependencies=no

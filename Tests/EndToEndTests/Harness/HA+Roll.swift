@@ -40,7 +40,7 @@ extension HA {
             if !Length.isLong { replaced = [try await holder()] }
             let chosen: [String] = Length.isLong ? ["--pool", "control-plane"] : ["--machine", replaced[0]]
             var controlPlane: ProgramResult?
-            let probe = try await APIProbe.during(Self.name, on: bench) {
+            let probe = try await APIProbe.during(Self.name, on: harness) {
                 controlPlane = try await store.slipway(
                     "rolling-update", "cluster", Self.name, chosen[0], chosen[1], "--yes", "-o", "json"
                 ).expect(0)
@@ -48,9 +48,9 @@ extension HA {
             try check(probe.longestGap < HighAvailabilityTests.longestGap, "the API was unavailable for \(probe.longestGap) s")
             window = try RollReport.window(of: [pool, try unwrap(controlPlane, "the control plane nodes were not rolled")])
         }
-        let counted = try RollReport.expectNoFailure(all, in: try unwrap(window, "the roll logged no events"), bench)
+        let counted = try RollReport.expectNoFailure(all, in: try unwrap(window, "the roll logged no events"), harness)
         try check(fewest >= Traffic.replicas - 1, "only \(fewest) pods were available")
-        bench.say("never fewer than \(fewest) of \(Traffic.replicas) pods were available")
+        harness.say("never fewer than \(fewest) of \(Traffic.replicas) pods were available")
         let new = try await names(in: "nodes")
         try check(new.count == 3 && Set(new).isDisjoint(with: old), "the pool is now \(new)")
         let controlPlane = try await names(in: "control-plane")
@@ -108,7 +108,7 @@ extension HA {
 
     private func route(_ words: [String]) async throws -> String {
         let uid = try await host().uid
-        return try await bench.run("ip", ["-n", "slw-\(uid)", "route"] + words).expect(0).output
+        return try await harness.run("ip", ["-n", "slw-\(uid)", "route"] + words).expect(0).output
     }
 
     /// Returns the routes of the cluster's router.
@@ -121,7 +121,7 @@ extension HA {
         let late = try unwrap(try await routes().subtracting(known).first, "there is no new route")
         let words = late.split(separator: " ").map(String.init)
         _ = try await route(["del"] + words)
-        bench.say("removed for \(text(seconds)): route \(late)")
+        harness.say("removed for \(text(seconds)): route \(late)")
         try await Task.sleep(for: .seconds(seconds))
         _ = try await route(["add"] + words)
     }

@@ -7,31 +7,31 @@ struct HA: Sendable {
     let store: Store
     var machines: [Store.Machine]
 
-    var bench: Bench { store.bench }
+    var harness: Harness { store.harness }
 
     /// Returns the cluster in a healthy state, whatever the previous test did to it.
-    static func standing(on bench: Bench) async throws -> HA {
-        let store = bench.store("state")
+    static func standing(on harness: Harness) async throws -> HA {
+        let store = harness.store("state")
         var cluster = HA(store: store, machines: [])
         if !FileManager.default.fileExists(atPath: "\(store.folder(of: name))/state.json") {
-            let created = try await bench.run(
-                bench.binary, try createArguments(on: bench), environment: store.environment
+            let created = try await harness.run(
+                harness.binary, try createArguments(on: harness), environment: store.environment
             ).expect(0)
-            bench.say("\(text(created.seconds))  0  slipway create cluster \(name): three control plane nodes, three workers")
-            _ = bench.uids
+            harness.say("\(text(created.seconds))  0  slipway create cluster \(name): three control plane nodes, three workers")
+            _ = harness.uids
         }
         try await cluster.fix()
         cluster.machines = try await store.machines(name)
         return cluster
     }
 
-    static func createArguments(on bench: Bench) throws -> [String] {
-        ["create", "cluster", name, "-f", try HA(store: bench.store("state"), machines: []).specFile(workers: 2), "--yes"]
+    static func createArguments(on harness: Harness) throws -> [String] {
+        ["create", "cluster", name, "-f", try HA(store: harness.store("state"), machines: []).specFile(workers: 2), "--yes"]
     }
 
     /// Writes the spec, and returns its path. `workers` and `type` apply to the first pool.
     func specFile(workers: Int, type: String = "local.small", controlPlaneType: String = "local.small") throws -> String {
-        let path = "\(bench.folder)/ha-\(workers).yaml"
+        let path = "\(harness.folder)/ha-\(workers).yaml"
         let zones = HighAvailabilityTests.zones.joined(separator: ", ")
         let text = """
             apiVersion: slipway.dev/v1alpha1
@@ -48,7 +48,7 @@ struct HA: Sendable {
                   instanceType: local.medium
                   labels: {example.com/heavy: memory}
                   taints: [{key: example.com/heavy, value: memory, effect: NoSchedule}]
-              assets: {source: "\(bench.mirror)"}
+              assets: {source: "\(harness.mirror)"}
 
             """
         try Data(text.utf8).write(to: URL(filePath: path))
@@ -63,7 +63,7 @@ struct HA: Sendable {
     }
 
     func kubectl(_ arguments: String..., input: String = "") async throws -> String {
-        let result = try await bench.run(
+        let result = try await harness.run(
             "kubectl", ["--context", Self.name] + arguments, input: Array(input.utf8), environment: store.environment)
         return try result.expect(0).output.trimmingCharacters(in: .whitespacesAndNewlines)
     }
@@ -89,7 +89,7 @@ struct HA: Sendable {
         var found: [String] = []
         for (name, leader) in host.leaders().sorted(by: { $0.key < $1.key }) where name.contains("control-plane") && name != dead {
             // Query from outside the machine, because it may be disconnected.
-            let links = try await bench.run("nsenter", ["--net", "--target", "\(leader)", "ip", "-4", "-o", "address", "show"])
+            let links = try await harness.run("nsenter", ["--net", "--target", "\(leader)", "ip", "-4", "-o", "address", "show"])
             if links.output.contains(" \(address)/") { found.append(name) }
         }
         return found
@@ -109,7 +109,7 @@ struct HA: Sendable {
         let uid = try await host().uid
         for machine in machines {
             let last = try unwrap(machine.address?.split(separator: ".").last, "\(machine.name) has no address")
-            try await bench.run("ip", ["-n", "slw-\(uid)", "link", "set", "m\(last)", state]).expect(0)
+            try await harness.run("ip", ["-n", "slw-\(uid)", "link", "set", "m\(last)", state]).expect(0)
         }
     }
 

@@ -8,9 +8,9 @@ struct HostsCluster: Sendable {
     let world: HostsWorld
     var name = "house"
 
-    var bench: Bench { world.bench }
-    var store: String { "\(bench.folder)/state-\(name)" }
-    var specFile: String { "\(bench.folder)/\(name).yaml" }
+    var harness: Harness { world.harness }
+    var store: String { "\(harness.folder)/state-\(name)" }
+    var specFile: String { "\(harness.folder)/\(name).yaml" }
 
     /// Writes `specFile` with the hosts' current host keys.
     /// - Parameters:
@@ -26,7 +26,7 @@ struct HostsCluster: Sendable {
                 return "{address: \(host.address), hostKey: \"\(try world.fingerprint(host))\"}"
             }.joined(separator: ", ")
         }
-        let version = try String(contentsOfFile: "\(bench.mirror)/stable.txt", encoding: .utf8).filter { $0.isNumber || $0 == "." }
+        let version = try String(contentsOfFile: "\(harness.mirror)/stable.txt", encoding: .utf8).filter { $0.isNumber || $0 == "." }
         let jumpKey = try world.jumpFingerprint
         let (first, nodes) = (try list(controlPlane), try list(workers))
         let size: String = maximum.map { "min: \(count), max: \($0)" } ?? "count: \(count)"
@@ -47,7 +47,7 @@ struct HostsCluster: Sendable {
               pools:
                 - {name: nodes, \(size), hosts: [\(nodes)]}
               addons: []
-              assets: {source: "\(bench.mirror)"}
+              assets: {source: "\(harness.mirror)"}
 
             """
         try Data(spec.utf8).write(to: URL(filePath: specFile))
@@ -63,10 +63,10 @@ struct HostsCluster: Sendable {
     ) async throws -> ProgramResult {
         let before = try world.logins
         var result = try await world.run(
-            at: .operatorsDesk, bench.binary, arguments,
+            at: .operatorsDesk, harness.binary, arguments,
             environment: ["SLIPWAY_STATE": store, "SLIPWAY_SUDO_PASSWORD_FILE": passwordFile ?? world.passwordFile], meanwhile: meanwhile)
         result.command = "slipway \(arguments.joined(separator: " "))"
-        bench.say("\(text(result.seconds))  \(result.status)  \(result.command.replacing("\(bench.folder)/", with: ""))")
+        harness.say("\(text(result.seconds))  \(result.status)  \(result.command.replacing("\(harness.folder)/", with: ""))")
         let logins = try world.logins - before
         try check(logins <= 3, "\(result.command) logged in to the jump host \(logins) times:\(result.lastWords)")
         return result

@@ -42,20 +42,20 @@ struct HostsWorld: Sendable {
     static let jumpUser = "jump"
     private static let script = Manual.root.appendingPathComponent("Tests/Mocks/test-hosts-world").path
 
-    let bench: Bench
+    let harness: Harness
     /// The hosts that were booted.
     let hosts: [Host]
 
-    var folder: String { "\(bench.folder)/hosts-world" }
+    var folder: String { "\(harness.folder)/hosts-world" }
     var keyFile: String { "\(folder)/key" }
     var passwordFile: String { "\(folder)/password" }
 
     /// Runs `body` with new hosts, and always removes them afterwards. On failure, their journals are saved as artifacts.
-    static func with(_ bench: Bench, hosts: [Host] = Host.allCases, _ body: (HostsWorld) async throws -> Void) async throws {
-        let world = HostsWorld(bench: bench, hosts: hosts)
+    static func with(_ harness: Harness, hosts: [Host] = Host.allCases, _ body: (HostsWorld) async throws -> Void) async throws {
+        let world = HostsWorld(harness: harness, hosts: hosts)
         let start = ContinuousClock.now
         var failure: (any Error)?
-        let ended = try await bench.run(
+        let ended = try await harness.run(
             script, ["up", world.folder, "\(getpid())"],
             environment: ["SLIPWAY_TEST_HOSTS": hosts.map(\.rawValue).joined(separator: " ")]
         ) { program in
@@ -65,11 +65,11 @@ struct HostsWorld: Sendable {
                     try check(program.isRunning, "the mock hosts have exited:\n\(program.errors)")
                     return FileManager.default.fileExists(atPath: "\(world.folder)/ready") ? true : nil
                 }
-                bench.say("\(text(seconds(since: start)))  \(hosts.count) hosts are up")
+                harness.say("\(text(seconds(since: start)))  \(hosts.count) hosts are up")
                 try await body(world)
             } catch {
                 failure = error
-                await world.keepLogs(in: bench.artifacts)
+                await world.keepLogs(in: harness.artifacts)
             }
             program.send(SIGTERM)
         }
@@ -82,31 +82,31 @@ struct HostsWorld: Sendable {
         at place: Place, _ program: String, _ arguments: [String], input: [UInt8] = [], environment: [String: String] = [:],
         meanwhile: (RunningProgram) async throws -> Void = { _ in }
     ) async throws -> ProgramResult {
-        try await bench.run(
+        try await harness.run(
             Self.script, [place.rawValue, folder, program] + arguments, input: input, environment: environment, meanwhile: meanwhile)
     }
 
     /// Runs a shell script on a host, as root and without SSH.
     @discardableResult
     func on(_ host: Host, _ script: String) async throws -> String {
-        try await bench.run(Self.script, ["run", folder, host.rawValue, "sh", "-euc", script], limit: .seconds(120))
+        try await harness.run(Self.script, ["run", folder, host.rawValue, "sh", "-euc", script], limit: .seconds(120))
             .expect(0).output.trimmingCharacters(in: .whitespacesAndNewlines)
     }
 
     /// Causes the event and waits for it to complete. After a boot, the host is up.
     func cause(_ fate: Fate, _ host: Host) async throws {
-        let result = try await bench.run(Self.script, [fate.rawValue, folder, host.rawValue]).expect(0)
-        bench.say("\(text(result.seconds))  \(fate.rawValue) \(host.rawValue)")
+        let result = try await harness.run(Self.script, [fate.rawValue, folder, host.rawValue]).expect(0)
+        harness.say("\(text(result.seconds))  \(fate.rawValue) \(host.rawValue)")
     }
 
     /// Unpacks Debian packages on the host. The caller must do whatever their install scripts would.
     func unpack(_ packages: [String], on host: Host) async throws {
-        try await bench.run(Self.script, ["unpack", folder, host.rawValue] + packages).expect(0)
+        try await harness.run(Self.script, ["unpack", folder, host.rawValue] + packages).expect(0)
     }
 
     /// Makes a Debian package available to the host's apt.
     func offer(_ package: String, to host: Host) async throws {
-        try await bench.run(Self.script, ["offer", folder, host.rawValue, package]).expect(0)
+        try await harness.run(Self.script, ["offer", folder, host.rawValue, package]).expect(0)
     }
 
     func fingerprint(_ host: Host) throws -> String { try read("fingerprints/\(host.rawValue)") }
@@ -129,6 +129,6 @@ struct HostsWorld: Sendable {
             guard let journal = try? await on(host, script) else { continue }
             try? Data(journal.utf8).write(to: URL(filePath: "\(target)/\(host.rawValue).journal"))
         }
-        bench.say("journals and consoles of the hosts are in \(target)")
+        harness.say("journals and consoles of the hosts are in \(target)")
     }
 }

@@ -23,14 +23,14 @@ struct OrdinaryUser: Sendable {
 
     static func with(_ world: HostsWorld, root: String? = nil, _ body: (OrdinaryUser) async throws -> Void) async throws {
         let user = OrdinaryUser(world: world, home: "/var/tmp/slipway-user-\(UUID().uuidString)", root: root)
-        try await world.bench.run("install", ["-d", "-m", "700", "-o", id, "-g", id, user.home]).expect(0)
+        try await world.harness.run("install", ["-d", "-m", "700", "-o", id, "-g", id, user.home]).expect(0)
         defer { try? FileManager.default.removeItem(atPath: user.home) }
         try await body(user)
     }
 
     /// Copies a file into the home folder.
     func receive(_ path: String, as name: String) async throws {
-        try await world.bench.run("install", ["-m", "600", "-o", Self.id, "-g", Self.id, path, "\(home)/\(name)"]).expect(0)
+        try await world.harness.run("install", ["-m", "600", "-o", Self.id, "-g", Self.id, path, "\(home)/\(name)"]).expect(0)
     }
 
     /// Runs a command in the home folder, on the operator's network.
@@ -43,7 +43,7 @@ struct OrdinaryUser: Sendable {
         let inRoot: [String] = root.map { ["unshare", "--mount", "sh", "-euc", Self.enter, "enter", $0, home, Setup.mirror] } ?? []
         var result = try await world.run(at: .operatorsDesk, "env", inRoot + asUser + command)
         result.command = command.joined(separator: " ")
-        world.bench.say("\(text(result.seconds))  \(result.status)  \(result.command)")
+        world.harness.say("\(text(result.seconds))  \(result.status)  \(result.command)")
         return result
     }
 
@@ -55,7 +55,7 @@ struct OrdinaryUser: Sendable {
         let found = try await HostsAsFound(world)
         try cluster.writeSpec(controlPlane: [.cp1], workers: [.w1, .w3], count: 1, controlPlaneCount: 1)
         let spec = try String(contentsOfFile: cluster.specFile, encoding: .utf8)
-            .replacing(world.keyFile, with: "\(home)/identity").replacing(world.bench.mirror, with: Setup.mirror)
+            .replacing(world.keyFile, with: "\(home)/identity").replacing(world.harness.mirror, with: Setup.mirror)
         try Data(spec.utf8).write(to: URL(filePath: cluster.specFile))
         try await receive(cluster.specFile, as: "cluster.yaml")
         try await receive(world.keyFile, as: "identity")

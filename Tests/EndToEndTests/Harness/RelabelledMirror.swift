@@ -27,9 +27,9 @@ enum RelabelledMirror {
     /// Creates a mirror that has the same binaries as the next patch release. Everything else about an upgrade to it is real.
     /// - Parameter rejecting: A binary of that release that rejects all flags.
     /// - Returns: The mirror's folder, and its version without the `v`.
-    static func make(_ bench: Bench, rejecting: KubernetesBinary? = nil) async throws -> (folder: String, version: String) {
-        let folder = "\(bench.folder)/\(rejecting == nil ? "relabelled" : "incompatible")"
-        let made = try await bench.run("sh", ["-c", script, "sh", bench.mirror, folder, rejecting?.rawValue ?? ""]).expect(0)
+    static func make(_ harness: Harness, rejecting: KubernetesBinary? = nil) async throws -> (folder: String, version: String) {
+        let folder = "\(harness.folder)/\(rejecting == nil ? "relabelled" : "incompatible")"
+        let made = try await harness.run("sh", ["-c", script, "sh", harness.mirror, folder, rejecting?.rawValue ?? ""]).expect(0)
         return (folder, made.output)
     }
 }
@@ -41,14 +41,14 @@ struct UpgradePath {
     /// The mirror that has `new`.
     let mirror: String
 
-    init(_ bench: Bench) async throws {
+    init(_ harness: Harness) async throws {
         let newest = "\(try unwrap(Setup.release, "the mirror has no stable.txt"))"
         if let previous = Setup.previousRelease {
-            (old, new, mirror) = ("\(previous)", newest, bench.mirror)
+            (old, new, mirror) = ("\(previous)", newest, harness.mirror)
         } else {
             old = newest
-            (mirror, new) = try await RelabelledMirror.make(bench)
-            bench.say("the mirror has only Kubernetes \(old): upgrading to a copy of it")
+            (mirror, new) = try await RelabelledMirror.make(harness)
+            harness.say("the mirror has only Kubernetes \(old): upgrading to a copy of it")
         }
     }
 }

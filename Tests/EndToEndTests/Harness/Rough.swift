@@ -8,23 +8,23 @@ struct Rough: Sendable {
     static let placesOfPods = #"jsonpath={range .items[*]}{.spec.nodeName} {.status.phase}{"\n"}{end}"#
 
     let store: Store
-    var bench: Bench { store.bench }
+    var harness: Harness { store.harness }
 
     /// Creates the cluster, unless it exists.
     func create(workers: Int) async throws {
         guard !FileManager.default.fileExists(atPath: "\(store.folder(of: Self.name))/state.json") else { return }
         let arguments = [
             "create", "cluster", Self.name, "--cloud", "local", "--zones", "local-a,local-b", "--control-plane-count", "1",
-            "--node-count", "\(workers)", "--assets", bench.mirror, "--yes",
+            "--node-count", "\(workers)", "--assets", harness.mirror, "--yes",
         ]
-        let created = try await bench.run(bench.binary, arguments, environment: store.environment).expect(0)
-        _ = bench.uids
-        bench.say("\(text(created.seconds))  0  slipway create cluster \(Self.name)")
+        let created = try await harness.run(harness.binary, arguments, environment: store.environment).expect(0)
+        _ = harness.uids
+        harness.say("\(text(created.seconds))  0  slipway create cluster \(Self.name)")
     }
 
     @discardableResult
     func kubectl(_ arguments: String..., input: String = "") async throws -> String {
-        let result = try await bench.run(
+        let result = try await harness.run(
             "kubectl", ["--context", Self.name] + arguments, input: Array(input.utf8), environment: store.environment)
         return try result.expect(0).output.trimmingCharacters(in: .whitespacesAndNewlines)
     }
@@ -91,7 +91,7 @@ struct Rough: Sendable {
         let host = try await HostMachines(Self.name, of: store)
         kill(try unwrap(host.leaders()[machine], "\(machine) has no process 1"), SIGKILL)
         _ = try await until("\(machine) has stopped") { host.members().contains { $0.machine == machine } ? nil : true }
-        try FileManager.default.removeItem(atPath: "\(host.folder(in: bench))/machines/\(machine)")
+        try FileManager.default.removeItem(atPath: "\(host.folder(in: harness))/machines/\(machine)")
     }
 
     func expectNothingMarked() async throws { try await store.expectNothingMarked(Self.name) }

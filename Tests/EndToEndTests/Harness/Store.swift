@@ -4,15 +4,15 @@ import TestSupport
 
 /// Runs the built Slipway binary against one of the run's state stores, as a user would.
 struct Store: Sendable {
-    let bench: Bench
+    let harness: Harness
     let name: String
     /// The AWS mock, if the clusters run on it. Programs then use its API and resolve its names.
     var world: AWSWorld?
     /// Environment variables that override all others, for example to use a bucket instead of the folder.
     var variables: [String: String] = [:]
 
-    init(bench: Bench, name: String, world: AWSWorld? = nil) {
-        self.bench = bench
+    init(harness: Harness, name: String, world: AWSWorld? = nil) {
+        self.harness = harness
         self.name = name
         self.world = world
     }
@@ -26,10 +26,10 @@ struct Store: Sendable {
             return try await world.run(
                 program, arguments, input: input, environment: environment, limit: limit, meanwhile: meanwhile)
         }
-        return try await bench.run(program, arguments, input: input, environment: environment, limit: limit, meanwhile: meanwhile)
+        return try await harness.run(program, arguments, input: input, environment: environment, limit: limit, meanwhile: meanwhile)
     }
 
-    var path: String { "\(bench.folder)/\(name)" }
+    var path: String { "\(harness.folder)/\(name)" }
     var environment: [String: String] {
         // On AWS, Slipway only has the permissions of the documented policy.
         let usual: [String: String] = ["SLIPWAY_STATE": path].merging(world == nil ? [:] : ["AWS_ACCESS_KEY_ID": S3Server.operatorKey]) {
@@ -46,10 +46,10 @@ struct Store: Sendable {
         _ arguments: String..., input: [UInt8] = [], limit: Duration = patience,
         meanwhile: (RunningProgram) async throws -> Void = { _ in }
     ) async throws -> ProgramResult {
-        let result = try await run(bench.binary, arguments, input: input, limit: limit, meanwhile: meanwhile)
-        _ = bench.uids
-        let shown = arguments.map { $0 == bench.mirror ? "MIRROR" : $0 }.joined(separator: " ").split(separator: "\n").first ?? ""
-        bench.say("\(text(result.seconds))  \(result.status)  slipway \(shown)")
+        let result = try await run(harness.binary, arguments, input: input, limit: limit, meanwhile: meanwhile)
+        _ = harness.uids
+        let shown = arguments.map { $0 == harness.mirror ? "MIRROR" : $0 }.joined(separator: " ").split(separator: "\n").first ?? ""
+        harness.say("\(text(result.seconds))  \(result.status)  slipway \(shown)")
         return result
     }
 
@@ -60,19 +60,19 @@ struct Store: Sendable {
     @discardableResult
     func kill(at moment: Moment, or later: [Moment] = [], _ arguments: [String]) async throws -> Bool {
         var reached = moment
-        let killed = try await bench.run(bench.binary, arguments + ["-o", "json"], environment: environment) { program in
+        let killed = try await harness.run(harness.binary, arguments + ["-o", "json"], environment: environment) { program in
             reached = try await program.reach([moment] + later)
             program.send(SIGKILL)
         }
-        _ = bench.uids
+        _ = harness.uids
         let verb = arguments.first ?? ""
         if killed.status == 0 {
-            bench.say("\(verb) was done before it could be killed \(reached.title)")
+            harness.say("\(verb) was done before it could be killed \(reached.title)")
             return false
         }
         try check(killed.wasKilled, "'\(reached.title)': \(verb) ended with \(killed.status):\(killed.lastWords)")
-        bench.countKill(of: verb)
-        bench.say("killed \(verb) \(reached.title), after \(text(killed.seconds))")
+        harness.countKill(of: verb)
+        harness.say("killed \(verb) \(reached.title), after \(text(killed.seconds))")
         return true
     }
 
@@ -87,9 +87,9 @@ struct Store: Sendable {
     /// Creates, or resumes creating, one control plane node and one worker. Events are printed as JSON lines.
     func create(_ cluster: String, meanwhile: (RunningProgram) async throws -> Void = { _ in }) async throws -> ProgramResult {
         let result = try await run(
-            bench.binary, Self.createArguments(cluster, mirror: bench.mirror) + ["-o", "json"], meanwhile: meanwhile)
-        _ = bench.uids
-        bench.say("\(text(result.seconds))  \(result.status)  slipway create cluster \(cluster)")
+            harness.binary, Self.createArguments(cluster, mirror: harness.mirror) + ["-o", "json"], meanwhile: meanwhile)
+        _ = harness.uids
+        harness.say("\(text(result.seconds))  \(result.status)  slipway create cluster \(cluster)")
         return result
     }
 
@@ -160,7 +160,7 @@ struct Store: Sendable {
     /// Runs a script on a machine with `slipway ssh`.
     @discardableResult
     func on(_ machine: String, of cluster: String, _ script: String, input: [UInt8] = []) async throws -> String {
-        let result = try await run(bench.binary, ["ssh", cluster, machine, "--", script], input: input)
+        let result = try await run(harness.binary, ["ssh", cluster, machine, "--", script], input: input)
         try result.expect(0)
         return result.output
     }

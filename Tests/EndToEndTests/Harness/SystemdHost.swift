@@ -60,28 +60,28 @@ struct SystemdHost: Sendable {
         done
         """
 
-    let bench: Bench
+    let harness: Harness
     private let leader: String
 
-    private static func data(_ bench: Bench) -> String { "\(bench.folder)/systemd-host" }
+    private static func data(_ harness: Harness) -> String { "\(harness.folder)/systemd-host" }
 
     /// Boots the host, and shuts it down when `body` returns.
-    static func booted(_ bench: Bench, root: String = "/", _ body: (SystemdHost) async throws -> Void) async throws {
+    static func booted(_ harness: Harness, root: String = "/", _ body: (SystemdHost) async throws -> Void) async throws {
         let cache = Setup.environment["SLIPWAY_CACHE"] ?? "/var/cache/slipway"
-        _ = try await bench.run(
+        _ = try await harness.run(
             "unshare",
             [
-                "--mount", "--propagation", "slave", "sh", "-uc", script, "host", data(bench), "\(getpid())", cache,
-                (bench.binary as NSString).deletingLastPathComponent, root,
+                "--mount", "--propagation", "slave", "sh", "-uc", script, "host", data(harness), "\(getpid())", cache,
+                (harness.binary as NSString).deletingLastPathComponent, root,
             ],
             limit: .seconds(400)
         ) { program in
             do {
                 let leader = try await until("the host boots:\(program.errors)") {
-                    let found = try await bench.run("sh", ["-c", "pgrep -P \"$(pgrep -P \(program.pid) -x systemd-nspawn)\" -x systemd"])
+                    let found = try await harness.run("sh", ["-c", "pgrep -P \"$(pgrep -P \(program.pid) -x systemd-nspawn)\" -x systemd"])
                     return found.status == 0 ? found.output.trimmingCharacters(in: .whitespacesAndNewlines) : nil
                 }
-                let host = SystemdHost(bench: bench, leader: leader)
+                let host = SystemdHost(harness: harness, leader: leader)
                 _ = try await until("the host is up") {
                     try await host.run("systemctl", "is-system-running").output.hasPrefix("running") ? true : nil
                 }
@@ -99,11 +99,11 @@ struct SystemdHost: Sendable {
     /// Runs a program on the host.
     @discardableResult
     func run(_ program: String, _ arguments: String...) async throws -> ProgramResult {
-        let data = Self.data(bench)
+        let data = Self.data(harness)
         let own = [
             "SLIPWAY_STATE": "\(data)/state", "SLIPWAY_LOCAL_ROOT": "\(data)/local", "SLIPWAY_KEY_FILE": "\(data)/key",
             "KUBECONFIG": "\(data)/kubeconfig",
         ]
-        return try await bench.run("nsenter", ["--target", leader, "--all", "--", program] + arguments, environment: own)
+        return try await harness.run("nsenter", ["--target", leader, "--all", "--", program] + arguments, environment: own)
     }
 }

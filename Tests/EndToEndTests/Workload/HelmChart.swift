@@ -4,8 +4,8 @@ import Foundation
 struct HelmChart: Sendable {
     let standing: Standing
 
-    private var bench: Bench { standing.bench }
-    private var folder: String { "\(bench.folder)/starter" }
+    private var harness: Harness { standing.harness }
+    private var folder: String { "\(harness.folder)/starter" }
 
     func installBothWays() async throws {
         try await create()
@@ -38,7 +38,7 @@ struct HelmChart: Sendable {
     }
 
     private func helm(_ arguments: String...) async throws {
-        try await bench.run("helm", ["--kube-context", Standing.name] + arguments).expect(0)
+        try await harness.run("helm", ["--kube-context", Standing.name] + arguments).expect(0)
     }
 
     private func expectPage(of service: String) async throws {

@@ -6,8 +6,8 @@ struct HostsTraffic: Sendable {
     let cluster: HostsCluster
     var replicas = 4
 
-    private var bench: Bench { cluster.bench }
-    private var server: TrafficServer { TrafficServer(bench: bench, replicas: replicas, spreads: true) }
+    private var harness: Harness { cluster.harness }
+    private var server: TrafficServer { TrafficServer(harness: harness, replicas: replicas, spreads: true) }
 
     func deploy() async throws {
         try await server.build()
@@ -77,7 +77,7 @@ struct HostsTraffic: Sendable {
         }.expect(0)
         let all = try load.output.split(separator: "\n").map { try Traffic.Request("outside", $0) }
         let failed = all.filter { $0.result != "ok" }
-        bench.say("\(all.count) requests in \(text(load.seconds)), \(failed.count) failed")
+        harness.say("\(all.count) requests in \(text(load.seconds)), \(failed.count) failed")
         try check(failed.isEmpty, "\(failed.count) requests failed:\n\(failed.prefix(20).map(\.text).joined(separator: "\n"))")
         // Eight clients that pause for 70 ms make about a hundred requests a second if nothing blocks them.
         try check(all.count >= Int(load.seconds * 20), "only \(all.count) requests were made")

@@ -13,9 +13,9 @@ struct ImageRegistry: Sendable {
 
     /// Serves an empty registry while `body` runs.
     static func serving(_ standing: Standing, _ body: (ImageRegistry) async throws -> Void) async throws {
-        let bench = standing.bench
+        let harness = standing.harness
         let registry = ImageRegistry(address: "\(try await standing.hostAddress()):5000")
-        let folder = "\(bench.folder)/registry"
+        let folder = "\(harness.folder)/registry"
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         let settings = """
             version: 0.1
@@ -26,10 +26,10 @@ struct ImageRegistry: Sendable {
             """
         try Data(line.utf8).write(to: URL(filePath: "\(folder)/users"))
         try Data(settings.utf8).write(to: URL(filePath: "\(folder)/config.yml"))
-        _ = try await bench.run("docker-registry", ["serve", "\(folder)/config.yml"]) { program in
+        _ = try await harness.run("docker-registry", ["serve", "\(folder)/config.yml"]) { program in
             _ = try await until("the registry") {
                 let login = ["--user", "\(user):\(password)"]
-                return try await bench.run("curl", login + ["-fsS", "--noproxy", "*", "http://\(registry.address)/v2/"]).status == 0
+                return try await harness.run("curl", login + ["-fsS", "--noproxy", "*", "http://\(registry.address)/v2/"]).status == 0
                     ? true : nil
             }
             try await body(registry)

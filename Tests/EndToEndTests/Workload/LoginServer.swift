@@ -12,11 +12,11 @@ struct LoginServer: Sendable {
 
     /// Serves the issuer while `body` runs.
     static func serving(_ standing: Standing, _ body: (LoginServer) async throws -> Void) async throws {
-        let bench = standing.bench
+        let harness = standing.harness
         let url = "https://\(try await standing.hostAddress()):5001"
-        let folder = "\(bench.folder)/issuer"
+        let folder = "\(harness.folder)/issuer"
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
-        _ = try await bench.run("python3", ["-c", script, folder, url, client]) { program in
+        _ = try await harness.run("python3", ["-c", script, folder, url, client]) { program in
             _ = try await until("the issuer") { program.errors.contains("serving") ? true : nil }
             try await body(
                 LoginServer(url: url, certificate: try String(contentsOfFile: "\(folder)/crt", encoding: .utf8), programs: folder))

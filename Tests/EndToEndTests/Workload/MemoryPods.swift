@@ -25,16 +25,16 @@ struct MemoryPods: Sendable {
     let store: Store
     let cluster: String
 
-    private var bench: Bench { store.bench }
+    private var harness: Harness { store.harness }
 
     /// Builds the image and imports it on a machine, since there is no registry.
     func bring(to machine: String) async throws {
-        let (source, program, archive) = ("\(bench.folder)/memory.c", "\(bench.folder)/memory", "\(bench.folder)/memory.tar")
+        let (source, program, archive) = ("\(harness.folder)/memory.c", "\(harness.folder)/memory", "\(harness.folder)/memory.tar")
         if !FileManager.default.fileExists(atPath: archive) {
             try Data(Self.source.utf8).write(to: URL(filePath: source))
             let compiler = try unwrap(Setup.find("gcc") ?? Setup.find("clang"), "there is no C compiler on PATH")
-            try await bench.run(compiler, ["-O1", "-static", "-o", program, source]).expect(0)
-            try await PodImage.make(Self.image, of: program, into: archive, bench)
+            try await harness.run(compiler, ["-O1", "-static", "-o", program, source]).expect(0)
+            try await PodImage.make(Self.image, of: program, into: archive, harness)
         }
         try await store.on(
             machine, of: cluster, "ctr -n k8s.io images import - >/dev/null", input: Array(try Data(contentsOf: URL(filePath: archive))))

@@ -17,19 +17,19 @@ enum RollReport {
 
     /// Checks that no request in the window failed, and returns those requests.
     @discardableResult
-    static func expectNoFailure(_ all: [Traffic.Request], in window: ClosedRange<Date>, _ bench: Bench) throws -> [Traffic.Request] {
+    static func expectNoFailure(_ all: [Traffic.Request], in window: ClosedRange<Date>, _ harness: Harness) throws -> [Traffic.Request] {
         let counted = all.filter { window.contains($0.start) }
         let failed = counted.filter { $0.result != "ok" }
         let kept = counted.count { $0.kind == "kept" }
         let inside = counted.count { $0.client == "inside" }
         let slowest = counted.map(\.milliseconds).max() ?? 0
         let seconds = window.upperBound.timeIntervalSince(window.lowerBound)
-        bench.say(
+        harness.say(
             "\(counted.count) requests in \(text(seconds)), \(failed.count) failed; \(kept) on kept connections, \(inside) from a pod; "
                 + "slowest \(slowest) ms")
         let list = all.map(\.text).joined(separator: "\n") + "\n"
-        try? FileManager.default.createDirectory(atPath: bench.artifacts, withIntermediateDirectories: true)
-        try Data(list.utf8).write(to: URL(filePath: "\(bench.artifacts)/requests.log"))
+        try? FileManager.default.createDirectory(atPath: harness.artifacts, withIntermediateDirectories: true)
+        try Data(list.utf8).write(to: URL(filePath: "\(harness.artifacts)/requests.log"))
         try check(
             failed.isEmpty, "\(failed.count) of \(counted.count) requests failed:\n\(failed.prefix(20).map(\.text).joined(separator: "\n"))"
         )

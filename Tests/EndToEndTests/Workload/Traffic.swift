@@ -19,8 +19,8 @@ struct Traffic: Sendable {
         self.clients = clients
     }
 
-    private var bench: Bench { store.bench }
-    private var server: TrafficServer { TrafficServer(bench: bench, replicas: Self.replicas) }
+    private var harness: Harness { store.harness }
+    private var server: TrafficServer { TrafficServer(harness: harness, replicas: Self.replicas) }
 
     // MARK: Setting up
 
@@ -52,15 +52,15 @@ struct Traffic: Sendable {
             let address = try unwrap(gate.accessAddress, "\(gate.name) has no public address")
             return try await during(["env"], gate: address, loadBalancer: loadBalancer, body)
         }
-        let space = Self.space(of: URL(filePath: bench.folder).lastPathComponent)
+        let space = Self.space(of: URL(filePath: harness.folder).lastPathComponent)
         let router = "slw-\(try await HostMachines(cluster, of: store).uid)"
-        try await bench.run("ip", ["netns", "add", space]).expect(0)
+        try await harness.run("ip", ["netns", "add", space]).expect(0)
         defer { Self.remove(space) }
         for arguments in [
             "-n \(router) link add ld0 type veth peer name eth0 netns \(space)", "-n \(router) address add 198.18.0.1/30 dev ld0",
             "-n \(router) link set ld0 up", "-n \(space) address add 198.18.0.2/30 dev eth0", "-n \(space) link set eth0 up",
             "-n \(space) link set lo up", "-n \(space) route add default via 198.18.0.1",
-        ] { try await bench.run("ip", arguments.split(separator: " ").map(String.init)).expect(0) }
+        ] { try await harness.run("ip", arguments.split(separator: " ").map(String.init)).expect(0) }
         return try await during(
             ["ip", "netns", "exec", space], gate: try unwrap(gate.address, "\(gate.name) has no address"), loadBalancer: loadBalancer, body)
     }
@@ -77,7 +77,7 @@ struct Traffic: Sendable {
         }
         defer { watch.cancel() }
         func ask(_ arguments: String..., meanwhile: () async throws -> Void) async throws -> String {
-            try await bench.run(prefix[0], Array(prefix.dropFirst()) + [server.program, "load"] + arguments) { client in
+            try await harness.run(prefix[0], Array(prefix.dropFirst()) + [server.program, "load"] + arguments) { client in
                 try await meanwhile()
                 client.send(SIGTERM)
             }.expect(0).output

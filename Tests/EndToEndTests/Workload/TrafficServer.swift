@@ -6,24 +6,24 @@ struct TrafficServer: Sendable {
         "{podAntiAffinity: {preferredDuringSchedulingIgnoredDuringExecution: [{weight: 100, "
         + "podAffinityTerm: {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: web}}}}]}}"
 
-    let bench: Bench
+    let harness: Harness
     let replicas: Int
     /// Whether pods prefer nodes that don't have one yet.
     var spreads = false
 
     /// The binary, which also serves as the client on this host.
     var program: String { "\(files)/bin/traffic" }
-    var archive: String { "\(bench.folder)/traffic.tar" }
-    private var files: String { "\(bench.folder)/traffic-image" }
+    var archive: String { "\(harness.folder)/traffic.tar" }
+    private var files: String { "\(harness.folder)/traffic-image" }
 
     /// Builds `program` and `archive`. The image includes busybox, for running commands in its pods.
     func build() async throws {
-        let source = "\(bench.folder)/traffic.c"
+        let source = "\(harness.folder)/traffic.c"
         try Data(TrafficProgram.source.utf8).write(to: URL(filePath: source))
-        try await bench.run("install", ["-D", "-m", "755", bench.busybox, "\(files)/bin/busybox"]).expect(0)
+        try await harness.run("install", ["-D", "-m", "755", harness.busybox, "\(files)/bin/busybox"]).expect(0)
         let compiler = try unwrap(Setup.find("gcc") ?? Setup.find("clang"), "there is no C compiler on PATH")
-        try await bench.run(compiler, ["-O1", "-static", "-pthread", "-o", program, source]).expect(0)
-        try await PodImage.pack(files, as: Traffic.image, into: archive, bench)
+        try await harness.run(compiler, ["-O1", "-static", "-pthread", "-o", program, source]).expect(0)
+        try await PodImage.pack(files, as: Traffic.image, into: archive, harness)
     }
 
     var manifest: String {

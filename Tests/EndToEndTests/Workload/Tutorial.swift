@@ -8,26 +8,26 @@ struct Tutorial: Sendable {
 
     let standing: Standing
 
-    private var folder: String { "\(standing.bench.folder)/tutorial" }
+    private var folder: String { "\(standing.harness.folder)/tutorial" }
 
     func deploy() async throws {
-        let bench = standing.bench
+        let harness = standing.harness
         let files = FileManager.default
         try files.createDirectory(atPath: folder, withIntermediateDirectories: true)
         try files.copyItem(atPath: Manual.root.appendingPathComponent("examples").path, toPath: "\(folder)/examples")
         // Write directly to the worker's disk, because SSH would be slow for these 230 MB.
         let worker = try standing.worker
         let host = try await HostMachines(Standing.name, of: standing.store)
-        let archive = "\(host.folder(in: bench))/machines/\(worker.name)/containerd/images.tar"
+        let archive = "\(host.folder(in: harness))/machines/\(worker.name)/containerd/images.tar"
         try await packImages(into: archive)
         try await standing.on(worker, "ctr -n k8s.io images import /var/lib/containerd/images.tar >/dev/null")
         try files.removeItem(atPath: archive)
 
-        let controller = try await PodImage.ingressController(bench)
+        let controller = try await PodImage.ingressController(harness)
         try await standing.store.slipway("load", "image", Standing.name, controller.archive, "--yes").expect(0)
         let spec = try await standing.store.slipway("get", "spec", Standing.name).expect(0).output
         try await standing.update(
-            spec.replacing(bench.mirror, with: try await PodImage.mirrorWithAddons(bench)).replacing("  addons: []\n", with: "")
+            spec.replacing(harness.mirror, with: try await PodImage.mirrorWithAddons(harness)).replacing("  addons: []\n", with: "")
                 + "  addons: [{name: dns}, {name: storage}]\n  manifests: [{name: ingress, files: [\(controller.manifest)]}]\n")
 
         let web = URL(filePath: "\(folder)/examples/notes/deploy/3-web.yaml")
@@ -39,7 +39,7 @@ struct Tutorial: Sendable {
     }
 
     private func run(_ commands: String) async throws {
-        try await standing.bench.run(
+        try await standing.harness.run(
             "bash", ["-ec", "cd \"$0\"\n" + commands, folder], environment: ["KUBECONFIG": "\(folder)/kubeconfig"]
         ).expect(0)
     }
@@ -89,7 +89,7 @@ struct Tutorial: Sendable {
 
     func kubectl(_ arguments: String...) async throws -> String {
         let all = ["--context", Standing.name, "--namespace", "notes"] + arguments
-        return try await standing.bench.run("kubectl", all, environment: standing.store.environment).expect(0).output
+        return try await standing.harness.run("kubectl", all, environment: standing.store.environment).expect(0).output
     }
 
     // MARK: Images
@@ -112,7 +112,7 @@ struct Tutorial: Sendable {
         let unused = ["*llvm*", "libz3*", "*perl*", "locales*", "libc-l10n*"]
         try await PodImage.pack(
             root, as: "example.com/notes:1", "docker.io/library/postgres:17", entry: #"["database"]"#,
-            options: packages.flatMap { ["--package", $0] } + unused.flatMap { ["--without", $0] }, into: archive, standing.bench)
+            options: packages.flatMap { ["--package", $0] } + unused.flatMap { ["--without", $0] }, into: archive, standing.harness)
     }
 
     private static let database = """

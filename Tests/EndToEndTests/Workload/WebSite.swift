@@ -10,10 +10,10 @@ struct WebSite: Sendable {
 
     /// Imports the image, applies the manifests, and waits until the pods are ready.
     func deploy() async throws {
-        let bench = standing.bench
-        let archive = "\(bench.folder)/web.tar"
+        let harness = standing.harness
+        let archive = "\(harness.folder)/web.tar"
         if !FileManager.default.fileExists(atPath: archive) {
-            try await PodImage.make(Self.image, of: bench.busybox, page: Self.page, into: archive, bench)
+            try await PodImage.make(Self.image, of: harness.busybox, page: Self.page, into: archive, harness)
         }
         try await standing.on(
             standing.worker, "ctr -n k8s.io images import - >/dev/null", input: Array(try Data(contentsOf: URL(filePath: archive))))
@@ -59,7 +59,7 @@ struct WebSite: Sendable {
         let port = try await standing.kubectl("get", "service", "web", "-o", "jsonpath={.spec.ports[0].nodePort}")
         let address = try unwrap(machine.address, "\(machine.name) has no address")
         try await expectPage("http://\(address):\(port)/") { url in
-            try await standing.bench.run("curl", ["-fsS", "--noproxy", "*", "--max-time", "5", url])
+            try await standing.harness.run("curl", ["-fsS", "--noproxy", "*", "--max-time", "5", url])
         }
     }
 
@@ -67,8 +67,8 @@ struct WebSite: Sendable {
     func fetch(on machine: Store.Machine) async throws {
         let address = try await standing.kubectl("get", "service", "web", "-o", "jsonpath={.spec.clusterIP}")
         try await expectPage("http://\(address)/") { url in
-            try await standing.bench.run(
-                standing.bench.binary, ["ssh", Standing.name, machine.name, "--", "curl -fsS --max-time 5 \(url)"],
+            try await standing.harness.run(
+                standing.harness.binary, ["ssh", Standing.name, machine.name, "--", "curl -fsS --max-time 5 \(url)"],
                 environment: standing.store.environment)
         }
     }

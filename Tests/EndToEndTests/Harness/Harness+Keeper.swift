@@ -2,7 +2,7 @@ import ClusterModel
 import Foundation
 import Glibc
 
-extension Bench {
+extension Harness {
     /// The folder for `serve --sockets`. Socket paths are limited to 107 bytes, and the run's folder is short enough.
     var sockets: String { "\(folder)/sockets" }
 

@@ -1,5 +1,5 @@
 /// Provides the package for `spec.keeper`.
-extension Bench {
+extension Harness {
     /// Writes `files/slipway.deb`: the package from `make test-long`, or else one built from the binary and Swift's libraries.
     /// - Returns: The package's SHA-256 digest.
     func offerPackage() async throws -> String {

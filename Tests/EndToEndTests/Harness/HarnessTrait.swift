@@ -3,48 +3,48 @@ import Synchronization
 import Testing
 
 /// Sets up the suite's harness, and always tears it down afterwards.
-struct BenchTrait: SuiteTrait, TestScoping {
-    @TaskLocal static var bench: Bench?
+struct HarnessTrait: SuiteTrait, TestScoping {
+    @TaskLocal static var harness: Harness?
 
     let name: String
 
     func provideScope(for test: Test, testCase: Test.Case?, performing function: @Sendable () async throws -> Void) async throws {
-        let bench = try await Bench.open(name)
+        let harness = try await Harness.open(name)
         do {
-            try await Self.$bench.withValue(bench) { try await function() }
+            try await Self.$harness.withValue(harness) { try await function() }
         } catch {
-            try await bench.close()
+            try await harness.close()
             throw error
         }
-        try await bench.close()
+        try await harness.close()
     }
 }
 
-extension Trait where Self == BenchTrait {
+extension Trait where Self == HarnessTrait {
     /// - Parameter name: The name of the suite's artifacts folder.
-    static func bench(_ name: String) -> Self { BenchTrait(name: name) }
+    static func harness(_ name: String) -> Self { HarnessTrait(name: name) }
 }
 
 /// Runs a test's body, logs its duration, and saves diagnostics if it fails.
-func onBench(_ name: String = #function, _ body: (Bench) async throws -> Void) async throws {
-    let bench = try unwrap(BenchTrait.bench, "the suite has no harness")
+func withHarness(_ name: String = #function, _ body: (Harness) async throws -> Void) async throws {
+    let harness = try unwrap(HarnessTrait.harness, "the suite has no harness")
     let title = name.replacing("()", with: "")
     let start = ContinuousClock.now
-    if let breakage = bench.breakage.withLock({ $0 }) { throw Failure("not run, because \(breakage)") }
-    bench.say("== \(title)")
+    if let breakage = harness.breakage.withLock({ $0 }) { throw Failure("not run, because \(breakage)") }
+    harness.say("== \(title)")
     do {
-        try await body(bench)
-        bench.say("== \(title): done in \(text(seconds(since: start)))")
+        try await body(harness)
+        harness.say("== \(title): done in \(text(seconds(since: start)))")
     } catch {
-        bench.say("== \(title): FAILED after \(text(seconds(since: start)))")
+        harness.say("== \(title): FAILED after \(text(seconds(since: start)))")
         // The suite's tests share clusters, so each remaining test would time out too.
-        if ContinuousClock.now - start >= patience { bench.breakage.withLock { $0 = "\(title) timed out on the shared cluster" } }
-        await bench.collect(title)
+        if ContinuousClock.now - start >= patience { harness.breakage.withLock { $0 = "\(title) timed out on the shared cluster" } }
+        await harness.collect(title)
         throw error
     }
 }
 
-extension Bench {
+extension Harness {
     /// Copies the journals, console logs and state of all machines to the artifacts folder.
     func collect(_ test: String) async {
         let files = FileManager.default

@@ -8,14 +8,14 @@ struct Standing: Sendable {
     let store: Store
     let machines: [Store.Machine]
 
-    var bench: Bench { store.bench }
+    var harness: Harness { store.harness }
     var control: Store.Machine { get throws { try machines.control } }
     var worker: Store.Machine { get throws { try machines.worker } }
 
     func kubectl(_ arguments: String..., input: String = "") async throws -> String { try await kubectl(arguments, input: input) }
 
     func kubectl(_ arguments: [String], input: String = "") async throws -> String {
-        let result = try await bench.run(
+        let result = try await harness.run(
             "kubectl", ["--context", Self.name] + arguments, input: Array(input.utf8), environment: store.environment)
         return try result.expect(0).output.trimmingCharacters(in: .whitespacesAndNewlines)
     }
@@ -23,7 +23,7 @@ struct Standing: Sendable {
     /// Runs busybox in a new pod, and returns its output.
     func inPod(of image: String, pull: String, _ command: String...) async throws -> String {
         let pod = ["run", "once", "--image", image, "--image-pull-policy", pull, "--restart", "Never", "--command", "--", "/bin/busybox"]
-        try await bench.run("kubectl", ["--context", Self.name] + pod + command, environment: store.environment).expect(0)
+        try await harness.run("kubectl", ["--context", Self.name] + pod + command, environment: store.environment).expect(0)
         _ = try await until("a pod of \(image) has finished") {
             ["Succeeded", "Failed"].contains(try await kubectl("get", "pod", "once", "-o", "jsonpath={.status.phase}")) ? true : nil
         }
@@ -35,13 +35,13 @@ struct Standing: Sendable {
     /// Returns the address at which the cluster's machines reach this host.
     func hostAddress() async throws -> String {
         let machine = try unwrap(worker.address, "the worker has no address")
-        let route = try await bench.run("ip", ["route", "get", machine]).expect(0).output
+        let route = try await harness.run("ip", ["route", "get", machine]).expect(0).output
         return try unwrap(route.firstMatch(of: /src ([0-9.]+)/).map { String($0.1) }, "no address leads to \(machine): \(route)")
     }
 
     /// Updates the cluster to this spec.
     func update(_ spec: String) async throws {
-        let file = "\(bench.folder)/wanted.yaml"
+        let file = "\(harness.folder)/wanted.yaml"
         try Data(spec.utf8).write(to: URL(filePath: file))
         try await store.slipway("update", "cluster", Self.name, "-f", file, "--yes").expect(0)
     }
@@ -52,7 +52,7 @@ struct Standing: Sendable {
     }
 }
 
-extension Bench {
+extension Harness {
     var standingStore: Store { store("state") }
 
     func standing() async throws -> Standing {

@@ -3,7 +3,7 @@ import Synchronization
 
 /// The harness for testing one step: an in-memory state, a clock that never waits, and a log that interleaves the driver's state changes
 /// with its calls.
-public final class StepBench: Sendable {
+public final class StepHarness: Sendable {
     public let log: CallLog
     public let clock: TestClock
     private let current: Mutex<ClusterState>

@@ -6,7 +6,7 @@ import TestSupport
 
 /// The environment that the end-to-end tests of one run share: a folder with its own state stores, key, kubeconfig and machines, and an
 /// initial snapshot of the host.
-final class Bench: Sendable {
+final class Harness: Sendable {
     /// The parent of every run's folder. Each run cleans up the folders of runs that crashed.
     static let base = "/var/lib/slipway-e2e"
 
@@ -34,14 +34,14 @@ final class Bench: Sendable {
     var outputs: String { "\(folder)/outputs" }
 
     /// - Parameter name: The suite's name, used for its artifacts folder.
-    static func open(_ name: String) async throws -> Bench {
+    static func open(_ name: String) async throws -> Harness {
         if let missing = Setup.missing { throw Failure("the end-to-end tests cannot run: \(missing)") }
         // A shared host never settles, so don't wait for that.
         let isShared = Setup.isSharedHost
         // Without this lock, another run could mistake the new folder for a crashed run's before it is locked.
         return try await FolderLock.with(base, make: true) {
             try await cleanUpDeadRuns()
-            return try Bench(name, before: isShared ? try await HostSnapshot.take() : try await HostSnapshot.settled())
+            return try Harness(name, before: isShared ? try await HostSnapshot.take() : try await HostSnapshot.settled())
         }
     }
 
@@ -75,7 +75,7 @@ final class Bench: Sendable {
     }
 
     /// Returns the state store with this name in the run's folder.
-    func store(_ name: String) -> Store { Store(bench: self, name: name) }
+    func store(_ name: String) -> Store { Store(harness: self, name: name) }
 
     var busybox: String { "\(mirror)/slipway/linux/amd64/busybox" }
 
