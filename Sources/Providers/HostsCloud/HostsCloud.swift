@@ -51,7 +51,7 @@ public actor HostsCloud: CloudWithDefaults {
 
     public nonisolated var provider: CloudProvider { .hosts }
     /// Access to this provider's machines.
-    public nonisolated var access: any HostAccess { BorrowedHosts(cloud: self) }
+    public nonisolated var access: any HostAccess { ClaimedHostAccess(cloud: self) }
 
     /// Returns a constant, because host keys prove that the hosts are the same wherever Slipway runs.
     public func account() -> String? { "the hosts of its spec" }

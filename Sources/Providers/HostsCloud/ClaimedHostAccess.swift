@@ -1,7 +1,7 @@
 import ClusterModel
 
 /// Access to machines on the user's own hosts. Drivers name a machine as on any cloud, and the login comes from its host's spec entry.
-struct BorrowedHosts: HostAccess {
+struct ClaimedHostAccess: HostAccess {
     let cloud: HostsCloud
 
     private static let otherMachine = "this host is no longer that machine: its receipt is gone, or is another one"
