@@ -368,9 +368,9 @@ import Testing
     /// Process memory is meaningless while other tests run, so this counts the objects that rounds leave alive.
     @Test(.enabled(if: Length.isLong)) func tenThousandRoundsLeakNothing() async throws {
         try await withCluster { harness throws in
-            let census = Census()
+            let census = InstanceCounter()
             let keeper = harness.keeper { context in
-                let member = Census.Member(census)
+                let member = InstanceCounter.Member(census)
                 context.emit = { _ in withExtendedLifetime(member) {} }
             }
             for round in 1...10000 {
@@ -385,11 +385,11 @@ import Testing
     }
 }
 
-private final class Census: Sendable {
+private final class InstanceCounter: Sendable {
     final class Member: Sendable {
-        private let census: Census
+        private let census: InstanceCounter
 
-        init(_ census: Census) {
+        init(_ census: InstanceCounter) {
             self.census = census
             census.living.withLock { $0 += 1 }
         }
