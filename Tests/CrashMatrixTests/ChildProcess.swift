@@ -25,7 +25,7 @@ final class ChildProcess: Sendable {
         posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0)
         posix_spawn_file_actions_addopen(&actions, 1, "/dev/null", O_WRONLY, 0)
         posix_spawn_file_actions_addopen(&actions, 2, errorsPath, O_WRONLY | O_CREAT | O_TRUNC, 0o600)
-        ChildFiles.closeOthers(&actions)
+        InheritedFiles.closeOthers(&actions)
         // Unblock all signals in the child, whichever ones this thread blocks.
         var attributes = posix_spawnattr_t()
         posix_spawnattr_init(&attributes)
