@@ -92,7 +92,7 @@ struct Stage: Sendable {
         case .roll: _ = try await RollCluster(context)(scenario.wanted.name, spec: scenario.wanted, yes: true) { _ in }
         case .upgrade: _ = try await UpgradeCluster(context)(scenario.wanted.name, yes: true) { _ in }
         case .restore: _ = try await RestoreCluster(context)(scenario.wanted.name, yes: true) { _ in }
-        case .delete: _ = try await DeleteCluster(context)(scenario.wanted.name, lostAt: CloudPlace(.simulated), yes: true) { _ in }
+        case .delete: _ = try await DeleteCluster(context)(scenario.wanted.name, lostAt: CloudLocation(.simulated), yes: true) { _ in }
         }
     }
 

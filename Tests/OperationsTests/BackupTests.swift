@@ -221,7 +221,7 @@ import Testing
     @Test func deleteRemovesBackupsOnRequest() async throws {
         try await Harness.withCluster { harness in
             _ = try await BackupCluster(harness.context)("demo")
-            _ = try await DeleteCluster(harness.context)("demo", lostAt: CloudPlace(.local), yes: true, deletingBackups: true) { _ in }
+            _ = try await DeleteCluster(harness.context)("demo", lostAt: CloudLocation(.local), yes: true, deletingBackups: true) { _ in }
             #expect(try await harness.store.backups.list("demo") == [])
         }
     }

@@ -152,7 +152,7 @@ import Testing
             let before = try await harness.state()
             for file in ["state.json", "journal.jsonl"] { try FileManager.default.removeItem(atPath: "\(harness.store.root)/demo/\(file)") }
             var context = harness.context
-            context.recovery = RecoveryRequest(places: [CloudPlace(.aws)])
+            context.recovery = RecoveryRequest(places: [CloudLocation(.aws)])
             // The tag holds only the fingerprint, so the bastion's host key is read again.
             #expect(try await UpdateCluster(context)("demo", yes: true) { _ in }.plan.steps.map(\.address.name) == [Self.bastion])
             #expect(

@@ -258,7 +258,7 @@ import Testing
             let before = try await harness.state()
             for file in ["state.json", "journal.jsonl"] { try FileManager.default.removeItem(atPath: "\(harness.store.root)/demo/\(file)") }
             var context = harness.context
-            context.recovery = RecoveryRequest(places: [CloudPlace(.aws)])
+            context.recovery = RecoveryRequest(places: [CloudLocation(.aws)])
             #expect(try await UpdateCluster(context)("demo", yes: true) { _ in }.plan.isEmpty)
             let after = try await harness.state()
             #expect(after.network == before.network)
@@ -312,7 +312,7 @@ import Testing
             try FileManager.default.removeItem(atPath: harness.store.root)
             try FileManager.default.removeItem(atPath: harness.store.key.keyFile.path)
             var context = harness.context
-            context.recovery = RecoveryRequest(sshKey: key.privateKeyFile, places: [CloudPlace(.aws)])
+            context.recovery = RecoveryRequest(sshKey: key.privateKeyFile, places: [CloudLocation(.aws)])
             #expect(try await UpdateCluster(context)("demo", yes: true) { _ in }.plan.isEmpty)
             #expect(try await harness.store.readSecrets("demo") == secrets)
         }

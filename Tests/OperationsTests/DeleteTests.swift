@@ -154,7 +154,7 @@ import Testing
             harness.world.network(uid) { $0.tags[Tag.store] = harness.store.location }
             try loseState(harness)
             func delete() async throws {
-                _ = try await DeleteCluster(harness.context)("demo", lostAt: CloudPlace(.local), uid: uid, yes: true) { _ in }
+                _ = try await DeleteCluster(harness.context)("demo", lostAt: CloudLocation(.local), uid: uid, yes: true) { _ in }
             }
             let error = try await expectError(.refused) { try await delete() }
             #expect(error.cause.contains(Tag.deletionProtection) && !harness.world.isEmpty, "\(error)")

@@ -124,7 +124,7 @@ import Testing
             let refusal = try await expectError(.refused) { _ = try await harness.delete() }
             #expect(refusal.hint?.hasSuffix("slipway delete cluster demo --uid \(uid) --yes") == true)
             await #expect(throws: RunFailure.self) {
-                _ = try await DeleteCluster(harness.context)("demo", lostAt: CloudPlace(.local), uid: uid, yes: true) { _ in }
+                _ = try await DeleteCluster(harness.context)("demo", lostAt: CloudLocation(.local), uid: uid, yes: true) { _ in }
             }
             harness.world.fail(nil)
             let error = try await expectError(.refused) { _ = try await harness.update() }

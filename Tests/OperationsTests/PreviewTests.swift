@@ -66,7 +66,7 @@ import Testing
                 answers.observe = { try await world.observe($0) }
                 answers.remarksOnDeleting = ["a load balancer will be deleted"]
             }
-            let result = try await DeleteCluster(context(harness, on: cloud))("demo", lostAt: CloudPlace(.local), yes: false) { _ in }
+            let result = try await DeleteCluster(context(harness, on: cloud))("demo", lostAt: CloudLocation(.local), yes: false) { _ in }
             #expect(result.plan.warnings == ["a load balancer will be deleted"])
         }
     }

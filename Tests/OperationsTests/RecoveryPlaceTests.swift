@@ -12,7 +12,7 @@ import Testing
         return cluster
     }
 
-    private func hosts(_ place: CloudPlace?) -> [String] {
+    private func hosts(_ place: CloudLocation?) -> [String] {
         guard let inventory = place?.inventory else { return [] }
         return inventory.listed.keys.map { "\($0)" }.sorted()
     }
@@ -28,7 +28,7 @@ import Testing
 
     @Test func specFileForAnotherCloudIsIgnored() {
         let place = RecoveryPlace(old, given: Fixtures.cluster())
-        for look in [place.first, place.widened(by: old.desired), place.strict] as [CloudPlace?] {
+        for look in [place.first, place.widened(by: old.desired), place.strict] as [CloudLocation?] {
             #expect(hosts(look) == ["192.0.2.1"])
         }
     }

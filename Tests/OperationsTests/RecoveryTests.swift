@@ -383,7 +383,7 @@ import Testing
                     guard place.provider == .local else { throw SlipwayError(.unreachable, doing: "asking AWS", cause: "no answer") }
                     return try harness.context.infrastructure(place)
                 })
-            context.recovery = RecoveryRequest(places: [CloudPlace(.aws), CloudPlace(.local)])
+            context.recovery = RecoveryRequest(places: [CloudLocation(.aws), CloudLocation(.local)])
             try await expectError(.unreachable) { _ = try await UpdateCluster(context)("demo", yes: false) { _ in } }
         }
     }

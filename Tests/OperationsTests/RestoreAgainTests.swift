@@ -231,7 +231,7 @@ import Testing
             let made = try await BackupCluster(harness.context)("demo")
             func folders() async throws -> Set<String> { Set(try await files.list("demo").map { String($0.split(separator: "/")[1]) }) }
             #expect(try await folders() == [made.id, "\(now)-0"], "a recent backup may still be in progress")
-            _ = try await DeleteCluster(harness.context)("demo", lostAt: CloudPlace(.local), yes: true, deletingBackups: true) { _ in }
+            _ = try await DeleteCluster(harness.context)("demo", lostAt: CloudLocation(.local), yes: true, deletingBackups: true) { _ in }
             #expect(try await folders() == [])
         }
     }

@@ -115,7 +115,7 @@ import Testing
     @Test func deletedClusterIsRestoredFromUploadedBackups() async throws {
         try await withCopies { harness, context, ids in
             func delete(backups: Bool) async throws {
-                _ = try await DeleteCluster(context)("demo", lostAt: CloudPlace(.aws), yes: true, deletingBackups: backups) { _ in }
+                _ = try await DeleteCluster(context)("demo", lostAt: CloudLocation(.aws), yes: true, deletingBackups: backups) { _ in }
             }
             try await delete(backups: false)
             #expect(try await Inspect(context).backups("demo").map(\.places) == [[Self.store], [Self.store]])

@@ -103,7 +103,7 @@ struct Harness: Sendable {
 
     @discardableResult
     func delete(yes: Bool = true) async throws -> OperationResult {
-        try await DeleteCluster(context)("demo", lostAt: CloudPlace(.local), yes: yes) { _ in }
+        try await DeleteCluster(context)("demo", lostAt: CloudLocation(.local), yes: yes) { _ in }
     }
 
     /// Deletes a cluster whose state was lost: expects a refusal, then retries with the uid from its hint.
@@ -114,7 +114,7 @@ struct Harness: Sendable {
         let uid = try #require(
             error.hint?.firstMatch(of: /--uid ([0-9a-f]{8}) --yes/)?.output.1, "\(error)", sourceLocation: sourceLocation)
         #expect(world.changes.all.isEmpty, sourceLocation: sourceLocation)
-        return try await DeleteCluster(context)("demo", lostAt: CloudPlace(.local), uid: String(uid), yes: true) { _ in }
+        return try await DeleteCluster(context)("demo", lostAt: CloudLocation(.local), uid: String(uid), yes: true) { _ in }
     }
 
     func validate(_ name: String = "demo") async throws -> [String: [String]] {

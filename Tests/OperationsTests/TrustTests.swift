@@ -58,7 +58,7 @@ import Testing
                 var spec = try await Inspect(context).spec("demo")
                 spec.spec.pools[0].count = min(3, spec.spec.pools[0].count + 1)
                 _ = try await UpdateCluster(context)("demo", spec: spec, yes: true) { _ in }
-            case .delete: _ = try await DeleteCluster(context)("demo", lostAt: CloudPlace(.local), yes: true) { _ in }
+            case .delete: _ = try await DeleteCluster(context)("demo", lostAt: CloudLocation(.local), yes: true) { _ in }
             case .move: _ = try await MoveState(context, to: stores[1 - store])("demo")
             case .recover:
                 var context = context

@@ -48,7 +48,7 @@ import Testing
 
     @Test func forgetMachinesFlagRemovesOnlyState() async throws {
         try await withTwoAccounts("account one") { there, here in
-            _ = try await DeleteCluster(here.context)("demo", lostAt: CloudPlace(.local), forgetsMachines: true, yes: true) { _ in }
+            _ = try await DeleteCluster(here.context)("demo", lostAt: CloudLocation(.local), forgetsMachines: true, yes: true) { _ in }
             #expect(try await there.store.clusters().isEmpty)
             #expect(!there.world.isEmpty)
         }

@@ -64,7 +64,7 @@ import Testing
 
     @Test func awsIsSearchedOnlyIfARegionIsSet() throws {
         let options = try StoreOptions.parse(["--recover"])
-        for (region, places) in [("", [CloudPlace(.local)]), ("eu-central-1", [CloudPlace(.local), CloudPlace(.aws)])] {
+        for (region, places) in [("", [CloudLocation(.local)]), ("eu-central-1", [CloudLocation(.local), CloudLocation(.aws)])] {
             var surroundings = Surroundings.process
             surroundings.environment = ["HOME": "/none", "AWS_REGION": region]
             let request = try Surroundings.$current.withValue(surroundings) { try options.recovery(mayStart: false) }

@@ -44,14 +44,14 @@ struct ClusterSession: Sendable {
 
     /// Opens a locked cluster for `work` and closes its connections afterwards, even if it fails.
     static func open<Result: Sendable>(
-        _ context: OperationContext, _ session: any StateSession, place: CloudPlace,
+        _ context: OperationContext, _ session: any StateSession, place: CloudLocation,
         _ work: (ClusterSession) async throws -> Result
     ) async throws -> Result {
         let open = try ClusterSession(context, session: session, place: place)
         return try await open.clients.closing { try await work(open) }
     }
 
-    private init(_ context: OperationContext, session: any StateSession, place: CloudPlace) throws {
+    private init(_ context: OperationContext, session: any StateSession, place: CloudLocation) throws {
         self.context = context
         self.session = session
         var infrastructure = try context.infrastructure(place).behind(Fence(session, interrupt: context.interrupt))

@@ -19,7 +19,7 @@ public struct DeleteCluster: Sendable {
     /// - Throws: `.notFound` if neither the store nor the cloud has the cluster; `.refused` if it has deletion protection, if its tags show
     ///   that it belongs to another store, or if its machines are in another location.
     public func callAsFunction(
-        _ name: String, lostAt: CloudPlace, isPlaceGiven: Bool = false, uid: String? = nil, forgetsMachines: Bool = false, yes: Bool,
+        _ name: String, lostAt: CloudLocation, isPlaceGiven: Bool = false, uid: String? = nil, forgetsMachines: Bool = false, yes: Bool,
         deletingVolumes: Bool = false, deletingBackups: Bool = false, preview: @Sendable (Plan) -> Void
     ) async throws -> OperationResult {
         try await context.locked(name, "delete") { session in

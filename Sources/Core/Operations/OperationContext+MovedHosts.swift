@@ -9,7 +9,7 @@ extension OperationContext {
     }
 
     /// Returns the stored cluster's location, with the new login addresses that another spec gives its hosts.
-    func place(of state: ClusterState, following given: CloudPlace?) async throws -> CloudPlace {
+    func place(of state: ClusterState, following given: CloudLocation?) async throws -> CloudLocation {
         var place = state.place
         guard var lines = given?.inventory?.listed else { return place }
         for (address, key) in try await keysOfMovedHosts(in: lines, state: state) { lines[address]?.hostKey = key }

@@ -9,7 +9,7 @@ public struct OperationContext: Sendable {
     public var run: RunContext
     public var store: any StateStore
     /// Returns the clients for a cloud and its machines.
-    public var infrastructure: @Sendable (CloudPlace) throws -> Infrastructure
+    public var infrastructure: @Sendable (CloudLocation) throws -> Infrastructure
     public var interrupt: Interrupt
     public var emit: @Sendable (RunEvent) -> Void
     /// Called with each plan just before it is applied.
@@ -34,14 +34,14 @@ public struct OperationContext: Sendable {
     public var digests = NodeDigests()
 
     public init(
-        run: RunContext, store: any StateStore, infrastructure: @escaping @Sendable (CloudPlace) throws -> Infrastructure,
+        run: RunContext, store: any StateStore, infrastructure: @escaping @Sendable (CloudLocation) throws -> Infrastructure,
         interrupt: Interrupt = Interrupt(),
         emit: @escaping @Sendable (RunEvent) -> Void = { _ in }, lockTimeout: Duration = .zero, parallelism: Int? = nil
     ) {
         self.run = run
         self.store = store
         self.infrastructure = { place in
-            try infrastructure(CloudPlace(place.provider, region: place.region)).with(place.inventory).guardingCloud()
+            try infrastructure(CloudLocation(place.provider, region: place.region)).with(place.inventory).guardingCloud()
         }
         self.interrupt = interrupt
         self.emit = emit

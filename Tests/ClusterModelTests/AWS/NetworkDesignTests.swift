@@ -13,7 +13,7 @@ struct NetworkDesignTests {
     }
 
     @Test func clusterLocationIsItsRegion() {
-        #expect(spec([]).cloud.place == CloudPlace(.aws, region: "eu-central-1"))
+        #expect(spec([]).cloud.place == CloudLocation(.aws, region: "eu-central-1"))
     }
 
     @Test func subnetRangeDependsOnlyOnZoneLetter() throws {

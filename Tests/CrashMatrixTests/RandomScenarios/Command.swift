@@ -32,7 +32,7 @@ enum Command: Sendable, Equatable {
             var context = context
             if recovers {
                 context.recovery = RecoveryRequest(
-                    sshKey: ownKey ? Self.key.privateKeyFile : nil, places: [CloudPlace(.simulated)], mayStart: true)
+                    sshKey: ownKey ? Self.key.privateKeyFile : nil, places: [CloudLocation(.simulated)], mayStart: true)
             }
             _ = try await UpdateCluster(context)(name, spec: wanted, yes: true, preview: preview)
         case .roll(let selection):
@@ -47,7 +47,7 @@ enum Command: Sendable, Equatable {
             _ = try await RotateCluster(context)(name, begins ? Set(KeyRotation.Kind.allCases) : [], yes: true, preview: preview)
         case .upgrade: _ = try await UpgradeCluster(context)(name, yes: true, preview: preview)
         case .delete(let uid):
-            _ = try await DeleteCluster(context)(name, lostAt: CloudPlace(.simulated), uid: uid, yes: true, preview: preview)
+            _ = try await DeleteCluster(context)(name, lostAt: CloudLocation(.simulated), uid: uid, yes: true, preview: preview)
         }
     }
 

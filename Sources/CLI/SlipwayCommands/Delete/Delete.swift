@@ -45,7 +45,7 @@ struct DeleteClusterCommand: AsyncParsableCommand {
         let preview = Preview(console: console, options: run)
         try await CommandContext.with(store, run: run) { context in
             let result = try await DeleteCluster(context)(
-                name, lostAt: spec?.spec.place ?? CloudPlace(provider), isPlaceGiven: spec != nil || self.cloud != nil, uid: uid,
+                name, lostAt: spec?.spec.place ?? CloudLocation(provider), isPlaceGiven: spec != nil || self.cloud != nil, uid: uid,
                 forgetsMachines: forgetMachines, yes: run.yes,
                 deletingVolumes: deleteVolumes,
                 deletingBackups: deleteBackups

@@ -61,7 +61,7 @@ struct GetInstanceTypes: AsyncParsableCommand {
                 hint: "one of: \(CloudProvider.offered.map(\.rawValue).joined(separator: ", "))")
         }
         let surroundings = Surroundings.current
-        let infrastructure = try surroundings.infrastructure(CloudPlace(provider), { surroundings.console.say($0) })
+        let infrastructure = try surroundings.infrastructure(CloudLocation(provider), { surroundings.console.say($0) })
         let offers = try await infrastructure.cloud.instanceTypes()
         await infrastructure.hosts.close()
         let list = Render.List(items: offers.map { Summary($0, sharesHost: provider.traits.sharesHost) })

@@ -69,7 +69,7 @@ struct ServeRun: AsyncParsableCommand {
         let stage = try surroundings.stage(opened) { surroundings.variable($0) }
         let isInside = inside
         var keeper = Keeper(store: stage.store, run: surroundings.run, acts: yes, stop: stop, emit: show) { interrupt in
-            let ways = Ways { (place: CloudPlace) throws -> Infrastructure in
+            let ways = Ways { (place: CloudLocation) throws -> Infrastructure in
                 var infrastructure = try stage.infrastructure(place) ?? surroundings.infrastructure(place, { console.say($0) })
                 infrastructure.isInside = isInside
                 return infrastructure

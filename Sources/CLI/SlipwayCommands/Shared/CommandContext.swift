@@ -67,12 +67,12 @@ enum CommandContext {
 
 /// Creates the clients for each cloud on first use, and caches them.
 final class Ways: Sendable {
-    private let make: @Sendable (CloudPlace) throws -> Infrastructure
-    private let created = Mutex<[CloudPlace: Infrastructure]>([:])
+    private let make: @Sendable (CloudLocation) throws -> Infrastructure
+    private let created = Mutex<[CloudLocation: Infrastructure]>([:])
 
-    init(make: @escaping @Sendable (CloudPlace) throws -> Infrastructure) { self.make = make }
+    init(make: @escaping @Sendable (CloudLocation) throws -> Infrastructure) { self.make = make }
 
-    func infrastructure(_ place: CloudPlace) throws -> Infrastructure {
+    func infrastructure(_ place: CloudLocation) throws -> Infrastructure {
         try created.withLock { created in
             if let known = created[place] { return known }
             let infrastructure = try make(place)

@@ -12,7 +12,7 @@ import Synchronization
 
 extension Infrastructure {
     /// Creates the production cloud, SSH and HTTP clients. No other code chooses their implementations.
-    static func real(_ place: CloudPlace, say: @escaping @Sendable (String) -> Void) throws -> Infrastructure {
+    static func real(_ place: CloudLocation, say: @escaping @Sendable (String) -> Void) throws -> Infrastructure {
         let cloud: any Cloud
         let ssh = SSHHosts()
         var ofHosts: (@Sendable (HostInventory) -> (cloud: any Cloud, hosts: any HostAccess))?

@@ -6,10 +6,10 @@ public import StateStore
 /// shipped, uses it to simulate a cloud and to crash at chosen points.
 public struct Stage: Sendable {
     /// Returns the replacement for a cloud, or nil to use the real one.
-    let infrastructure: @Sendable (CloudPlace) throws -> Infrastructure?
+    let infrastructure: @Sendable (CloudLocation) throws -> Infrastructure?
     let store: any StateStore
 
-    public init(store: any StateStore, infrastructure: @escaping @Sendable (CloudPlace) throws -> Infrastructure?) {
+    public init(store: any StateStore, infrastructure: @escaping @Sendable (CloudLocation) throws -> Infrastructure?) {
         self.store = store
         self.infrastructure = infrastructure
     }

@@ -49,7 +49,7 @@ struct StoreOptions: ParsableArguments {
     /// - Throws: `.notFound` or `.refused` if the SSH key file can't be used.
     func recovery(mayStart: Bool) throws -> RecoveryRequest? {
         guard recover else { return nil }
-        let places = CloudProvider.offered.filter(Infrastructure.isConfigured).map { CloudPlace($0) }
+        let places = CloudProvider.offered.filter(Infrastructure.isConfigured).map { CloudLocation($0) }
         return RecoveryRequest(
             sshKey: try sshKey.map { try PrivateKeyFile.read($0) }, places: places, mayStart: mayStart)
     }

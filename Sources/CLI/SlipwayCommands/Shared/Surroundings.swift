@@ -18,7 +18,7 @@ struct Surroundings: Sendable {
     /// Returns the current layout of standard error, which changes when the window is resized.
     var terminal: @Sendable () -> Page
     /// Creates the clients for a cloud and its machines on demand. `say` prints a message to the user.
-    var infrastructure: @Sendable (CloudPlace, _ say: @escaping @Sendable (String) -> Void) throws -> Infrastructure
+    var infrastructure: @Sendable (CloudLocation, _ say: @escaping @Sendable (String) -> Void) throws -> Infrastructure
 
     var stage = Stage.real
     /// The Git commit that the program was built from, if the build knew it.

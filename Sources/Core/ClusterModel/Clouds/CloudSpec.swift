@@ -100,7 +100,7 @@ extension CloudSettings {
 }
 
 extension CloudSpec {
-    public var place: CloudPlace { CloudPlace(provider, region: settings.placeRegion) }
+    public var place: CloudLocation { CloudLocation(provider, region: settings.placeRegion) }
 }
 
 extension ClusterSpec {
@@ -117,7 +117,7 @@ extension ClusterSpec {
 }
 
 /// Everything needed to locate a cluster's cloud.
-public struct CloudPlace: Sendable, Hashable {
+public struct CloudLocation: Sendable, Hashable {
     public var provider: CloudProvider
     /// The region. Nil on clouds without regions, or to use the region from the environment.
     public var region: String?

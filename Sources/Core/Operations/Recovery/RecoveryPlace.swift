@@ -22,17 +22,17 @@ struct RecoveryPlace {
     }
 
     /// The location for the first search.
-    var first: CloudPlace { place(adding: [:], insists: false) }
+    var first: CloudLocation { place(adding: [:], insists: false) }
 
     /// Returns the location with the additional hosts in the control plane's spec, or nil on other clouds.
-    func widened(by known: Cluster) -> CloudPlace? {
+    func widened(by known: Cluster) -> CloudLocation? {
         spec.place.inventory == nil ? nil : place(adding: known.spec.listedHosts, insists: false)
     }
 
     /// The location for a search that fails if a listed host is unreachable. Nil on other clouds.
-    var strict: CloudPlace? { spec.place.inventory == nil ? nil : place(adding: [:], insists: true) }
+    var strict: CloudLocation? { spec.place.inventory == nil ? nil : place(adding: [:], insists: true) }
 
-    private func place(adding more: [IPv4Address: HostSpec], insists: Bool) -> CloudPlace {
+    private func place(adding more: [IPv4Address: HostSpec], insists: Bool) -> CloudLocation {
         var place = spec.place
         guard var inventory = place.inventory else { return place }
         inventory.listed.merge(more) { first, _ in first }

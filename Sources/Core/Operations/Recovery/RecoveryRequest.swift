@@ -5,11 +5,11 @@ public struct RecoveryRequest: Sendable {
     /// The private key of one of `access.sshPublicKeys`, for when the cluster's own is lost with its secrets.
     public var sshKey: Secret?
     /// The locations to search for the cluster.
-    public var places: [CloudPlace]
+    public var places: [CloudLocation]
     /// Whether stopped control plane nodes may be started to read their recovery bundles.
     public var mayStart: Bool
 
-    public init(sshKey: Secret? = nil, places: [CloudPlace] = [CloudPlace(.local)], mayStart: Bool = false) {
+    public init(sshKey: Secret? = nil, places: [CloudLocation] = [CloudLocation(.local)], mayStart: Bool = false) {
         self.sshKey = sshKey
         self.places = places
         self.mayStart = mayStart

@@ -58,10 +58,10 @@ public struct HostInventory: Sendable, Hashable {
 
 extension ClusterState {
     /// The location of the cluster's cloud.
-    public var place: CloudPlace { place(towards: desired) }
+    public var place: CloudLocation { place(towards: desired) }
 
     /// Returns the location of the cluster's cloud while the cluster is updated to another spec.
-    public func place(towards desired: Cluster) -> CloudPlace {
+    public func place(towards desired: Cluster) -> CloudLocation {
         var place = desired.spec.cloud.place
         place.inventory = HostInventory(desired.spec, state: self)
         return place
@@ -81,7 +81,7 @@ extension ClusterState {
 
 extension ClusterSpec {
     /// The location of the cluster's cloud, for use while there is no state.
-    public var place: CloudPlace {
+    public var place: CloudLocation {
         var place = cloud.place
         place.inventory = HostInventory(self)
         return place
