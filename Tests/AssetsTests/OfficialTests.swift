@@ -16,7 +16,7 @@ import Testing
         var releases = ReleaseServer()
         releases.addKubernetes("1.20.15")
         do {
-            try releases.addCompanions(etcd: "3.4.45", containerd: "1.6.39", runc: "1.3.0", plugins: "1.1.1", crictl: "1.20.0")
+            try releases.addComponents(etcd: "3.4.45", containerd: "1.6.39", runc: "1.3.0", plugins: "1.1.1", crictl: "1.20.0")
         } catch {
             Issue.record(error)
         }
@@ -203,7 +203,7 @@ import Testing
     @Test func nonStaticContainerdArchiveIsFallback() async throws {
         let folder = try TemporaryFolder()
         var releases = ReleaseServer()
-        try releases.addCompanions(etcd: "3.6.14", containerd: "2.3.8", runc: "1.4.3", plugins: "1.9.1", crictl: "1.36.0")
+        try releases.addComponents(etcd: "3.6.14", containerd: "2.3.8", runc: "1.4.3", plugins: "1.9.1", crictl: "1.36.0")
         let binary = NodeBinary(.containerd, "2.3.8", "ctr")
         let archive = "containerd-2.3.8-linux-amd64.tar.gz"
         func add(_ archive: String) throws {

@@ -6,7 +6,7 @@ import Testing
 
 /// Files are rendered for the actual version of each component.
 @Suite struct ComponentVersionTests {
-    private func input(_ change: (inout Companions) -> Void = { _ in }) throws -> NodeContentInput {
+    private func input(_ change: (inout ComponentVersions) -> Void = { _ in }) throws -> NodeContentInput {
         var input = try Fixture.input(.controlPlane, version: "1.34.3")
         var companions = try #require(input.companions)
         change(&companions)

@@ -13,7 +13,7 @@ import Testing
         var releases = ReleaseServer()
         releases.addKubernetes("1.20.15")
         do {
-            try releases.addCompanions(etcd: "3.4.45", containerd: "1.6.39", runc: "1.3.0", plugins: "1.1.1", crictl: "1.20.0")
+            try releases.addComponents(etcd: "3.4.45", containerd: "1.6.39", runc: "1.3.0", plugins: "1.1.1", crictl: "1.20.0")
         } catch {
             Issue.record(error)
         }

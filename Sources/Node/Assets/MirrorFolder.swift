@@ -10,7 +10,7 @@ public enum MirrorFolder {
     ///   - extras: Binaries that only some clusters need.
     ///   - images: The container images to include.
     public static func add(
-        _ version: KubernetesVersion, companions: Companions, imageNamed image: String, extras: [NodeBinary] = [],
+        _ version: KubernetesVersion, companions: ComponentVersions, imageNamed image: String, extras: [NodeBinary] = [],
         images: [ContainerImage] = [], from source: any ClosableAssetSource, to folder: String
     ) async throws {
         let architecture = source.architecture

@@ -30,8 +30,8 @@ extension MirrorVersions {
 
         let row = try ReleaseTable.row(for: release)
         // Try earlier versions first, so that a cluster keeps the ones it runs until the mirror lists others.
-        let candidates = row.earlierCompanions + [row.companions]
-        func find(_ upstream: Upstream, _ version: (Companions) -> ComponentVersion?) async throws -> ComponentVersion? {
+        let candidates = row.earlierComponentVersions + [row.companions]
+        func find(_ upstream: Upstream, _ version: (ComponentVersions) -> ComponentVersion?) async throws -> ComponentVersion? {
             var tried: Set<ComponentVersion> = []
             for candidate in candidates.compactMap(version) where tried.insert(candidate).inserted {
                 if try await has(.holding(NodeBinary(upstream, "\(candidate)", ""), architecture)) { return candidate }

@@ -21,7 +21,7 @@ extension ClosableAssetSource {
     /// `.usage` for an unsupported version.
     /// - Parameter extras: Binaries that only some clusters need.
     public func assets(
-        for version: KubernetesVersion, companions: Companions?, extras: [NodeBinary] = [], images: [ContainerImage] = []
+        for version: KubernetesVersion, companions: ComponentVersions?, extras: [NodeBinary] = [], images: [ContainerImage] = []
     ) async throws -> [NodeAsset] {
         var files: [ReleaseFile] = ReleaseFile.kubernetes(version, architecture)
         if let companions { files += ReleaseFile.companions(companions, architecture) }

@@ -79,7 +79,7 @@ public struct ReleaseFile: Sendable, Hashable {
     }
 
     /// Returns the files of the other node components. All are archives, except for runc.
-    public static func companions(_ companions: Companions, _ architecture: Architecture) -> [ReleaseFile] {
+    public static func companions(_ companions: ComponentVersions, _ architecture: Architecture) -> [ReleaseFile] {
         let versions: [(Upstream, ComponentVersion?)] = [
             (.etcd, companions.etcd), (.containerd, companions.containerd), (.runc, companions.runc), (.cniPlugins, companions.cniPlugins),
             (.crictl, companions.crictl),

@@ -8,7 +8,7 @@ public struct NodeContentInput: Sendable, Hashable {
     public var sharesAPIAddress: Bool
     public var version: KubernetesVersion
     /// The component versions, or nil if the machine uses its distribution's packages.
-    public var companions: Companions?
+    public var companions: ComponentVersions?
     /// The machine's name, which is also used for its node, etcd member and certificates.
     public var machine: String
     public var pool: String

@@ -22,7 +22,7 @@ struct NodeRenderer {
         gates = VersionGates(input.version, companions: input.companions)
     }
 
-    var companions: Companions? { input.companions }
+    var companions: ComponentVersions? { input.companions }
     var isControlPlane: Bool { input.role == .controlPlane }
     private var services: [NodeService] {
         let controlPlaneNode = NodeService.controlPlane.filter { $0 != .apiAddress || input.sharesAPIAddress }

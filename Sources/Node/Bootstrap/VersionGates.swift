@@ -5,9 +5,9 @@ import ClusterModel
 struct VersionGates: Sendable {
     let version: KubernetesVersion
     /// The component versions, or nil if the machine uses its distribution's packages.
-    let companions: Companions?
+    let companions: ComponentVersions?
 
-    init(_ version: KubernetesVersion, companions: Companions? = nil) {
+    init(_ version: KubernetesVersion, companions: ComponentVersions? = nil) {
         self.version = version
         self.companions = companions
     }

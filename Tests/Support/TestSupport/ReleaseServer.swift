@@ -32,7 +32,7 @@ public struct ReleaseServer: Sendable {
     }
 
     /// Adds the other components in the layout of their GitHub releases.
-    public mutating func addCompanions(etcd: String, containerd: String, runc: String, plugins: String, crictl: String) throws {
+    public mutating func addComponents(etcd: String, containerd: String, runc: String, plugins: String, crictl: String) throws {
         func add(
             _ folder: String, _ names: [String], holding binaries: [String] = [], sums: (String) -> String, star: String = " "
         ) throws {

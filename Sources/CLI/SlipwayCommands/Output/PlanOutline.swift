@@ -149,8 +149,8 @@ private struct MachineChange: Equatable {
             return
         }
         // Mention supporting steps only if there are no others.
-        let companions: [Action.Name] = [.connect, .validateNode, .taintNode, .cordonNode, .uncordonNode, .handOverEtcd]
-        let own = steps.filter { !companions.contains($0.action.name) }
+        let supportingActions: [Action.Name] = [.connect, .validateNode, .taintNode, .cordonNode, .uncordonNode, .handOverEtcd]
+        let own = steps.filter { !supportingActions.contains($0.action.name) }
         text = "\(Self.place): " + (own.isEmpty ? steps : own).map { Self.phrase($0, machine, in: plan) }.joined(separator: "; ")
     }
 

@@ -9,7 +9,7 @@ public struct MirrorVersions: Codable, Sendable, Hashable {
     public var images: [String: String]?
 
     /// - Parameter companions: nil for a release that uses the machine's own packages.
-    public init(_ companions: Companions? = nil, images: [String: String] = [:]) {
+    public init(_ companions: ComponentVersions? = nil, images: [String: String] = [:]) {
         etcd = companions?.etcd
         containerd = companions?.containerd
         runc = companions?.runc
@@ -43,6 +43,6 @@ extension AssetsSpec {
     /// A cluster on a mirror without a record was created before mirrors listed their versions.
     private func unrecordedVersions(for release: KubernetesVersion) -> MirrorVersions {
         guard !release.usesSystemPackages, let row = try? ReleaseTable.row(for: release) else { return MirrorVersions() }
-        return MirrorVersions(source == Self.official ? row.companions : row.earlierCompanions.first ?? row.companions)
+        return MirrorVersions(source == Self.official ? row.companions : row.earlierComponentVersions.first ?? row.companions)
     }
 }

@@ -10,7 +10,7 @@
 public enum ReleaseTable {
     public struct Row: Sendable, Equatable {
         public let minor: Int
-        public let companions: Companions
+        public let companions: ComponentVersions
         /// The tag of the pod sandbox image.
         public let pause: String
         public let coreDNS: String
@@ -19,7 +19,7 @@ public enum ReleaseTable {
         public let awsCloudController: String?
 
         /// The versions that earlier releases of Slipway wrote into mirrors without listing them, newest first.
-        public var earlierCompanions: [Companions] {
+        public var earlierComponentVersions: [ComponentVersions] {
             guard (33...36).contains(minor) else { return [] }
             return [version(2, 3, 8), version(2, 3, 4)].map { containerd in
                 var earlier = companions
@@ -36,7 +36,7 @@ public enum ReleaseTable {
     public static let rows = [
         Row(
             minor: 20,
-            companions: Companions(
+            companions: ComponentVersions(
                 etcd: version(3, 4, 45), containerd: version(1, 6, 39), runc: version(1, 3, 0), cniPlugins: version(1, 1, 1),
                 crictl: version(1, 20, 0)),
             pause: "3.2", coreDNS: "1.7.0", metricsServer: "0.6.4", awsCloudController: nil),
@@ -68,7 +68,7 @@ public enum ReleaseTable {
     private static func row(_ minor: Int, etcd: ComponentVersion, pause: String, coreDNS: String, awsCloudController: String) -> Row {
         Row(
             minor: minor,
-            companions: Companions(
+            companions: ComponentVersions(
                 etcd: etcd, containerd: version(2, 3, 7), runc: version(1, 4, 3), cniPlugins: version(1, 9, 1),
                 crictl: version(1, minor, 0)),
             pause: pause, coreDNS: coreDNS, metricsServer: "0.8.1", awsCloudController: awsCloudController)

@@ -36,7 +36,7 @@ public enum RequiredTools {
     }
 
     static func all(for role: MachineRole, version: KubernetesVersion? = nil, sharesAPIAddress: Bool = true) -> [Missing] {
-        let bringsCompanions = version.map { !$0.usesSystemPackages } ?? false
+        let includesComponents = version.map { !$0.usesSystemPackages } ?? false
         let system: [(String, String)] = [
             ("systemctl", "systemd"), ("tar", "tar"), ("sha256sum", "coreutils"), ("ip", "iproute2"), ("iptables", "iptables"),
             ("iptables-restore", "iptables"), ("conntrack", "conntrack"), ("socat", "socat"), ("mount", "mount"), ("ps", "procps"),
@@ -52,8 +52,8 @@ public enum RequiredTools {
         let etcd: [(String, String)] = [("/usr/bin/etcd", "etcd-server"), ("etcdctl", "etcd-client")]
         // keepalived moves the API address, and only to a machine whose API server is ready.
         let address: [(String, String)] = [("keepalived", "keepalived")]
-        let node = system + (bringsCompanions ? [] : runtime)
-        let controlPlane = (bringsCompanions ? [] : etcd) + (sharesAPIAddress ? address : [])
+        let node = system + (includesComponents ? [] : runtime)
+        let controlPlane = (includesComponents ? [] : etcd) + (sharesAPIAddress ? address : [])
         return (node + (role == .controlPlane ? controlPlane : [])).map { Missing(program: $0.0, package: $0.1) }
     }
 }

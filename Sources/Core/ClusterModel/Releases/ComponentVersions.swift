@@ -2,7 +2,7 @@
 public typealias ComponentVersion = KubernetesVersion
 
 /// The versions of the components that run alongside Kubernetes on a node.
-public struct Companions: Sendable, Hashable {
+public struct ComponentVersions: Sendable, Hashable {
     public var etcd: ComponentVersion
     public var containerd: ComponentVersion
     public var runc: ComponentVersion
@@ -11,16 +11,16 @@ public struct Companions: Sendable, Hashable {
     public var crictl: ComponentVersion?
 
     /// Returns these versions, overridden by the ones that a mirror holds.
-    public func applying(_ mirror: MirrorVersions?) -> Companions {
+    public func applying(_ mirror: MirrorVersions?) -> ComponentVersions {
         guard let mirror else { return self }
-        return Companions(
+        return ComponentVersions(
             etcd: mirror.etcd ?? etcd, containerd: mirror.containerd ?? containerd, runc: mirror.runc ?? runc,
             cniPlugins: mirror.cniPlugins ?? cniPlugins, crictl: mirror.crictl)
     }
 
     /// Returns these versions, overridden by the ones that a spec pins.
-    public func applying(_ pins: ComponentsSpec?) -> Companions {
-        Companions(
+    public func applying(_ pins: ComponentsSpec?) -> ComponentVersions {
+        ComponentVersions(
             etcd: pins?.etcd?.version ?? etcd, containerd: pins?.containerd?.version ?? containerd, runc: pins?.runc?.version ?? runc,
             cniPlugins: pins?.cniPlugins?.version ?? cniPlugins, crictl: crictl)
     }
@@ -30,7 +30,7 @@ extension ClusterSpec {
     /// Returns the versions for a machine that runs `release`. A pin overrides the mirror's version, which overrides Slipway's table.
     /// - Returns: nil for a release that uses the machine's own packages.
     /// - Throws: `.usage` for a release that Slipway doesn't support.
-    public func companions(for release: KubernetesVersion) throws -> Companions? {
+    public func companions(for release: KubernetesVersion) throws -> ComponentVersions? {
         guard !release.usesSystemPackages else { return nil }
         return try ReleaseTable.row(for: release).companions.applying(assets.versions(for: release)).applying(components)
     }
