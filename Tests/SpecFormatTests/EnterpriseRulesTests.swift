@@ -4,7 +4,7 @@ import TestSupport
 import Testing
 
 /// Tests how `validate spec` checks the AWS settings for enterprise accounts.
-struct CompanyRulesTests {
+struct EnterpriseRulesTests {
     private func errors(labels: [String: String] = [:], hasRanges: Bool = true, _ change: (inout AWSCloudSpec) -> Void) -> [String] {
         var cluster = Fixtures.cluster()
         var aws = AWSCloudSpec(region: "eu-central-1")
