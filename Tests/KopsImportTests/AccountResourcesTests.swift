@@ -2,7 +2,7 @@ import ClusterModel
 import KopsImport
 import Testing
 
-@Suite struct CompanyTests {
+@Suite struct AccountResourcesTests {
     private static let policy = "arn:aws:iam::123456789012:policy/a"
     private static let key = "arn:aws:kms:eu-west-1:123456789012:key/0a1b"
     private static let inEurope = "subnets: [{name: a, zone: eu-west-1a, type: Public}]"

@@ -7,7 +7,7 @@ import Testing
 @testable import AWSCloud
 
 @Suite("An enterprise account", .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
-struct CompanyTests {
+struct EnterpriseAccountTests {
     /// The company's existing resources: a VPC, and those that `company.py` creates.
     private struct Company {
         var vpc: String
