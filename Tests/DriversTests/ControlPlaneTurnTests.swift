@@ -14,12 +14,12 @@ import Testing
     private struct Scene {
         let harness = StepHarness(Fixtures.state((1...3).map { Fixtures.machine(.controlPlane, $0) }, etcd: .initialised(token: "t")))
         let hosts: FakeHosts
-        let turn: ControlPlaneTurn
+        let turn: ControlPlaneGate
 
         /// - Parameter stopped: Stopped services. They count as unhealthy unless the check covers only running services.
         init(sick: [String: [NodeService]] = [:], stopped: [String: [NodeService]] = [:], hasQuorum: Bool = true) throws {
             hosts = FakeHosts(log: harness.log)
-            turn = ControlPlaneTurn(
+            turn = ControlPlaneGate(
                 login: MachineLogin(hosts: hosts, secretsCache: try Sample.secretsCache()), machine: names[0], state: harness.state)
             hosts.on("for turn in") { call in
                 let resting = call.script.contains("grep -q =inactive") ? [] : stopped[call.machine] ?? []

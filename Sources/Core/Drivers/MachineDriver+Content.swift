@@ -23,7 +23,7 @@ extension MachineDriver {
         try StepsBack.checkRelease(of: facts, on: machine)
         try StepsBack.checkIssuers(of: machine, facts, state: state)
         // The first delivery restarts nothing.
-        if facts.specDigest != nil { try await ControlPlaneTurn(login: login, machine: machine, state: state).begin(context) }
+        if facts.specDigest != nil { try await ControlPlaneGate(login: login, machine: machine, state: state).begin(context) }
 
         let kept = try await keptCertificates(
             content, facts: facts, secrets: secrets, on: machine, state: state, context: context)

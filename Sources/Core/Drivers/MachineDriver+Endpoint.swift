@@ -43,7 +43,7 @@ extension MachineDriver {
         do {
             try await leave(endpoint, machine: machine, state: state, context: context)
             // Check again, because deregistering can take minutes.
-            try await ControlPlaneTurn(login: login, machine: machine, state: state).begin(context)
+            try await ControlPlaneGate(login: login, machine: machine, state: state).begin(context)
             try await restart()
             try await waitForReadiness(of: machine, state: state, context: context)
             try await serviceStart.join(endpoint, machine: machine, state: state, context: context)

@@ -53,7 +53,7 @@ public struct MachineDriver: Driver {
         case .startServices(let services):
             return try await serviceStart.start(services, on: machine, state: state, context: context)
         case .stopServices(let services):
-            let turn = step.guards.contains(.etcdQuorum) ? ControlPlaneTurn(login: login, machine: machine, state: state) : nil
+            let turn = step.guards.contains(.etcdQuorum) ? ControlPlaneGate(login: login, machine: machine, state: state) : nil
             return try await stopServices(services, on: machine, turn, state: state, context: context)
         }
     }
@@ -70,7 +70,7 @@ public struct MachineDriver: Driver {
 
     /// - Parameter turn: Checks first that the other nodes can carry on without this one.
     private func stopServices(
-        _ services: [NodeService], on machine: String, _ turn: ControlPlaneTurn?, state: ClusterState, context: StepContext
+        _ services: [NodeService], on machine: String, _ turn: ControlPlaneGate?, state: ClusterState, context: StepContext
     ) async throws -> StepOutcome {
         var services = services
         try await turn?.checkRest()

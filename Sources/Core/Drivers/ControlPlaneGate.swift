@@ -3,7 +3,7 @@ import ClusterModel
 
 /// Gates a change to one control plane node on the health of the others. A change that breaks one node must not reach the next, and etcd
 /// needs a quorum while a member restarts.
-struct ControlPlaneTurn {
+struct ControlPlaneGate {
     let login: MachineLogin
     let machine: String
     let state: ClusterState
