@@ -7,7 +7,7 @@ import Testing
 @testable import Drivers
 
 /// Tests the conditions under which a control plane node may be changed.
-@Suite struct ControlPlaneTurnTests {
+@Suite struct ControlPlaneGateTests {
     private static let names = (1...3).map { "demo-control-plane-a-\($0)" }
 
     /// Three control plane nodes, some with unhealthy services.
