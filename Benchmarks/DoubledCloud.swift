@@ -17,7 +17,7 @@ struct DoubledCloud: CloudWithDefaults, LoadBalancerService {
     // MARK: Calls that go to AWS only
 
     func preflight(_ spec: Cluster) async throws { try await aws.preflight(spec) }
-    func preflight(_ machines: [MachineDesign], of spec: Cluster) async throws { try await aws.preflight(machines, of: spec) }
+    func preflight(_ machines: [DesiredMachine], of spec: Cluster) async throws { try await aws.preflight(machines, of: spec) }
     func checkRights(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String] {
         try await aws.checkRights(toCreate: spec, as: cluster)
     }

@@ -24,19 +24,19 @@ struct SettledCluster {
         cluster.spec.cloud.local = LocalCloudSpec(cidr: Fixtures.cidr("100.96.0.0/16"))
         state = ClusterState(lineage: "bench", uid: "0011aabb", desired: cluster)
         observation = Observation(cloud: CloudObservation())
-        let designs = try Planner.converge(input(), intent: .create).newMachines
+        let desiredMachines = try Planner.converge(input(), intent: .create).newMachines
         state.etcd = .initialised(token: "demo-0011aabb")
         let network = NetworkRecord(
             id: "net-1", cidr: Fixtures.cidr("100.96.0.0/16"), gateway: Fixtures.address("100.96.0.1"),
             apiAddress: "100.96.0.2")
         state.network = network
-        let content = try ContentDesign(desired: cluster, state: state, secretsVersion: secrets.versionID)
+        let content = try DesiredContent(desired: cluster, state: state, secretsVersion: secrets.versionID)
         observation.cloud.network = .init(record: network, isUp: true, tags: [Tag.etcdMark: state.etcd.tag ?? ""])
-        for design in designs { try settle(design, content: content) }
+        for design in desiredMachines { try settle(design, content: content) }
         observation.cloud.machines.sort { $0.name < $1.name }
         observation.cluster.api = APIHealth(status: .ready)
         observation.cluster.manifestsDigest = content.manifestsDigest
-        observation.cluster.workload = .init(pods: designs.filter { $0.role == .worker }.flatMap(pods), budgets: [])
+        observation.cluster.workload = .init(pods: desiredMachines.filter { $0.role == .worker }.flatMap(pods), budgets: [])
         tellMembers()
     }
 
@@ -45,7 +45,7 @@ struct SettledCluster {
         let desired = desired ?? state.desired
         return PlanningInput(
             desired: desired, state: state, observation: observation, hasSecrets: state.network != nil,
-            content: try ContentDesign(desired: desired, state: state, secretsVersion: secrets.versionID), now: Self.now)
+            content: try DesiredContent(desired: desired, state: state, secretsVersion: secrets.versionID), now: Self.now)
     }
 
     /// The spec with a different instance type for the workers, so that all of them need replacing.
@@ -55,7 +55,7 @@ struct SettledCluster {
         return cluster
     }
 
-    private mutating func settle(_ design: MachineDesign, content: ContentDesign) throws {
+    private mutating func settle(_ design: DesiredMachine, content: DesiredContent) throws {
         let place = Int(design.podCIDR.base.rawValue >> 8 & 0x7FFF)
         let address = Fixtures.cidr("100.96.0.0/16").address(at: 11 + place) ?? Fixtures.address("100.96.255.254")
         let id = "local:///\(state.uid)/\(design.name)"
@@ -86,7 +86,7 @@ struct SettledCluster {
         if design.role == .controlPlane { observation.cluster.controlPlane[design.name] = APIHealth(status: .ready) }
     }
 
-    private func pods(_ design: MachineDesign) -> [PodObservation] {
+    private func pods(_ design: DesiredMachine) -> [PodObservation] {
         (1...3).map { number in
             PodObservation(
                 namespace: "default", name: "web-\(design.ordinal)-\(number)", uid: "\(design.name)-\(number)", node: design.name,

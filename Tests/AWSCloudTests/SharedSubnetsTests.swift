@@ -125,9 +125,9 @@ struct SharedSubnetsTests {
         var spec = PrivateNetworkTests.spec()
         spec.cloud.aws?.subnets = ["us-east-1a": "subnet-b", "us-east-1b": "subnet-a"]
         spec.cloud.aws?.publicSubnets = ["us-east-1a": "subnet-c"]
-        let shared = try #require(SharedSubnets(try AWSNetworkDesign(spec)))
+        let shared = try #require(SharedSubnets(try DesiredAWSNetwork(spec)))
         #expect(shared.tag == "private machines:subnet-a,subnet-b edge:subnet-c")
         #expect(SharedSubnets(tag: shared.tag) == shared && SharedSubnets(tag: "other") == nil && SharedSubnets(tag: "private x") == nil)
-        #expect(SharedSubnets(try AWSNetworkDesign(PrivateNetworkTests.spec())) == nil)
+        #expect(SharedSubnets(try DesiredAWSNetwork(PrivateNetworkTests.spec())) == nil)
     }
 }

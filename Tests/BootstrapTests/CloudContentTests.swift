@@ -96,7 +96,7 @@ import Testing
         #expect(try !NodeContent.render(input(.local, minor: 36)).text(at: unit).contains("OWN_KERNEL"))
     }
 
-    private static let design = MachineDesign(
+    private static let design = DesiredMachine(
         name: "demo-control-plane-a-1", pool: MachineRole.controlPlanePool, zone: "eu-central-1a", role: .controlPlane, ordinal: 1,
         instanceType: "t3.medium", podCIDR: Fixture.cidr("10.244.0.0/24"))
     private static var onAWS: ClusterSpec {

@@ -20,7 +20,7 @@ import Testing
 
     @Test(arguments: MachineRole.ofNodes) func machineCountsDoNotAffectDigest(role: MachineRole) throws {
         let isControlPlane = role == .controlPlane
-        let machine = MachineDesign(
+        let machine = DesiredMachine(
             name: "demo-x-a-1", pool: isControlPlane ? MachineRole.controlPlanePool : "nodes", zone: "local-a", role: role, ordinal: 1,
             instanceType: "local.small", podCIDR: Fixture.cidr("10.244.3.0/24"))
         let digests = try [(1, 1), (3, 1), (5, 1), (1, 0), (1, 7), (3, 9)].map { controlPlane, workers in

@@ -18,7 +18,7 @@ enum Fixture {
         taints: [Taint]? = nil, late: LateValues = Fixture.late
     ) throws -> NodeContentInput {
         let isControlPlane = role == .controlPlane
-        let design = MachineDesign(
+        let design = DesiredMachine(
             name: machine ?? (isControlPlane ? "demo-control-plane-a-1" : "demo-nodes-a-1"),
             pool: isControlPlane ? MachineRole.controlPlanePool : "nodes", zone: "local-a", role: role, ordinal: 1,
             instanceType: "local.small",

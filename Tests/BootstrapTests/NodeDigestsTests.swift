@@ -12,7 +12,7 @@ import Testing
         var spec = Fixtures.cluster().spec
         spec.kubernetesVersion = version
         spec.network.podCIDR = Fixtures.cidr(pods)
-        let design = MachineDesign(
+        let design = DesiredMachine(
             name: machine, pool: role == .controlPlane ? MachineRole.controlPlanePool : "nodes", zone: "local-a", role: role, ordinal: 1,
             instanceType: "local.small", podCIDR: Fixtures.cidr(range))
         return try NodeContentInput(

@@ -10,7 +10,7 @@ import Testing
         for _ in 0..<500 {
             let ordinal = Int.random(in: 1...100, using: &generator)
             let entry = [MachineRole.worker, .controlPlane, .bastion, nil].randomElement(using: &generator)?.map { role in
-                let design = MachineDesign(
+                let design = DesiredMachine(
                     name: "m-\(ordinal)", pool: "p", zone: "a", role: role, ordinal: ordinal, instanceType: "t",
                     podCIDR: Fixtures.cidr("10.0.\(ordinal).0/24"))
                 return MachineEntry(design, make: nil, token: "t", hostKeyFingerprint: nil)

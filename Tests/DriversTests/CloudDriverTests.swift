@@ -7,7 +7,7 @@ import Testing
 @testable import Drivers
 
 @Suite struct CloudDriverTests {
-    private let design = MachineDesign(
+    private let design = DesiredMachine(
         name: "demo-nodes-a-3", pool: "nodes", zone: "local-a", role: .worker, ordinal: 3, instanceType: "local.small",
         podCIDR: Fixtures.cidr("10.244.7.0/24"))
 
@@ -105,7 +105,7 @@ import Testing
                 return record(request.name)
             }
         }
-        let new = MachineDesign(
+        let new = DesiredMachine(
             name: "demo-\(machine.pool)-a-2", pool: machine.pool, zone: "local-a", role: role, ordinal: 2, instanceType: "local.small",
             podCIDR: Fixtures.cidr("10.244.7.0/24"))
         _ = try await driver(cloud).perform(Sample.step(.machine, new.name, .cloud(.createMachine(design: new))), in: harness.context)
@@ -147,8 +147,8 @@ import Testing
 
     /// A kill between two intents must not leave a gap in the ordinals, because the next run continues from the highest one.
     @Test func lowerOrdinalsAreRecordedFirst() async throws {
-        let designs = [3, 4, 5].map { ordinal in
-            MachineDesign(
+        let desiredMachines = [3, 4, 5].map { ordinal in
+            DesiredMachine(
                 name: "demo-nodes-a-\(ordinal)", pool: "nodes", zone: "local-a", role: .worker, ordinal: ordinal,
                 instanceType: "local.small", podCIDR: Fixtures.cidr("10.244.\(ordinal).0/24"))
         }
@@ -159,13 +159,13 @@ import Testing
         }
         let driver = CloudDriver(
             cloud: cloud, secretsCache: try Sample.secretsCache(), assets: { _, _ in FakeAssets(versions: [Fixtures.version]) },
-            store: "file:///srv/slipway", machines: designs)
+            store: "file:///srv/slipway", machines: desiredMachines)
         for index in [1, 2, 0] {
-            let design = designs[index]
+            let design = desiredMachines[index]
             _ = try await driver.perform(Sample.step(.machine, design.name, .cloud(.createMachine(design: design))), in: harness.context)
         }
         #expect(
-            harness.log.all("record machineIntended") == designs.map { "record machineIntended \($0.name)" }, "each once, in order")
+            harness.log.all("record machineIntended") == desiredMachines.map { "record machineIntended \($0.name)" }, "each once, in order")
         #expect(harness.state.machines.values.allSatisfy { $0.providerID != nil })
     }
 
@@ -185,7 +185,7 @@ import Testing
         try await withThrowingTaskGroup(of: Void.self) { group in
             for ordinal in 1...12 {
                 group.addTask {
-                    let design = MachineDesign(
+                    let design = DesiredMachine(
                         name: "demo-nodes-a-\(ordinal)", pool: "nodes", zone: "local-a", role: .worker, ordinal: ordinal,
                         instanceType: "local.small", podCIDR: Fixtures.cidr("10.244.\(ordinal).0/24"))
                     _ = try await driver.perform(

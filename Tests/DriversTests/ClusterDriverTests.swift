@@ -9,7 +9,7 @@ import Testing
 @testable import Drivers
 
 @Suite struct ClusterDriverTests {
-    private static let design = NodeDesign(
+    private static let design = DesiredNode(
         podCIDR: Fixtures.machine(.worker).podCIDR, labels: ["slipway.dev/pool": "nodes"],
         taints: [Taint(key: "dedicated", value: "gpu", effect: .noSchedule)])
     private let step = Sample.step(.node, Sample.worker, .cluster(.admitNode(design: design)))
@@ -36,7 +36,7 @@ import Testing
 
     private static func registered(providerID: String? = Fixtures.machine(.worker).providerID, ready: String = "True") -> NodeObservation {
         NodeObservation(
-            name: Sample.worker, providerID: providerID, taints: [NodeDesign.startupTaint],
+            name: Sample.worker, providerID: providerID, taints: [DesiredNode.startupTaint],
             conditions: [.init(type: "Ready", status: ready, message: "container runtime network not ready")], resourceVersion: "7")
     }
 
@@ -106,7 +106,7 @@ import Testing
         let seen = states.withLock { $0 }
         #expect(seen.count == 2)
         #expect(seen[0].podCIDR == "10.244.21.0/24" && seen[0].labels == ["slipway.dev/pool": "nodes"])
-        #expect(Set(seen[0].taints) == [NodeDesign.startupTaint, ClusterDriverTests.design.taints[0]])
+        #expect(Set(seen[0].taints) == [DesiredNode.startupTaint, ClusterDriverTests.design.taints[0]])
         #expect(seen[1].taints == ClusterDriverTests.design.taints)
         let calls = scene.harness.log.all.filter { $0 != "api.nodes" }
         #expect(
@@ -141,7 +141,7 @@ import Testing
         } catch let error as SlipwayError {
             #expect(error.cause == "nothing at 10.244.21.1 answered within 60.0 seconds")
         }
-        #expect(scene.nodes.all.withLock { $0[0].taints.contains(NodeDesign.startupTaint) } == !isOpened)
+        #expect(scene.nodes.all.withLock { $0[0].taints.contains(DesiredNode.startupTaint) } == !isOpened)
     }
 
     @Test func startupTaintIsRemovedAfterNotReadyTaint() async throws {
@@ -168,7 +168,7 @@ import Testing
         let scene = Scene([ClusterDriverTests.registered()])
         let nodes = scene.nodes
         let driver = try scene.driver(problems: { _ in
-            nodes.worker?.taints.contains(NodeDesign.startupTaint) == true ? ["the startup taint is there"] : []
+            nodes.worker?.taints.contains(DesiredNode.startupTaint) == true ? ["the startup taint is there"] : []
         })
         _ = try await driver.perform(Sample.step(.node, Sample.worker, .cluster(.validateNode)), in: scene.harness.context)
         #expect(scene.nodes.worker?.taints == [])
@@ -249,7 +249,7 @@ import Testing
                     // The controller manager adds its own taint in the meantime.
                     nodes.all.withLock { nodes in
                         nodes[0].resourceVersion = "\((Int(nodes[0].resourceVersion ?? "") ?? 0) + 1)"
-                        nodes[0].taints = [NodeDesign.startupTaint, Taint(key: "node.kubernetes.io/not-ready", effect: .noExecute)]
+                        nodes[0].taints = [DesiredNode.startupTaint, Taint(key: "node.kubernetes.io/not-ready", effect: .noExecute)]
                     }
                 }
                 return try nodes.patch(name, patch)
@@ -275,7 +275,7 @@ import Testing
         let scene = Scene([ClusterDriverTests.registered()])
         scene.hosts.on("ping -c 1", status: 1)
         try await expectError(.failed) { _ = try await scene.driver().perform(step, in: scene.harness.context) }
-        #expect(scene.nodes.worker?.taints.contains(NodeDesign.startupTaint) == true)
+        #expect(scene.nodes.worker?.taints.contains(DesiredNode.startupTaint) == true)
     }
 
     @Test func notReadyErrorIncludesKubeletLog() async throws {
@@ -283,7 +283,7 @@ import Testing
         scene.hosts.on("journalctl", says: "cni plugin not initialized\n")
         let error = try await expectError(.failed) { _ = try await scene.driver().perform(step, in: scene.harness.context) }
         #expect(error.log == ["cni plugin not initialized"] && error.doing.contains("ready"))
-        #expect(scene.nodes.worker?.taints.contains(NodeDesign.startupTaint) == true)
+        #expect(scene.nodes.worker?.taints.contains(DesiredNode.startupTaint) == true)
     }
 
     @Test func customLabelsAndTaintsCarryOverWithoutBecomingManaged() throws {
@@ -291,10 +291,10 @@ import Testing
         let kept = NodeMarks(
             labels: ["disk": "ssd", "tier": "old"],
             taints: [Taint(key: "dedicated", value: "db", effect: .noSchedule), Taint(key: "gpu", effect: .noExecute)])
-        let design = NodeDesign(podCIDR: Fixtures.podCIDR, labels: ["tier": "new"], taints: [own], kept: kept)
+        let design = DesiredNode(podCIDR: Fixtures.podCIDR, labels: ["tier": "new"], taints: [own], kept: kept)
         let patch = try #require(NodePatch.design(design, on: NodeObservation(name: "a", podCIDR: "\(Fixtures.podCIDR)")))
         #expect(patch["metadata"]?["labels"] == ["tier": "new", "disk": "ssd"], "the spec takes precedence")
-        #expect(patch["metadata"]?["annotations"]?[NodeDesign.labelsAnnotation] == "tier")
+        #expect(patch["metadata"]?["annotations"]?[DesiredNode.labelsAnnotation] == "tier")
         #expect(
             patch["spec"]?["taints"] == [
                 ["key": "dedicated", "value": "web", "effect": "NoSchedule"], ["key": "gpu", "effect": "NoExecute"],
@@ -376,7 +376,7 @@ import Testing
 }
 
 @Suite struct NodePatchTests {
-    private let design = NodeDesign(
+    private let design = DesiredNode(
         podCIDR: Fixtures.cidr("10.244.3.0/24"), labels: ["a": "1", "b": "2"], taints: [Taint(key: "k", value: "v", effect: .noExecute)])
 
     @Test func onlyDifferencesArePatched() {
@@ -407,7 +407,7 @@ import Testing
 
     /// Labels and taints that were removed from the spec are removed from the node, unless Slipway didn't set them.
     @Test func staleManagedLabelsAndTaintsAreRemoved() {
-        let old = NodeDesign(
+        let old = DesiredNode(
             podCIDR: design.podCIDR, labels: ["a": "1", "b": "2", "old": "x"],
             taints: design.taints + [Taint(key: "old", effect: .noSchedule)])
         let theirs = Taint(key: "theirs", effect: .noSchedule)
@@ -428,11 +428,11 @@ import Testing
     /// If the API server was down, the plan can't see what a roll left behind. An admitted node must accept pods anyway.
     @Test func admissionRemovesCordonAndTaintLeftByARoll() {
         let node = NodeObservation(
-            name: "n", annotations: [NodeDesign.cordonAnnotation: "run"], taints: [NodeDesign.startupTaint, NodeDesign.leavingTaint],
+            name: "n", annotations: [DesiredNode.cordonAnnotation: "run"], taints: [DesiredNode.startupTaint, DesiredNode.leavingTaint],
             unschedulable: true, resourceVersion: "5")
         #expect(
             NodePatch.open(node) == [
-                "metadata": ["annotations": [NodeDesign.cordonAnnotation: .null], "resourceVersion": "5"],
+                "metadata": ["annotations": [DesiredNode.cordonAnnotation: .null], "resourceVersion": "5"],
                 "spec": ["unschedulable": false, "taints": []],
             ])
         var theirs = node
@@ -443,7 +443,7 @@ import Testing
 
     /// Load balancers route to cordoned nodes too.
     @Test func releasedNodeRejoinsLoadBalancers() {
-        let label = NodeDesign.unbalancedLabel
+        let label = DesiredNode.unbalancedLabel
         var node = NodeObservation(name: "n", unschedulable: true, resourceVersion: "5")
         #expect(
             NodePatch.cordoned(node, run: "r", isUnbalanced: true) == [
@@ -460,7 +460,7 @@ import Testing
     @Test func foreignTaintsAreKept() {
         let theirs = Taint(key: "theirs", effect: .preferNoSchedule)
         let node = NodeObservation(
-            name: "n", podCIDR: "10.244.3.0/24", labels: design.labels, taints: [theirs, NodeDesign.startupTaint], resourceVersion: "5")
+            name: "n", podCIDR: "10.244.3.0/24", labels: design.labels, taints: [theirs, DesiredNode.startupTaint], resourceVersion: "5")
         #expect(NodePatch.design(design, on: node)?["spec"]?["taints"]?.elements.count == 3)
         #expect(
             NodePatch.open(node) == [

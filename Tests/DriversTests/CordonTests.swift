@@ -63,7 +63,7 @@ import Testing
             switch absence {
             case .notReady: node.conditions = [.init(type: "Ready", status: "Unknown")]
             case .cordoned: node.unschedulable = true
-            case .starting: node.taints = [NodeDesign.startupTaint]
+            case .starting: node.taints = [DesiredNode.startupTaint]
             }
         }
         let driver = try makeDriver()

@@ -41,7 +41,7 @@ private final class Site: Sendable {
         HostsCloud(try #require(HostInventory(cluster.spec)), logins: HostLogins(ssh: hosts, person: Sample.person())) { _ in }
     }
 
-    func claim(_ design: MachineDesign, in cloud: HostsCloud) async throws {
+    func claim(_ design: DesiredMachine, in cloud: HostsCloud) async throws {
         let request = MachineRequest(
             cluster: Sample.identity, design: design, token: "token", tags: [:], hostKey: Secret("unused"), authorizedKeys: [],
             toolsCheck: nil)
@@ -226,9 +226,9 @@ extension HostsCloud {
     @Test func peerTableIsSentOncePerHostForManyRoutes() async throws {
         let site = Site(Sample.cluster(workers: Array(2...200)))
         let cloud = try site.cloud()
-        let designs = (1...200).map { Sample.design($0, $0 == 1 ? .controlPlane : .worker) }
-        for design in designs { try await site.claim(design, in: cloud) }
-        _ = try await designs.concurrentMap { try await cloud.setRoute(Sample.identity, podCIDR: $0.podCIDR, machine: $0.name) }
+        let desiredMachines = (1...200).map { Sample.design($0, $0 == 1 ? .controlPlane : .worker) }
+        for design in desiredMachines { try await site.claim(design, in: cloud) }
+        _ = try await desiredMachines.concurrentMap { try await cloud.setRoute(Sample.identity, podCIDR: $0.podCIDR, machine: $0.name) }
         let all = (1...200).map { Sample.address($0) }
         #expect(site.hosts.addressesThatRan(.table) == all)
         let seen = try await site.cloud().observe(Sample.identity)

@@ -25,9 +25,9 @@ enum Sample {
         return cluster
     }
 
-    static func design(_ number: Int, _ role: MachineRole) -> MachineDesign {
+    static func design(_ number: Int, _ role: MachineRole) -> DesiredMachine {
         let pool = role == .controlPlane ? MachineRole.controlPlanePool : "nodes"
-        var design = MachineDesign(
+        var design = DesiredMachine(
             name: "demo-\(pool)-a-\(number)", pool: pool, zone: "a", role: role, ordinal: number, instanceType: "host",
             podCIDR: Fixtures.cidr("10.244.\(number).0/24"))
         design.host = host(number)

@@ -55,7 +55,7 @@ import Testing
             NodeObservation(name: "demo-nodes-a-8", conditions: ready, kubeletVersion: "v1.19.7"),
             NodeObservation(name: "demo-nodes-a-9", unschedulable: true, conditions: ready),
             NodeObservation(name: "demo-nodes-a-10", unschedulable: true),
-            NodeObservation(name: "demo-nodes-a-11", taints: [NodeDesign.startupTaint], conditions: ready),
+            NodeObservation(name: "demo-nodes-a-11", taints: [DesiredNode.startupTaint], conditions: ready),
         ]
         let leases: JSONValue = [
             "items": [

@@ -100,8 +100,8 @@ import Testing
     }
 
     private func isMarked(_ node: NodeObservation) -> Bool {
-        node.unschedulable || node.annotations[NodeDesign.cordonAnnotation] != nil
-            || node.taints.contains { [NodeDesign.leavingTaint, NodeDesign.startupTaint].contains($0) }
+        node.unschedulable || node.annotations[DesiredNode.cordonAnnotation] != nil
+            || node.taints.contains { [DesiredNode.leavingTaint, DesiredNode.startupTaint].contains($0) }
     }
 
     private static func podRange(of machine: String, in world: SimulatedWorld) -> String? {
@@ -395,7 +395,7 @@ import Testing
                     #expect(failure.report.errors.first?.cause == "the machine stopped before Slipway could log in")
                 }
                 #expect(harness.clock.now.timeIntervalSince(start) < 60)
-                #expect(try await network(harness).nodes.count { !$0.unschedulable && !$0.taints.contains(NodeDesign.leavingTaint) } == 5)
+                #expect(try await network(harness).nodes.count { !$0.unschedulable && !$0.taints.contains(DesiredNode.leavingTaint) } == 5)
                 #expect(try await harness.state().machines[new] != nil || (removes && isSecond))
             }
             if removes { #expect(try await harness.state().machines[new] == nil && harness.world.with { $0.machines[new] } == nil) }

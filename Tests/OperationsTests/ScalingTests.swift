@@ -39,8 +39,8 @@ import Testing
 
     /// Returns the workers' host numbers, oldest worker first.
     private func taken(_ harness: Harness) async throws -> [Int] {
-        let designs: [MachineDesign] = try await harness.state().machines.values.map(\.design)
-        let workers = designs.filter { $0.role == .worker }.sorted { $0.ordinal < $1.ordinal }
+        let desiredMachines: [DesiredMachine] = try await harness.state().machines.values.map(\.design)
+        let workers = desiredMachines.filter { $0.role == .worker }.sorted { $0.ordinal < $1.ordinal }
         return workers.compactMap(\.host).map { Int($0.address.rawValue & 255) }
     }
 
@@ -130,7 +130,7 @@ import Testing
             var spec = Self.spec()
             spec.spec.pools[0].zones = ["local-a", "local-b"]
             harness.world.with { $0.machines[Harness.worker] = nil }
-            let new: [MachineDesign] = try await harness.update(spec, yes: false).plan.newMachines
+            let new: [DesiredMachine] = try await harness.update(spec, yes: false).plan.newMachines
             #expect(new.count == 1 && new.first?.zone == "local-b" && new.first?.replaces == Harness.worker)
         }
     }

@@ -34,7 +34,7 @@ import Testing
     private func withCopies(padding: Int = 0, _ body: (Harness, OperationContext, _ ids: [String]) async throws -> Void) async throws {
         try await Self.made.copy(movesTags: true) { harness in
             let state = try await harness.state()
-            let permission = try #require(AWSNetworkDesign(state.desired.spec).permitted.last)
+            let permission = try #require(DesiredAWSNetwork(state.desired.spec).permitted.last)
             let policy = try RolePermissions.document(for: permission, cluster: state.identity, region: "us-east-1")
             let script = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("instance.py").path
             let process = try await ServerProcess.started(

@@ -53,8 +53,8 @@ import Testing
 
     /// Returns the workers' host numbers, oldest worker first.
     private func taken(_ harness: Harness) async throws -> [Int] {
-        let designs: [MachineDesign] = try await harness.state().machines.values.map(\.design)
-        let workers = designs.filter { $0.role == .worker }.sorted { $0.name < $1.name }
+        let desiredMachines: [DesiredMachine] = try await harness.state().machines.values.map(\.design)
+        let workers = desiredMachines.filter { $0.role == .worker }.sorted { $0.name < $1.name }
         return workers.compactMap(\.host).map { Int($0.address.rawValue & 255) }
     }
 

@@ -22,8 +22,8 @@ import Testing
     private static let made = CreatedCluster(spec(1))
 
     private func workers(_ harness: Harness) async throws -> [String] {
-        let designs: [MachineDesign] = try await harness.state().machines.values.map(\.design)
-        return designs.filter { $0.role == .worker }.map { "\($0.name) \($0.instanceType)" }.sorted()
+        let desiredMachines: [DesiredMachine] = try await harness.state().machines.values.map(\.design)
+        return desiredMachines.filter { $0.role == .worker }.map { "\($0.name) \($0.instanceType)" }.sorted()
     }
 
     private func expectAtRest(_ harness: Harness) async throws {

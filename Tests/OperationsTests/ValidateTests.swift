@@ -77,7 +77,7 @@ import Testing
         },
         Damage(testDescription: "the startup taint left", wanted: ["nodes": "taint slipway.dev/starting: NoSchedule -> none"]) {
             harness, uid in
-            harness.world.node(uid, Harness.worker) { $0.taints.append(NodeDesign.startupTaint) }
+            harness.world.node(uid, Harness.worker) { $0.taints.append(DesiredNode.startupTaint) }
         },
         Damage(testDescription: "a label gone", wanted: ["nodes": "label slipway.dev/pool: none -> nodes"]) { harness, uid in
             harness.world.node(uid, Harness.worker) { $0.labels["slipway.dev/pool"] = nil }

@@ -34,20 +34,20 @@ import Testing
         }
         add("cordoned by a roll", settled) { world in
             world.node("demo-nodes-a-1") { node in
-                node.annotations[NodeDesign.cordonAnnotation] = "run"
+                node.annotations[DesiredNode.cordonAnnotation] = "run"
                 node.unschedulable = true
             }
         }
-        add("about to be removed", settled) { $0.node("demo-nodes-a-1") { $0.taints = [NodeDesign.leavingTaint] } }
+        add("about to be removed", settled) { $0.node("demo-nodes-a-1") { $0.taints = [DesiredNode.leavingTaint] } }
         add("stale label", settled) { world in
             world.node("demo-nodes-a-1") { node in
-                node.annotations[NodeDesign.labelsAnnotation] = "old,slipway.dev/pool"
+                node.annotations[DesiredNode.labelsAnnotation] = "old,slipway.dev/pool"
                 node.labels["old"] = "1"
             }
         }
         add("stale taint", settled) { world in
             world.node("demo-nodes-a-1") { node in
-                node.annotations[NodeDesign.taintsAnnotation] = Taint(key: "old", effect: .noSchedule).description
+                node.annotations[DesiredNode.taintsAnnotation] = Taint(key: "old", effect: .noSchedule).description
                 node.taints = [Taint(key: "old", effect: .noSchedule)]
             }
         }

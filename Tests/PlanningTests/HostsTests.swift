@@ -40,7 +40,7 @@ import Testing
         return machines.compactMap { $0.design.host }.map { Int($0.address.rawValue & 255) }
     }
 
-    private func machine(on number: Int, _ world: World) throws -> MachineDesign {
+    private func machine(on number: Int, _ world: World) throws -> DesiredMachine {
         let address = host(number).address
         let found = world.state.machines.values.first { $0.design.host?.address == address }
         return try #require(found).design

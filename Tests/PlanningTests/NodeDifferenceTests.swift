@@ -6,16 +6,16 @@ import Testing
 
 /// A label or taint that was removed from the spec is a difference. One that Slipway didn't set is not.
 @Suite struct NodeDifferenceTests {
-    private let wanted = NodeDesign(podCIDR: Fixtures.cidr("10.244.3.0/24"), labels: ["a": "1"], taints: [])
+    private let wanted = DesiredNode(podCIDR: Fixtures.cidr("10.244.3.0/24"), labels: ["a": "1"], taints: [])
 
-    private func node(labels: [String: String] = ["a": "1"], taints: [Taint] = [], noted: NodeDesign? = nil) -> NodeObservation {
+    private func node(labels: [String: String] = ["a": "1"], taints: [Taint] = [], noted: DesiredNode? = nil) -> NodeObservation {
         NodeObservation(
             name: "n", podCIDR: "10.244.3.0/24", labels: labels, annotations: noted?.annotations ?? [:], taints: taints,
             conditions: [.init(type: "Ready", status: "True")])
     }
 
     @Test func staleManagedLabelIsADifference() {
-        let before = NodeDesign(podCIDR: wanted.podCIDR, labels: ["a": "1", "old": "x"], taints: [])
+        let before = DesiredNode(podCIDR: wanted.podCIDR, labels: ["a": "1", "old": "x"], taints: [])
         let difference = NodeDifference.first(wanted, node(labels: ["a": "1", "old": "x"], noted: before), providerID: nil)
         #expect(difference == Reason("label old", old: "x", new: "none"))
         #expect(NodeDifference.first(wanted, node(labels: ["a": "1", "old": "x"], noted: wanted), providerID: nil) == nil)
@@ -24,7 +24,7 @@ import Testing
 
     @Test func staleManagedTaintIsADifference() {
         let taint = Taint(key: "dedicated", value: "gpu", effect: .noSchedule)
-        let before = NodeDesign(podCIDR: wanted.podCIDR, labels: ["a": "1"], taints: [taint])
+        let before = DesiredNode(podCIDR: wanted.podCIDR, labels: ["a": "1"], taints: [taint])
         #expect(
             NodeDifference.first(wanted, node(taints: [taint], noted: before), providerID: nil)
                 == Reason("taint dedicated", old: "NoSchedule", new: "none"))

@@ -73,7 +73,7 @@ import Testing
         var world = try converged()
         let gone = "demo-nodes-a-9"
         world.state.apply(.restoring(RestoreNote(id: "id", backup: "copy")))
-        world.observation.cluster.nodes.append(NodeObservation(name: gone, annotations: [NodeDesign.labelsAnnotation: "pool"]))
+        world.observation.cluster.nodes.append(NodeObservation(name: gone, annotations: [DesiredNode.labelsAnnotation: "pool"]))
         var blind = world
         blind.observation.cluster = ClusterObservation(api: APIHealth(status: .unreachable))
         #expect(try Planner.converge(blind.input, intent: intent).isDeferred)
@@ -86,7 +86,7 @@ import Testing
         var world = try converged()
         let (there, gone) = ("demo-nodes-a-8", "demo-nodes-a-9")
         for name in [there, gone] {
-            world.observation.cluster.nodes.append(NodeObservation(name: name, annotations: [NodeDesign.labelsAnnotation: "pool"]))
+            world.observation.cluster.nodes.append(NodeObservation(name: name, annotations: [DesiredNode.labelsAnnotation: "pool"]))
         }
         world.observation.cloud.machines.append(
             MachineRecord(

@@ -21,9 +21,9 @@ struct World {
         state = ClusterState(lineage: "lineage", uid: "0011aabb", desired: desired)
     }
 
-    static let content = ContentDesign(
+    static let content = DesiredContent(
         specDigest: { "digest-of-\($0.name)" },
-        node: { design in NodeDesign(podCIDR: design.podCIDR, labels: ["slipway.dev/pool": design.pool], taints: []) },
+        node: { design in DesiredNode(podCIDR: design.podCIDR, labels: ["slipway.dev/pool": design.pool], taints: []) },
         manifestsDigest: "manifests", recoveryDigest: "kit")
 
     var input: PlanningInput {
@@ -130,17 +130,17 @@ struct World {
             observation.cloud.machines[index].status = .stopped
             disks[name] = observation.hosts[name]?.facts
             observation.hosts[name] = nil
-        case .cluster(.taintNode): node(name) { $0.taints.append(NodeDesign.leavingTaint) }
+        case .cluster(.taintNode): node(name) { $0.taints.append(DesiredNode.leavingTaint) }
         case .cluster(.cordonNode):
             node(name) { node in
                 node.unschedulable = true
-                node.annotations[NodeDesign.cordonAnnotation] = "run"
+                node.annotations[DesiredNode.cordonAnnotation] = "run"
             }
         case .cluster(.uncordonNode):
             node(name) { node in
                 node.unschedulable = false
-                node.annotations[NodeDesign.cordonAnnotation] = nil
-                node.taints.removeAll { $0 == NodeDesign.leavingTaint }
+                node.annotations[DesiredNode.cordonAnnotation] = nil
+                node.taints.removeAll { $0 == DesiredNode.leavingTaint }
             }
         case .cloud(.resizeMachine(let instanceType)):
             state.apply(.machineResized(name: name, instanceType: instanceType))
@@ -157,7 +157,7 @@ struct World {
         change(&observation.cluster.nodes[index])
     }
 
-    private mutating func create(_ design: MachineDesign) {
+    private mutating func create(_ design: DesiredMachine) {
         let address = Fixtures.cidr("100.96.8.0/24").address(at: 11 + observation.cloud.machines.count) ?? Fixtures.address("100.96.8.250")
         let entry = MachineEntry(
             design, make: desired.spec.cloud.settings.make, token: "token")

@@ -146,7 +146,7 @@ import Testing
                     Address(.manifests, "demo"), .cluster(.applyManifests(digest: "ffff")),
                     reason: Reason("roles and bindings", old: "0123456789ab", new: "ba9876543210")),
                 Step(
-                    Address(.node, name), .cluster(.admitNode(design: NodeDesign(podCIDR: Fixtures.podCIDR, labels: [:], taints: []))),
+                    Address(.node, name), .cluster(.admitNode(design: DesiredNode(podCIDR: Fixtures.podCIDR, labels: [:], taints: []))),
                     reason: Reason("label slipway.dev/pool", old: "none", new: "nodes")),
                 Step(Address(.node, "demo-nodes-a-9"), .cluster(.deleteNode), reason: Reason("node", old: "without a machine")),
                 Step(
@@ -181,7 +181,7 @@ import Testing
 
     @Test func spotInstancesAreLabeled() {
         let machine = Fixtures.machine(.worker)
-        var design = MachineDesign(
+        var design = DesiredMachine(
             name: machine.name, pool: machine.pool, zone: machine.zone, role: machine.role, ordinal: 1, instanceType: "t3.medium",
             podCIDR: machine.podCIDR)
         func text() -> String {
@@ -196,7 +196,7 @@ import Testing
     /// Every action needs a description, a symbol and a section, and must not show its name from the code.
     @Test func everyActionHasADescription() {
         let machine = Fixtures.machine(.worker)
-        let design = MachineDesign(
+        let design = DesiredMachine(
             name: machine.name, pool: machine.pool, zone: machine.zone, role: machine.role, ordinal: 1, instanceType: "local.small",
             podCIDR: machine.podCIDR)
         let actions: [Action] = [
@@ -213,7 +213,7 @@ import Testing
             .etcd(.formEtcd(token: "t", members: ["m"])), .etcd(.joinEtcd),
             .etcd(.leaveEtcd), .etcd(.handOverEtcd), .etcd(.restoreEtcd(backup: "b", machine: "m", members: ["m"])), .cluster(.waitForAPI),
             .cluster(.applyManifests(digest: "f")), .cluster(.applyAddon(digest: "f")), .cluster(.removeAddon),
-            .cluster(.admitNode(design: NodeDesign(podCIDR: machine.podCIDR, labels: [:], taints: []))), .cluster(.deleteNode),
+            .cluster(.admitNode(design: DesiredNode(podCIDR: machine.podCIDR, labels: [:], taints: []))), .cluster(.deleteNode),
             .cloud(.publishIssuer(url: "https://a.example.com")), .record(.useIssuer(url: "https://a.example.com")),
             .cloud(.withdrawIssuers(providers: ["https://a.example.com"], stores: ["s3://tokens"])),
             .record(.ensureSecrets), .record(.markEtcd(mark: .initialised(token: "t"))), .record(.markDeleting), .record(.forgetCluster),

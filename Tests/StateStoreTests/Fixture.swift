@@ -93,7 +93,7 @@ enum Sample {
     static func machine(_ ordinal: Int, pool: String = "nodes") throws -> MachineEntry {
         let range = try #require(cidr("10.0.0.0/8").subrange(prefix: 24, at: ordinal))
         return MachineEntry(
-            MachineDesign(
+            DesiredMachine(
                 name: "demo-\(pool)-a-\(ordinal)", pool: pool, zone: "local-a", role: .worker, ordinal: ordinal,
                 instanceType: "local.small", podCIDR: range), token: "token-\(ordinal)")
     }

@@ -15,13 +15,13 @@ public struct CloudDriver: Driver {
     /// The machines that this run will create.
     private let unintended: UnintendedMachines
     /// The replacement machines that this run will create, keyed by the machine they replace.
-    private let successors: [String: MachineDesign]
+    private let successors: [String: DesiredMachine]
     private let intents = SerialQueue()
 
     public init(
         cloud: any Cloud, secretsCache: SecretsCache, assets: @escaping @Sendable (String, Architecture) throws -> any AssetSource,
         store: String,
-        storeID: String? = nil, machines: [MachineDesign] = []
+        storeID: String? = nil, machines: [DesiredMachine] = []
     ) {
         self.cloud = cloud
         self.secretsCache = secretsCache
@@ -104,7 +104,7 @@ public struct CloudDriver: Driver {
         return .changed
     }
 
-    func createMachine(_ design: MachineDesign, cluster: ClusterIdentity, context: StepContext) async throws -> StepOutcome {
+    func createMachine(_ design: DesiredMachine, cluster: ClusterIdentity, context: StepContext) async throws -> StepOutcome {
         let secrets = try await secretsCache.secrets()
         let hostKey = secrets.hostKey(for: design.name)
         let spec = await context.state().desired.spec
@@ -179,7 +179,7 @@ public struct CloudDriver: Driver {
     }
 
     private func binaries(
-        for design: MachineDesign, _ spec: ClusterSpec
+        for design: DesiredMachine, _ spec: ClusterSpec
     ) async throws -> (files: [String: AssetFile], notes: [String: String]) {
         // Only a local disk can be populated before the first boot. Other machines download their binaries or receive them later.
         guard cloud.provider.traits.sharesHost else { return ([:], [:]) }
@@ -191,7 +191,7 @@ public struct CloudDriver: Driver {
         return (files, [NodePaths.binariesVersion: binaries.note])
     }
 
-    private func entry(_ design: MachineDesign, _ make: MachineMake?, cluster: ClusterIdentity, hostKey: String) -> MachineEntry {
+    private func entry(_ design: DesiredMachine, _ make: MachineMake?, cluster: ClusterIdentity, hostKey: String) -> MachineEntry {
         var entry = MachineEntry(
             design, make: make, token: cluster.token(of: design.name), hostKeyFingerprint: design.host == nil ? hostKey : nil)
         if design.role.isOfNodes { entry.isNew = true }
@@ -211,13 +211,13 @@ public struct CloudDriver: Driver {
 
 /// The planned machines that aren't in the state yet.
 private actor UnintendedMachines {
-    private var byPool: [String: ArraySlice<MachineDesign>]
+    private var byPool: [String: ArraySlice<DesiredMachine>]
 
-    init(_ machines: [MachineDesign]) {
+    init(_ machines: [DesiredMachine]) {
         byPool = Dictionary(grouping: machines, by: \.pool).mapValues { $0.sorted { $0.ordinal < $1.ordinal }[...] }
     }
 
-    func of(_ pool: String, below ordinal: Int, state: ClusterState) -> [MachineDesign] {
+    func of(_ pool: String, below ordinal: Int, state: ClusterState) -> [DesiredMachine] {
         byPool[pool] = byPool[pool]?.drop { state.machines[$0.name] != nil }
         return byPool[pool]?.prefix { $0.ordinal < ordinal }.filter { state.machines[$0.name] == nil } ?? []
     }

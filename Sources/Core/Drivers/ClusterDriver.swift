@@ -60,7 +60,7 @@ public struct ClusterDriver: Driver {
         case .admitNode(var design):
             // The plan couldn't know which of the pool's instance types would have capacity.
             if let machine = state.machines[step.address.name]?.design, machine.market == .spot {
-                design.labels[NodeDesigns.instanceTypeLabel] = machine.instanceType
+                design.labels[DesiredNodes.instanceTypeLabel] = machine.instanceType
             }
             return try await admit(step.address.name, design, cluster: cluster, context: context)
         case .deleteNode:
@@ -97,7 +97,7 @@ public struct ClusterDriver: Driver {
     // MARK: Admission
 
     private func admit(
-        _ name: String, _ design: NodeDesign, cluster: any ClusterAccess, context: StepContext
+        _ name: String, _ design: DesiredNode, cluster: any ClusterAccess, context: StepContext
     ) async throws -> StepOutcome {
         let state = await context.state()
         let wasAdmitted = try await find(name, cluster).map { isAdmitted($0, design) } ?? false
@@ -189,7 +189,7 @@ public struct ClusterDriver: Driver {
         try await cluster.node(name)
     }
 
-    private func isAdmitted(_ node: NodeObservation, _ design: NodeDesign) -> Bool {
+    private func isAdmitted(_ node: NodeObservation, _ design: DesiredNode) -> Bool {
         NodePatch.design(design, on: node) == nil && NodePatch.open(node) == nil
     }
 

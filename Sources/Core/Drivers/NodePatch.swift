@@ -2,7 +2,7 @@ import ClusterModel
 
 /// Strategic merge patches for nodes. Each function returns nil if there is nothing to change.
 enum NodePatch {
-    static func design(_ design: NodeDesign, on node: NodeObservation) -> JSONValue? {
+    static func design(_ design: DesiredNode, on node: NodeObservation) -> JSONValue? {
         var metadata: [String: JSONValue] = [:]
         var spec: [String: JSONValue] = [:]
         var labels = design.labels.filter { node.labels[$0.key] != $0.value }.mapValues { JSONValue.string($0) }
@@ -29,7 +29,7 @@ enum NodePatch {
     }
 
     /// Opens the node to pods by removing the startup taint and anything left by an interrupted rolling update.
-    static func open(_ node: NodeObservation) -> JSONValue? { freed(node, of: [NodeDesign.startupTaint, NodeDesign.leavingTaint]) }
+    static func open(_ node: NodeObservation) -> JSONValue? { freed(node, of: [DesiredNode.startupTaint, DesiredNode.leavingTaint]) }
 
     /// - Parameter moved: The annotation value that lists the pods to wait for. It is removed with the taint if the node stays.
     static func leaving(_ node: NodeObservation, moved: String? = nil) -> JSONValue? {
@@ -38,8 +38,8 @@ enum NodePatch {
         if let moved, node.annotations[MovedPods.annotation] != moved {
             metadata["annotations"] = .object([MovedPods.annotation: .string(moved)])
         }
-        if !node.taints.contains(NodeDesign.leavingTaint) {
-            spec["taints"] = taints(node.taints.filter { !$0.isSame(as: NodeDesign.leavingTaint) } + [NodeDesign.leavingTaint])
+        if !node.taints.contains(DesiredNode.leavingTaint) {
+            spec["taints"] = taints(node.taints.filter { !$0.isSame(as: DesiredNode.leavingTaint) } + [DesiredNode.leavingTaint])
         }
         return patch(node, metadata: metadata, spec: spec)
     }
@@ -57,26 +57,26 @@ enum NodePatch {
         var metadata: [String: JSONValue] = [:]
         var spec: [String: JSONValue] = [:]
         if !node.unschedulable {
-            metadata["annotations"] = .object([NodeDesign.cordonAnnotation: .string(run)])
+            metadata["annotations"] = .object([DesiredNode.cordonAnnotation: .string(run)])
             spec["unschedulable"] = true
         }
-        if isUnbalanced, node.labels[NodeDesign.unbalancedLabel] == nil {
-            metadata["labels"] = .object([NodeDesign.unbalancedLabel: .string(NodeDesign.leavingValue)])
+        if isUnbalanced, node.labels[DesiredNode.unbalancedLabel] == nil {
+            metadata["labels"] = .object([DesiredNode.unbalancedLabel: .string(DesiredNode.leavingValue)])
         }
         return patch(node, metadata: metadata, spec: spec)
     }
 
     /// Undoes only the changes that a rolling update made.
-    static func released(_ node: NodeObservation) -> JSONValue? { freed(node, of: [NodeDesign.leavingTaint]) }
+    static func released(_ node: NodeObservation) -> JSONValue? { freed(node, of: [DesiredNode.leavingTaint]) }
 
     /// Removes Slipway's own cordon, the given taints and the load balancer exclusion.
     private static func freed(_ node: NodeObservation, of unwanted: [Taint]) -> JSONValue? {
         var metadata: [String: JSONValue] = [:]
         var spec: [String: JSONValue] = [:]
-        let notes = [NodeDesign.cordonAnnotation, MovedPods.annotation].filter { node.annotations[$0] != nil }
+        let notes = [DesiredNode.cordonAnnotation, MovedPods.annotation].filter { node.annotations[$0] != nil }
         if !notes.isEmpty { metadata["annotations"] = .object(Dictionary(uniqueKeysWithValues: notes.map { ($0, .null) })) }
-        if node.annotations[NodeDesign.cordonAnnotation] != nil { spec["unschedulable"] = false }
-        if node.isUnbalanced { metadata["labels"] = .object([NodeDesign.unbalancedLabel: .null]) }
+        if node.annotations[DesiredNode.cordonAnnotation] != nil { spec["unschedulable"] = false }
+        if node.isUnbalanced { metadata["labels"] = .object([DesiredNode.unbalancedLabel: .null]) }
         let left = node.taints.filter { !unwanted.contains($0) }
         if left.count < node.taints.count { spec["taints"] = taints(left) }
         return patch(node, metadata: metadata, spec: spec)

@@ -31,7 +31,7 @@ extension ClusterSession {
     func checkAssets(for plan: Plan, towards desired: Cluster? = nil) async throws {
         var known = await session.state
         if let desired { known?.apply(.desired(desired)) }
-        var machines: [MachineDesign] = plan.newMachines
+        var machines: [DesiredMachine] = plan.newMachines
         if let known, plan.steps.contains(where: { $0.action.name == .installBinaries }) {
             let hosts = try await lastObservation().hosts
             machines += plan.suppliedMachines(of: known, seen: Set(hosts.filter { $0.value.facts != nil }.keys))
@@ -91,7 +91,7 @@ extension ClusterSession {
 extension Plan {
     /// Returns the existing machines that get binaries: those of another release, or ones that they were observed to lack.
     /// - Parameter seen: the machines that responded. A stopped machine has the step too, but most likely needs nothing.
-    fileprivate func suppliedMachines(of state: ClusterState, seen: Set<String>) -> [MachineDesign] {
+    fileprivate func suppliedMachines(of state: ClusterState, seen: Set<String>) -> [DesiredMachine] {
         steps.compactMap { step in
             guard case .machine(.installBinaries(let version)) = step.action, let entry = state.machines[step.address.name] else {
                 return nil

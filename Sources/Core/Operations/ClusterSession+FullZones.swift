@@ -6,7 +6,7 @@ import StateStore
 actor FullZones {
     private(set) var byPool: [String: Set<String>] = [:]
 
-    func note(_ machines: [MachineDesign]) {
+    func note(_ machines: [DesiredMachine]) {
         for machine in machines { byPool[machine.pool, default: []].insert(machine.zone) }
     }
 }

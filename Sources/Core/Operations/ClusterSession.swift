@@ -125,7 +125,7 @@ struct ClusterSession: Sendable {
     ) async throws -> Plan {
         let version = try await secretsCache.existing()?.versionID
         let state = try await session.known()
-        var content = try ContentDesign(desired: desired, state: state, secretsVersion: version, digests: digests)
+        var content = try DesiredContent(desired: desired, state: state, secretsVersion: version, digests: digests)
         content.issuer = try await issuerFacts(state, desired: desired)
         let full = await fullZones.byPool
         // A pool may be short of machines between two plans of one command. That must not lower its desired size.
@@ -185,7 +185,7 @@ struct ClusterSession: Sendable {
         state.machines = state.machines.droppingWorkers(except: machine)
         // A successor enters the state before its turn if one with a higher ordinal is created first.
         for other in state.machines.controlPlane where other.providerID == nil && other.name != machine { state.machines[other.name] = nil }
-        let content = try ContentDesign(
+        let content = try DesiredContent(
             desired: state.desired, state: state, secretsVersion: try await secretsCache.existing()?.versionID, digests: digests)
         let concerned = Set(state.machines.controlPlane.map(\.name) + [machine])
         let report = Validation.report(

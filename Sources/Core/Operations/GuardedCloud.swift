@@ -29,7 +29,7 @@ struct GuardedCloud: Cloud {
         guard !provider.traits.buildsImageInPreflight else { return try await base.preflight(spec) }
         try await looking { try await base.preflight(spec) }
     }
-    func preflight(_ machines: [MachineDesign], of spec: Cluster) async throws {
+    func preflight(_ machines: [DesiredMachine], of spec: Cluster) async throws {
         try await looking { try await base.preflight(machines, of: spec) }
     }
     func checkRights(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String] {

@@ -25,7 +25,7 @@ extension Inspect {
             return (notes, try await AddonNote.lostObjects(of: notes, in: access))
         }
         let there = notes.digests
-        let wanted = try ContentDesign(desired: state.desired, state: state, secretsVersion: nil).addons
+        let wanted = try DesiredContent(desired: state.desired, state: state, secretsVersion: nil).addons
         let spec = state.desired.spec
         let version = state.heldVersion ?? spec.kubernetesVersion
         let known = Addon.all(on: spec.cloud.provider, with: spec.kubernetesVersion).map(\.name)

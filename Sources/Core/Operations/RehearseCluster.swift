@@ -38,7 +38,7 @@ public struct RehearseCluster: Sendable {
             var desired = (spec ?? state.desired).resolved(as: state.desired)
             desired.spec.kubernetesVersion = try await version(desired)
             let version = try await SecretsCache(load: { secrets }, save: { _ in }).existing()?.versionID
-            let content = try ContentDesign(desired: desired, state: state, secretsVersion: version)
+            let content = try DesiredContent(desired: desired, state: state, secretsVersion: version)
             plan = try Planner.converge(
                 PlanningInput(
                     desired: desired, state: state, observation: observation, hasSecrets: secrets != nil, content: content,

@@ -50,7 +50,7 @@ public struct ValidateCluster: Sendable {
             if rules.hasNetworkFault { observation.cluster.names = nil }
             let desired = (spec ?? state.desired).resolved(as: state.desired)
             let known = try await clients.secretsCache.existing()
-            let content = try ContentDesign(
+            let content = try DesiredContent(
                 desired: desired, state: state, secretsVersion: known?.versionID, digests: context.digests)
             var report = Validation.report(
                 desired: desired, state: state, observation: observation, content: content, now: context.run.now()

@@ -6,7 +6,7 @@ struct Audit {
     private let state: ClusterState
     private let permissions: Permissions
     private let deleted: Set<String>
-    private let created: [MachineDesign]
+    private let created: [DesiredMachine]
     private let running: Set<String>
     /// Running machines whose nodes are ready and admitted.
     private let serving: Set<String>
@@ -93,7 +93,7 @@ struct Audit {
         let pools = Dictionary(grouping: state.machines.values.map(\.design) + created, by: \.pool)
         return state.desired.spec.pools.compactMap { pool in
             let members = pools[pool.name] ?? []
-            func hasNewSize(_ machine: MachineDesign) -> Bool { pool.instanceTypes.contains(machine.instanceType) }
+            func hasNewSize(_ machine: DesiredMachine) -> Bool { pool.instanceTypes.contains(machine.instanceType) }
             let removed = members.count { deleted.contains($0.name) && serving.contains($0.name) && !hasNewSize($0) }
             let successors = members.count { $0.replaces.map { state.machines[$0] != nil } == true }
             let ending = members.count { !deleted.contains($0.name) && (hasNewSize($0) || resized.contains($0.name)) }

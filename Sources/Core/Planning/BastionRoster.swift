@@ -6,13 +6,13 @@ struct BastionRoster: Equatable {
     /// The existing bastions that stay for now, including the old one of a swap.
     private(set) var kept: [MachineSituation] = []
     /// The bastions to create.
-    private(set) var added: [MachineDesign] = []
+    private(set) var added: [DesiredMachine] = []
     /// The bastions to delete, with the reason: lost ones, or all of them if the spec asks for none.
     private(set) var leaving: [(entry: MachineEntry, reason: Reason)] = []
     /// A bastion whose replacement exists or is intended. It is deleted last, because logins use the older bastion.
     private(set) var replaced: (entry: MachineEntry, reason: Reason)?
     /// A bastion that is deleted once its replacement is up.
-    private(set) var swap: (old: MachineEntry, reason: Reason, new: MachineDesign)?
+    private(set) var swap: (old: MachineEntry, reason: Reason, new: DesiredMachine)?
     /// Whether nodes are running but no working bastion leads to them. If so, only the bastion is planned, and the rest follows once the
     /// nodes can be inspected.
     private(set) var comesFirst = false
@@ -123,7 +123,7 @@ extension Converge {
         removeMachine(swap.old, after: others + [ready], reason: swap.reason)
     }
 
-    private mutating func bringUp(_ design: MachineDesign, after: [String]) -> String {
+    private mutating func bringUp(_ design: DesiredMachine, after: [String]) -> String {
         let created = builder.add(
             Address(.machine, design.name), .cloud(.createMachine(design: design)), after: after,
             reason: Reason("bastion", new: design.instanceType))

@@ -13,7 +13,7 @@ extension Converge {
 
     /// Adds steps for add-ons that are missing, outdated or incomplete, and returns their IDs.
     @discardableResult
-    mutating func planAddons(_ addons: [AddonDesign], after: [String]) -> [String] {
+    mutating func planAddons(_ addons: [DesiredAddon], after: [String]) -> [String] {
         let there = input.observation.cluster.addons ?? [:]
         let lost = input.observation.cluster.lostObjects ?? [:]
         let waiting = addons.filter { there[$0.name] != $0.digest || lost[$0.name] != nil }

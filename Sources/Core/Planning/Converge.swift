@@ -219,7 +219,7 @@ struct Converge {
         } else {
             started = start(NodeService.node, part: "node", on: machine, after: before) != nil
         }
-        let wanted = input.nodeDesign(of: design)
+        let wanted = input.desiredNode(of: design)
         let node = input.seen.nodes[design.name]
         guard
             let problem = node.map({ NodeDifference.first(wanted, $0, providerID: machine.entry?.providerID) })
@@ -233,7 +233,7 @@ struct Converge {
         admit(design, wanted, after: before, reason: problem)
     }
 
-    mutating func admit(_ design: MachineDesign, _ wanted: NodeDesign, after: [String], reason: Reason) {
+    mutating func admit(_ design: DesiredMachine, _ wanted: DesiredNode, after: [String], reason: Reason) {
         builder.add(
             Address(.node, design.name), .cluster(.admitNode(design: wanted)), after: after + (prepared[design.name] ?? []), reason: reason)
     }

@@ -2,14 +2,14 @@ import ClusterModel
 
 /// The machines that the cluster should have, except for control plane replacements, which are created one at a time.
 struct Fleet: Equatable {
-    var machines: [MachineDesign]
+    var machines: [DesiredMachine]
     /// The changes to each worker pool, including pools that are being removed.
     var rosters: [PoolRoster]
     var controlPlaneRoster: ControlPlaneRoster
     var bastions: BastionRoster
 
-    var controlPlane: [MachineDesign] { machines.filter { $0.role == .controlPlane } }
-    var workers: [MachineDesign] { machines.filter { $0.role == .worker } }
+    var controlPlane: [DesiredMachine] { machines.filter { $0.role == .controlPlane } }
+    var workers: [DesiredMachine] { machines.filter { $0.role == .worker } }
 
     /// Whether any existing machine is deleted or temporarily stopped.
     var takesAway: Bool {

@@ -2,7 +2,7 @@ import ClusterModel
 
 /// A desired machine together with its recorded and observed state.
 struct MachineSituation {
-    var design: MachineDesign
+    var design: DesiredMachine
     var entry: MachineEntry?
     var record: MachineRecord?
     var facts: HostFacts?
@@ -10,7 +10,7 @@ struct MachineSituation {
     var node: NodeObservation?
     var health: MachineHealth
 
-    init(_ design: MachineDesign, input: PlanningInput) {
+    init(_ design: DesiredMachine, input: PlanningInput) {
         self.design = design
         entry = input.state.machines[design.name]
         record = input.seen.machines[design.name]

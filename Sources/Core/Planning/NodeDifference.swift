@@ -2,7 +2,7 @@ import ClusterModel
 
 /// Finds the first difference between a node and its desired state.
 enum NodeDifference {
-    static func first(_ wanted: NodeDesign, _ node: NodeObservation, providerID: String?) -> Reason? {
+    static func first(_ wanted: DesiredNode, _ node: NodeObservation, providerID: String?) -> Reason? {
         if let providerID, node.providerID != providerID {
             return Reason("spec.providerID", old: node.providerID ?? "none", new: providerID)
         }
@@ -17,8 +17,8 @@ enum NodeDifference {
         }
         if let label = wanted.leftLabels(on: node).min() { return Reason("label \(label)", old: node.labels[label], new: "none") }
         if let taint = wanted.leftTaints(on: node).first { return Reason("taint \(taint.key)", old: taint.effect.rawValue, new: "none") }
-        if node.taints.contains(NodeDesign.startupTaint) {
-            return Reason("taint \(NodeDesign.startupTaint.key)", old: NodeDesign.startupTaint.effect.rawValue, new: "none")
+        if node.taints.contains(DesiredNode.startupTaint) {
+            return Reason("taint \(DesiredNode.startupTaint.key)", old: DesiredNode.startupTaint.effect.rawValue, new: "none")
         }
         if !node.isReady {
             return Reason("condition Ready", old: node.status(of: "Ready") ?? "none", new: "True")

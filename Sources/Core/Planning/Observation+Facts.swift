@@ -3,7 +3,7 @@ import ClusterModel
 extension PlanningInput {
     /// Returns the observation with every field that planning may not use cleared. A saved plan's fingerprint then covers exactly the
     /// inputs of the plan.
-    static func facts(of observation: Observation, state: ClusterState, content: ContentDesign) -> Observation {
+    static func facts(of observation: Observation, state: ClusterState, content: DesiredContent) -> Observation {
         var facts = observation
         facts.cloud.network?.tags = (observation.cloud.network?.tags ?? [:]).filter { key, _ in
             key == Tag.etcdMark || key.hasPrefix(Tag.highWaterPrefix)
@@ -77,21 +77,21 @@ extension HostObservation {
 
 extension NodeObservation {
     /// - Parameter wanted: The desired node, or nil if its machine isn't in the state.
-    fileprivate func considered(wanted: NodeDesign?) -> NodeObservation {
-        let noted = [NodeDesign.labelsAnnotation, NodeDesign.taintsAnnotation]
+    fileprivate func considered(wanted: DesiredNode?) -> NodeObservation {
+        let noted = [DesiredNode.labelsAnnotation, DesiredNode.taintsAnnotation]
         let byHand = wanted.map { marksByHand(besides: $0) } ?? NodeMarks()
-        let keys = Set((wanted?.labels.keys).map(Array.init) ?? []).union(words(NodeDesign.labelsAnnotation)).union(byHand.labels.keys)
+        let keys = Set((wanted?.labels.keys).map(Array.init) ?? []).union(words(DesiredNode.labelsAnnotation)).union(byHand.labels.keys)
         let ownTaints = Set(
-            ((wanted?.taints ?? []) + [NodeDesign.startupTaint, NodeDesign.leavingTaint]).map(\.description)
-                + words(NodeDesign.taintsAnnotation) + byHand.taints.map(\.description))
+            ((wanted?.taints ?? []) + [DesiredNode.startupTaint, DesiredNode.leavingTaint]).map(\.description)
+                + words(DesiredNode.taintsAnnotation) + byHand.taints.map(\.description))
         var facts = NodeObservation(
             name: name, providerID: providerID, podCIDR: podCIDR, labels: labels.filter { keys.contains($0.key) },
             annotations: annotations.filter { noted.contains($0.key) }, taints: taints.filter { ownTaints.contains($0.description) },
             unschedulable: unschedulable,
             conditions: conditions.filter { $0.type == "Ready" }.prefix(1).map { .init(type: $0.type, status: $0.status) })
         // Planning doesn't care which run cordoned the node.
-        if annotations[NodeDesign.cordonAnnotation] != nil { facts.annotations[NodeDesign.cordonAnnotation] = "" }
-        if isUnbalanced { facts.labels[NodeDesign.unbalancedLabel] = NodeDesign.leavingValue }
+        if annotations[DesiredNode.cordonAnnotation] != nil { facts.annotations[DesiredNode.cordonAnnotation] = "" }
+        if isUnbalanced { facts.labels[DesiredNode.unbalancedLabel] = DesiredNode.leavingValue }
         return facts
     }
 

@@ -10,7 +10,7 @@ public struct PlanningInput: Sendable {
     public let observation: Observation
     /// Whether the cluster's secrets exist in the store.
     public var hasSecrets: Bool
-    public var content: ContentDesign
+    public var content: DesiredContent
     /// The current time, which decides which certificates are due.
     public var now: Date
     public var drain = DrainOverrides()
@@ -28,7 +28,7 @@ public struct PlanningInput: Sendable {
     private(set) var seen: ObservationIndex
 
     public init(
-        desired: Cluster, state: ClusterState, observation: Observation, hasSecrets: Bool, content: ContentDesign, now: Date,
+        desired: Cluster, state: ClusterState, observation: Observation, hasSecrets: Bool, content: DesiredContent, now: Date,
         drain: DrainOverrides = DrainOverrides()
     ) {
         let sized = desired.sized(by: state)
@@ -61,7 +61,7 @@ extension PlanningInput {
 
     /// Returns the desired node. Until it is admitted, it inherits the labels that users added to the node it replaces; after that they may
     /// remove them. Taints aren't inherited, because they describe one machine's problem, such as a bad disk.
-    func nodeDesign(of machine: MachineDesign) -> NodeDesign {
+    func desiredNode(of machine: DesiredMachine) -> DesiredNode {
         var design = content.node(machine)
         let isAdmitted = seen.nodes[machine.name]?.isAdmitted == true
         if !isAdmitted, let labels = machine.replaces.flatMap({ marksByHand(on: $0) })?.labels, !labels.isEmpty {
@@ -98,21 +98,21 @@ extension Cluster {
 }
 
 /// The desired content of the machines and the cluster, as digests and desired nodes. Computed by `Bootstrap`.
-public struct ContentDesign: Sendable {
-    public var specDigest: @Sendable (MachineDesign) throws -> String
-    public var node: @Sendable (MachineDesign) -> NodeDesign
+public struct DesiredContent: Sendable {
+    public var specDigest: @Sendable (DesiredMachine) throws -> String
+    public var node: @Sendable (DesiredMachine) -> DesiredNode
     public var manifestsDigest: String
     /// The add-ons for the control plane's oldest release, because newer add-ons may need APIs that it doesn't serve.
-    public var addons: [AddonDesign]
+    public var addons: [DesiredAddon]
     /// The add-ons for the spec's release, or nil if the control plane already runs it.
-    public var nextAddons: [AddonDesign]?
+    public var nextAddons: [DesiredAddon]?
     /// The digest of the recovery bundle that each control plane machine keeps in case the state store is lost.
     public var recoveryDigest: String
     public var issuer = IssuerFacts()
 
     public init(
-        specDigest: @escaping @Sendable (MachineDesign) throws -> String, node: @escaping @Sendable (MachineDesign) -> NodeDesign,
-        manifestsDigest: String, addons: [AddonDesign] = [], nextAddons: [AddonDesign]? = nil, recoveryDigest: String
+        specDigest: @escaping @Sendable (DesiredMachine) throws -> String, node: @escaping @Sendable (DesiredMachine) -> DesiredNode,
+        manifestsDigest: String, addons: [DesiredAddon] = [], nextAddons: [DesiredAddon]? = nil, recoveryDigest: String
     ) {
         self.specDigest = specDigest
         self.node = node
@@ -124,7 +124,7 @@ public struct ContentDesign: Sendable {
 }
 
 /// The desired state of an add-on.
-public struct AddonDesign: Sendable, Equatable {
+public struct DesiredAddon: Sendable, Equatable {
     public var name: String
     /// The digest of all of the add-on's objects.
     public var digest: String

@@ -10,7 +10,7 @@ public enum Validation {
     public static let systemNamespace = "kube-system"
 
     public static func report(
-        desired: Cluster, state: ClusterState, observation: Observation, content: ContentDesign, now: Date
+        desired: Cluster, state: ClusterState, observation: Observation, content: DesiredContent, now: Date
     ) -> ValidationReport {
         let input = PlanningInput(desired: desired, state: state, observation: observation, hasSecrets: true, content: content, now: now)
         let isLost = (try? ControlPlaneRules.check(input, mark: ControlPlaneRules.mark(input))) == nil
@@ -28,7 +28,7 @@ public enum Validation {
         let desired: Cluster
         let state: ClusterState
         let observation: Observation
-        let content: ContentDesign
+        let content: DesiredContent
         let now: Date
         /// Whether etcd has permanently lost its quorum, which an update can't fix.
         let isLost: Bool

@@ -16,7 +16,7 @@ public struct NodeContentInput: Sendable, Hashable {
     public var role: MachineRole
     /// This machine's share of the pod range.
     public var podCIDR: IPv4CIDR
-    /// Taints that the node registers with besides the startup taint (`NodeDesign.taints`).
+    /// Taints that the node registers with besides the startup taint (`DesiredNode.taints`).
     public var taints: [Taint]
     public var network: NetworkSpec
     /// Additional keys that may log in as root, in `authorized_keys` format.
@@ -68,7 +68,7 @@ public struct NodeContentInput: Sendable, Hashable {
     /// Creates the input for a machine of a spec whose Kubernetes version is resolved.
     /// - Throws: `SlipwayError` (`bug`) if the spec has no version.
     public init(
-        cluster: ClusterIdentity, spec: ClusterSpec, machine: MachineDesign, secretsVersion: String, late: LateValues = .symbolic
+        cluster: ClusterIdentity, spec: ClusterSpec, machine: DesiredMachine, secretsVersion: String, late: LateValues = .symbolic
     ) throws {
         guard let version = machine.version ?? spec.kubernetesVersion else {
             throw SlipwayError(
@@ -78,7 +78,7 @@ public struct NodeContentInput: Sendable, Hashable {
         self.init(
             cluster: cluster, provider: spec.cloud.provider, version: version, machine: machine.name, pool: machine.pool,
             zone: machine.zone, role: machine.role,
-            podCIDR: machine.podCIDR, taints: NodeDesigns.node(for: machine, of: spec, version: version).taints, network: spec.network,
+            podCIDR: machine.podCIDR, taints: DesiredNodes.node(for: machine, of: spec, version: version).taints, network: spec.network,
             sshPublicKeys: spec.access.sshPublicKeys, secretsVersion: secretsVersion, late: late)
         companions = try spec.companions(for: version)
         apiName = spec.cloud.settings.dnsName

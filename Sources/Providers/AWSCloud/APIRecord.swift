@@ -29,7 +29,7 @@ struct APIRecord: Sendable, Equatable {
     var tag: String { "\(name) \(zone) \(suffix)" }
 
     /// The name of the TXT record that identifies the owner, since an alias record can't be tagged.
-    var ownerName: String { "\(AWSNetworkDesign.ownerLabel).\(name)" }
+    var ownerName: String { "\(DesiredAWSNetwork.ownerLabel).\(name)" }
 }
 
 /// The cluster that owns a record, as stored in the accompanying TXT record.

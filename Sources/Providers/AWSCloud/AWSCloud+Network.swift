@@ -9,9 +9,9 @@ extension AWSCloud {
             var inventory = try await inventory(cluster)
             // AWS networks never go down, so an existing one is up.
             guard let spec = request.spec else { return try record(inventory, cluster) }
-            let design = try AWSNetworkDesign(spec)
-            if let shared = design.sharedVPC, inventory.vpc == nil { try await inventory.readShared(shared, aws, cluster) }
-            let build = NetworkBuild(cloud: self, request: request, design: design, found: inventory)
+            let desired = try DesiredAWSNetwork(spec)
+            if let shared = desired.sharedVPC, inventory.vpc == nil { try await inventory.readShared(shared, aws, cluster) }
+            let build = NetworkBuild(cloud: self, request: request, desired: desired, found: inventory)
             return try record(try await build.complete(), cluster)
         }
     }

@@ -4,15 +4,15 @@ import ClusterModel
 
 extension AWSCloud {
     func prefixListProblems(_ spec: ClusterSpec, sizes: [String: Int]) throws -> [String] {
-        let rules = try AWSNetworkDesign(spec).rules
+        let rules = try DesiredAWSNetwork(spec).rules
         let missing = Set(rules.compactMap(\.prefixList)).subtracting(sizes.keys)
         return missing.sorted().map { "\(aws.region) has no prefix list \($0) of IPv4 ranges" }
     }
 
     /// Returns the largest number of inbound rules in any group. A prefix list counts as its maximum number of entries.
-    func mostInboundRules(_ design: AWSNetworkDesign, listSizes sizes: [String: Int]) -> Int {
+    func mostInboundRules(_ desired: DesiredAWSNetwork, listSizes sizes: [String: Int]) -> Int {
         var counts: [MachineRole: Int] = [:]
-        for rule in design.rules where rule.direction == .ingress {
+        for rule in desired.rules where rule.direction == .ingress {
             let size: Int? = rule.prefixList.flatMap { sizes[$0] }
             counts[rule.group, default: 0] += size ?? 1
         }
@@ -21,7 +21,7 @@ extension AWSCloud {
 
     /// Returns the maximum size of each existing prefix list, by ID. AWS reports no size for its own lists.
     func prefixListSizes(_ spec: ClusterSpec) async throws -> [String: Int] {
-        let ids = Set(try AWSNetworkDesign(spec).rules.compactMap(\.prefixList)).sorted()
+        let ids = Set(try DesiredAWSNetwork(spec).rules.compactMap(\.prefixList)).sorted()
         guard !ids.isEmpty else { return [:] }
         let pages = try await aws.pages(EC2.DescribeManagedPrefixListsRequest(filters: [EC2.Filter(name: "prefix-list-id", values: ids)]))
         var sizes: [String: Int] = [:]

@@ -105,36 +105,36 @@ extension AWSCloud {
         let nodes = spec.spec.controlPlane.count + spec.spec.pools.map(\.count).reduce(0, +)
         let bastions = spec.spec.hasBastion ? 1 : 0
         let machines = nodes + bastions
-        let design = try AWSNetworkDesign(spec.spec)
+        let desired = try DesiredAWSNetwork(spec.spec)
         let gibibytes = machines * (spec.spec.cloud.aws?.volumeSize ?? 0)
         func count(_ number: Int, _ what: String) -> String { "\(number) \(what)\(number == 1 ? "" : "s")" }
         let which = spot == 0 ? "" : " (\(spot) of them spot)"
         let addresses =
-            design.isPrivate ? (bastions == 0 ? "" : ", one of them the bastion with a public address") : " with a public address each"
+            desired.isPrivate ? (bastions == 0 ? "" : ", one of them the bastion with a public address") : " with a public address each"
         let gateways =
-            design.natZones.isEmpty ? "no NAT gateway" : "\(count(design.natZones.count, "NAT gateway")) with a public address each"
+            desired.natZones.isEmpty ? "no NAT gateway" : "\(count(desired.natZones.count, "NAT gateway")) with a public address each"
         var remarks = [
-            "AWS will charge for \(count(machines, "instance"))\(which)\(addresses), \(count(design.loadBalancers.count, "load balancer"))"
+            "AWS will charge for \(count(machines, "instance"))\(which)\(addresses), \(count(desired.loadBalancers.count, "load balancer"))"
                 + ", \(gateways) and \(gibibytes) GiB of volumes"
         ]
-        remarks += Self.bill(spec.spec, design, gibibytes: gibibytes) + spotRemarks(spec.spec)
+        remarks += Self.bill(spec.spec, desired, gibibytes: gibibytes) + spotRemarks(spec.spec)
         remarks += await volumeKeyRemarks(spec.spec)
         remarks += await quotaRemarks(spec)
         return remarks
     }
 
     /// Returns an estimate of the monthly cost.
-    private static func bill(_ spec: ClusterSpec, _ design: AWSNetworkDesign, gibibytes: Int) -> [String] {
+    private static func bill(_ spec: ClusterSpec, _ desired: DesiredAWSNetwork, gibibytes: Int) -> [String] {
         let machines = Self.machines(of: spec).filter { !$0.key.isSpot }
-        var hour = Double(design.loadBalancers.count) * AWSPrices.loadBalancer + Double(design.natZones.count) * AWSPrices.natGateway
+        var hour = Double(desired.loadBalancers.count) * AWSPrices.loadBalancer + Double(desired.natZones.count) * AWSPrices.natGateway
         var unknown: Set<String> = []
         for (kind, count) in machines {
             if let price = AWSPrices.instance(kind.type) { hour += Double(count) * price } else { unknown.insert(kind.type) }
         }
         let all = spec.controlPlane.count + spec.pools.map(\.count).reduce(0, +)
         // An internet-facing load balancer has a public address in each zone.
-        let zones = design.loadBalancers.contains { $0.exposure == .internetFacing } ? design.controlPlaneZones.count : 0
-        hour += Double((design.isPrivate ? (spec.hasBastion ? 1 : 0) + design.natZones.count : all) + zones) * AWSPrices.publicAddress
+        let zones = desired.loadBalancers.contains { $0.exposure == .internetFacing } ? desired.controlPlaneZones.count : 0
+        hour += Double((desired.isPrivate ? (spec.hasBastion ? 1 : 0) + desired.natZones.count : all) + zones) * AWSPrices.publicAddress
         let month = hour * AWSPrices.hoursOfMonth + Double(gibibytes) * AWSPrices.gibibyte
         let without = ["traffic"] + (spec.pools.contains { $0.spot && $0.count > 0 } ? ["spot instances"] : []) + unknown.sorted()
         var remarks = [

@@ -44,14 +44,14 @@ extension AWSCloud {
         // A fully running cluster already fits, unless a prefix list is being added.
         guard let vCPUs = try await processorCounts(cluster) else { return try await listQuotaProblems(cluster.spec, listSizes) }
 
-        let design = try AWSNetworkDesign(cluster.spec)
+        let desired = try DesiredAWSNetwork(cluster.spec)
         async let vpcs = aws.pages(EC2.DescribeVpcsRequest()).flatMap(\.vpcs)
         async let addresses = aws.send(EC2.DescribeAddressesRequest()).addresses
         async let loadBalancers = aws.pages(ELBv2.DescribeLoadBalancersRequest()).flatMap(\.loadBalancers)
         let ownVPCs = Set(try await vpcs.filter { isOwn($0.tags) }.compactMap(\.vpcId))
-        let inbound = mostInboundRules(design, listSizes: listSizes)
+        let inbound = mostInboundRules(desired, listSizes: listSizes)
         let ofNetwork: [Quota: Int] = [
-            .addresses: design.natZones.count, .networks: design.sharedVPC == nil ? 1 : 0, .loadBalancers: design.loadBalancers.count,
+            .addresses: desired.natZones.count, .networks: desired.sharedVPC == nil ? 1 : 0, .loadBalancers: desired.loadBalancers.count,
             .routes: Self.routes(of: cluster.spec), .rules: inbound,
         ]
         let needs = vCPUs.needed.merging(ofNetwork) { $1 }
@@ -69,9 +69,9 @@ extension AWSCloud {
     }
 
     private func listQuotaProblems(_ spec: ClusterSpec, _ listSizes: [String: Int]) async throws -> [String] {
-        let design = try AWSNetworkDesign(spec)
-        guard design.rules.contains(where: { $0.prefixList != nil }) else { return [] }
-        let inbound = mostInboundRules(design, listSizes: listSizes)
+        let desired = try DesiredAWSNetwork(spec)
+        guard desired.rules.contains(where: { $0.prefixList != nil }) else { return [] }
+        let inbound = mostInboundRules(desired, listSizes: listSizes)
         guard let found = await problem(needing: inbound, of: .rules, beside: 0) else { return [] }
         return [found]
     }

@@ -2,7 +2,7 @@ import AWSRequests
 import ClusterModel
 
 extension AWSInventory {
-    /// The network's observed parts, keyed like `AWSNetworkDesign.parts`.
+    /// The network's observed parts, keyed like `DesiredAWSNetwork.parts`.
     var parts: [String: String] {
         var parts: [String: String] = [:]
         let tables = tableOfSubnet

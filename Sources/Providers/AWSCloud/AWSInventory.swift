@@ -33,7 +33,7 @@ struct AWSInventory: Sendable {
     /// The API's record sets, or nil if no record was ever created.
     var dns: RecordSets?
 
-    /// The permissions granted to control plane machines (see `AWSNetworkDesign.permitted`).
+    /// The permissions granted to control plane machines (see `DesiredAWSNetwork.permitted`).
     var permitted: [String] {
         let tags = AWSTags.read(iam: profiles[.controlPlane]?.tags ?? [])
         return (tags[AWSTags.permissions] ?? "").split(separator: " ").map(String.init)

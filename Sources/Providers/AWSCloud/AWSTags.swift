@@ -25,7 +25,7 @@ enum AWSTags {
     static func ownGroups(_ role: MachineRole) -> String { "slipway.dev/own-groups-\(role.groupName)" }
     /// On instance profiles: the user's managed policies that are attached to the role (`TagNote`).
     static let ownPolicies = "slipway.dev/own-policies"
-    /// On instance profiles: the entries of `AWSNetworkDesign.nodeRights` that were granted to the role (`TagNote`).
+    /// On instance profiles: the entries of `DesiredAWSNetwork.nodeRights` that were granted to the role (`TagNote`).
     static let nodeRights = "slipway.dev/node-rights"
     /// The maximum length of a value, in code points.
     static let limit = 256

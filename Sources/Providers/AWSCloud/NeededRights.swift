@@ -20,9 +20,9 @@ struct NeededRights: Sendable {
 
     /// - Parameter hasProvider: whether IAM already has an identity provider for the spec's issuer.
     init(_ spec: ClusterSpec, cluster: ClusterIdentity, hasProvider: Bool = false) throws {
-        let design = try AWSNetworkDesign(spec)
+        let desired = try DesiredAWSNetwork(spec)
         let names = AWSNames(cluster: cluster)
-        let named = "\(design.rolePath ?? "/")\(names.profile(.controlPlane))"
+        let named = "\(desired.rolePath ?? "/")\(names.profile(.controlPlane))"
         let role = Resource.new(service: "iam", path: "role\(named)")
         let profile = Resource.new(service: "iam", path: "instance-profile\(named)")
         let inside = "\(names.loadBalancer(AWSAPIExposure.internal.suffix))/0123456789abcdef"
@@ -30,8 +30,8 @@ struct NeededRights: Sendable {
         let targets = Resource.new(service: "elasticloadbalancing", path: "targetgroup/\(inside)")
         let sharedTable = Resource.existing(service: "ec2", path: "route-table/rtb-0123456789abcdef0")
         let zone = Resource.existing(service: "route53", path: "hostedzone/Z0123456789ABCDEF")
-        let (ownsVPC, ownsSubnets, hasNAT) = (design.sharedVPC == nil, !design.sharesSubnets, !design.natZones.isEmpty)
-        let namesHosts = ownsVPC && design.dnsName != nil && design.exposure == .internal
+        let (ownsVPC, ownsSubnets, hasNAT) = (desired.sharedVPC == nil, !desired.sharesSubnets, !desired.natZones.isEmpty)
+        let namesHosts = ownsVPC && desired.dnsName != nil && desired.exposure == .internal
 
         need("CreateSecurityGroup", "AuthorizeSecurityGroupIngress", "CreateTags", on: .ec2("security-group", "sg"))
         need("RunInstances", "ModifyInstanceAttribute", on: .ec2("instance", "i"))
@@ -47,13 +47,13 @@ struct NeededRights: Sendable {
         need("CreateRoute", on: sharedTable, if: !ownsSubnets)
         need("AllocateAddress", on: .ec2("elastic-ip", "eipalloc"), if: hasNAT)
         need("CreateNatGateway", on: .ec2("natgateway", "nat"), if: hasNAT)
-        need("ChangeResourceRecordSets", on: zone, if: design.dnsName != nil)
+        need("ChangeResourceRecordSets", on: zone, if: desired.dnsName != nil)
         need("ModifyVpcAttribute", on: .ec2("vpc", "vpc"), if: namesHosts)
-        need("PutRolePolicy", on: role, if: !design.permitted.isEmpty)
+        need("PutRolePolicy", on: role, if: !desired.permitted.isEmpty)
         for kind in MachineRole.ofNodes {
-            let its = Resource.new(service: "iam", path: "role\(design.rolePath ?? "/")\(names.profile(kind))")
-            need("AttachRolePolicy", "ListAttachedRolePolicies", on: its, if: design.ownPolicies[kind] != nil)
-            need("PutRolePolicy", on: its, if: !design.nodeRights.isEmpty)
+            let its = Resource.new(service: "iam", path: "role\(desired.rolePath ?? "/")\(names.profile(kind))")
+            need("AttachRolePolicy", "ListAttachedRolePolicies", on: its, if: desired.ownPolicies[kind] != nil)
+            need("PutRolePolicy", on: its, if: !desired.nodeRights.isEmpty)
         }
         guard let issuer = TokenIssuer(spec, uid: cluster.uid) else { return }
         let provider = Resource.new(service: "iam", path: "oidc-provider/\(TokenIssuer.name(of: issuer.url))")

@@ -5,11 +5,11 @@ import ClusterModel
 extension NetworkBuild {
     /// Updates the permissions boundaries of existing roles. A boundary set outside Slipway is kept as long as the spec names none.
     func changeBoundaries() async throws {
-        for (role, profile) in found.profiles where profile.boundary != design.boundary {
+        for (role, profile) in found.profiles where profile.boundary != desired.boundary {
             let name = names.profile(role)
             try await setBoundary(of: name)
             // Record it only afterwards, so that a user who isn't allowed to change it can revert the spec.
-            let note = AWSTags.iam([AWSTags.boundary: design.boundary ?? ""])
+            let note = AWSTags.iam([AWSTags.boundary: desired.boundary ?? ""])
             _ = try await aws.send(IAM.TagInstanceProfileRequest(instanceProfileName: name, tags: note))
         }
     }
@@ -25,7 +25,7 @@ extension NetworkBuild {
     }
 
     private func setBoundary(of role: String) async throws {
-        if let boundary = design.boundary {
+        if let boundary = desired.boundary {
             _ = try await aws.send(IAM.PutRolePermissionsBoundaryRequest(permissionsBoundary: boundary, roleName: role))
         } else {
             try await cloud.unlessDone("NoSuchEntity") { _ = try await aws.send(IAM.DeleteRolePermissionsBoundaryRequest(roleName: role)) }

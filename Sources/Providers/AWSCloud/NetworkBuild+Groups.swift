@@ -8,7 +8,7 @@ extension NetworkBuild {
         var ids: [MachineRole: String] = [:]
         for (role, group) in found.groups { ids[role] = group.groupId }
         try await withThrowingTaskGroup(of: (MachineRole, String).self) { tasks in
-            for role in design.roles where ids[role] == nil {
+            for role in desired.roles where ids[role] == nil {
                 tasks.addTask { (role, try await group(role, vpc)) }
             }
             for try await (role, id) in tasks { ids[role] = id }
@@ -21,14 +21,14 @@ extension NetworkBuild {
         let name = names.group(role)
         let there = [AWSInventory.filter("vpc-id", vpc), AWSInventory.filter("group-name", name)]
         var tags = tags(name)
-        if role == .controlPlane, let shared = SharedSubnets(design) {
+        if role == .controlPlane, let shared = SharedSubnets(desired) {
             tags[AWSTags.sharedSubnets] = shared.tag
             // Needed on delete, to remove pod routes from shared route tables.
             tags[ClusterModel.Tag.podCIDR] = "\(request.podCIDR)"
         }
         if role == .worker { tags[AWSTags.debian] = "\(AWSImage.debianRelease)" }
-        if role == .worker, !design.tags.isEmpty { tags[AWSTags.ownKeys] = TagNote(Array(design.tags.keys)).ec2Text }
-        for (kind, ids) in design.ownGroups where role == .worker { tags[AWSTags.ownGroups(kind)] = TagNote(ids).ec2Text }
+        if role == .worker, !desired.tags.isEmpty { tags[AWSTags.ownKeys] = TagNote(Array(desired.tags.keys)).ec2Text }
+        for (kind, ids) in desired.ownGroups where role == .worker { tags[AWSTags.ownGroups(kind)] = TagNote(ids).ec2Text }
         let all = tags
         return try await cloud.once(
             find: { try await aws.pages(EC2.DescribeSecurityGroupsRequest(filters: there)).flatMap(\.securityGroups).first?.groupId },
@@ -44,7 +44,7 @@ extension NetworkBuild {
     /// Adds rules before removing any, so that allowed traffic is never blocked in between.
     private func rules(_ role: MachineRole, _ groups: [MachineRole: String]) async throws {
         guard let id = groups[role] else { return }
-        let wanted = design.rules.filter { $0.group == role }
+        let wanted = desired.rules.filter { $0.group == role }
         // A new group already allows all outbound traffic.
         let existing =
             found.groups[role].map { found.allRules(of: $0, role) }

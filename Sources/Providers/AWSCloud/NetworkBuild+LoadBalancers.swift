@@ -7,7 +7,7 @@ extension NetworkBuild {
     /// health check every ten seconds.
     func targetGroups(_ vpc: String) async throws -> [String: String] {
         try await withThrowingTaskGroup(of: (String, String).self) { tasks in
-            for loadBalancer in design.loadBalancers {
+            for loadBalancer in desired.loadBalancers {
                 tasks.addTask { (loadBalancer.suffix, try await targetGroup(loadBalancer.suffix, vpc)) }
             }
             return try await tasks.reduce(into: [:]) { $0[$1.0] = $1.1 }
@@ -34,14 +34,14 @@ extension NetworkBuild {
     }
 
     func loadBalancers(subnets: [AWSSubnetUse: [String: String]], targets: [String: String]) async throws {
-        try await each(design.loadBalancers) { loadBalancer in
-            let own = subnets[design.use(by: loadBalancer)] ?? [:]
-            let zones = design.controlPlaneZones.compactMap { own[$0] }
+        try await each(desired.loadBalancers) { loadBalancer in
+            let own = subnets[desired.use(by: loadBalancer)] ?? [:]
+            let zones = desired.controlPlaneZones.compactMap { own[$0] }
             try await self.loadBalancer(loadBalancer, subnets: zones, target: targets[loadBalancer.suffix])
         }
     }
 
-    private func loadBalancer(_ wanted: AWSNetworkDesign.LoadBalancer, subnets: [String], target: String?) async throws {
+    private func loadBalancer(_ wanted: DesiredAWSNetwork.LoadBalancer, subnets: [String], target: String?) async throws {
         let known = found.loadBalancers[wanted.suffix]
         let name = names.loadBalancer(wanted.suffix)
         var arn = known?.loadBalancer?.loadBalancerArn
@@ -71,7 +71,7 @@ extension NetworkBuild {
                 _ = try await aws.send(
                     ELBv2.CreateListenerRequest(
                         defaultActions: [ELBv2.Action(targetGroupArn: target, type: "forward")], loadBalancerArn: arn,
-                        port: NodePorts.api, protocol: "TCP", tags: AWSTags.elb(design.tags)))
+                        port: NodePorts.api, protocol: "TCP", tags: AWSTags.elb(desired.tags)))
             }
         }
     }

@@ -8,7 +8,7 @@ extension NetworkBuild {
     /// - Parameter subnets: the public subnets, by zone.
     func natGateways(subnets: [String: String]) async throws -> [String: String] {
         try await withThrowingTaskGroup(of: (String, String).self) { tasks in
-            for zone in design.natZones { tasks.addTask { (zone, try await natGateway(zone, subnet: subnets[zone])) } }
+            for zone in desired.natZones { tasks.addTask { (zone, try await natGateway(zone, subnet: subnets[zone])) } }
             return try await tasks.reduce(into: [:]) { $0[$1.0] = $1.1 }
         }
     }

@@ -6,9 +6,9 @@ import ClusterModel
 extension NetworkBuild {
     func changeOwnTags() async throws {
         let note = found.note(AWSTags.ownKeys)
-        let keys = Array(design.tags.keys)
-        guard note != TagNote(keys) || found.ownTags != design.tags else { return }
-        let gone = note.items.filter { design.tags[$0] == nil }
+        let keys = Array(desired.tags.keys)
+        guard note != TagNote(keys) || found.ownTags != desired.tags else { return }
+        let gone = note.items.filter { desired.tags[$0] == nil }
         // Each step removes tags first, because the number of tags is limited and IAM's keys are case-insensitive.
         try await noting(AWSTags.ownKeys, keys) {
             try await retagEC2(without: gone)
@@ -30,7 +30,7 @@ extension NetworkBuild {
         for batch in ids.batches(of: 200) {
             // Without keys EC2 would delete all tags.
             if !gone.isEmpty { _ = try await aws.send(EC2.DeleteTagsRequest(resources: batch, tags: gone.map { EC2.Tag(key: $0) })) }
-            if !design.tags.isEmpty { _ = try await aws.send(EC2.CreateTagsRequest(resources: batch, tags: AWSTags.ec2(design.tags))) }
+            if !desired.tags.isEmpty { _ = try await aws.send(EC2.CreateTagsRequest(resources: batch, tags: AWSTags.ec2(desired.tags))) }
         }
     }
 
@@ -40,15 +40,15 @@ extension NetworkBuild {
             let arns: [String?] = [its.loadBalancer?.loadBalancerArn, its.group?.targetGroupArn, its.listener?.listenerArn]
             for case let arn? in arns {
                 if !gone.isEmpty { _ = try await aws.send(ELBv2.RemoveTagsRequest(resourceArns: [arn], tagKeys: gone)) }
-                if !design.tags.isEmpty {
-                    _ = try await aws.send(ELBv2.AddTagsRequest(resourceArns: [arn], tags: AWSTags.elb(design.tags)))
+                if !desired.tags.isEmpty {
+                    _ = try await aws.send(ELBv2.AddTagsRequest(resourceArns: [arn], tags: AWSTags.elb(desired.tags)))
                 }
             }
         }
     }
 
     private func retagRoles(without gone: [String]) async throws {
-        let tags = AWSTags.iam(design.tags)
+        let tags = AWSTags.iam(desired.tags)
         for (role, profile) in found.profiles {
             let name = names.profile(role)
             if !gone.isEmpty { _ = try await aws.send(IAM.UntagInstanceProfileRequest(instanceProfileName: name, tagKeys: gone)) }

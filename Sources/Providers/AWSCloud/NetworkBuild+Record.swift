@@ -11,11 +11,11 @@ extension NetworkBuild {
     func record(_ made: AWSInventory) async throws -> AWSInventory {
         var made = made
         var target: APIRecord?
-        if let name = design.dnsName {
-            if let known = made.dns?.record, known.name == name, design.hostedZone == nil || design.hostedZone == known.zone {
+        if let name = desired.dnsName {
+            if let known = made.dns?.record, known.name == name, desired.hostedZone == nil || desired.hostedZone == known.zone {
                 target = known
             } else {
-                target = try await cloud.place(name, zone: design.hostedZone, exposure: design.exposure)
+                target = try await cloud.place(name, zone: desired.hostedZone, exposure: desired.exposure)
             }
         }
         let owner = RecordOwner(request.cluster)

@@ -5,13 +5,13 @@ import ClusterModel
 extension NetworkBuild {
     /// Ensures the subnets and returns their IDs by purpose and zone.
     func subnets(_ vpc: String) async throws -> [AWSSubnetUse: [String: String]] {
-        try await withThrowingTaskGroup(of: (AWSNetworkDesign.Subnet, String).self) { tasks in
-            for wanted in design.subnets { tasks.addTask { (wanted, try await subnet(wanted, vpc)) } }
+        try await withThrowingTaskGroup(of: (DesiredAWSNetwork.Subnet, String).self) { tasks in
+            for wanted in desired.subnets { tasks.addTask { (wanted, try await subnet(wanted, vpc)) } }
             return try await tasks.reduce(into: [:]) { $0[$1.0.use, default: [:]][$1.0.zone] = $1.1 }
         }
     }
 
-    private func subnet(_ wanted: AWSNetworkDesign.Subnet, _ vpc: String) async throws -> String {
+    private func subnet(_ wanted: DesiredAWSNetwork.Subnet, _ vpc: String) async throws -> String {
         guard case .own(let cidr) = wanted.place else { return wanted.sharedID ?? "" }
         let roles = balancerRoles(wanted.use)
         if let known = found.subnets(for: wanted.use).first(where: { $0.availabilityZone == wanted.zone }), let id = known.subnetId {
@@ -25,7 +25,7 @@ extension NetworkBuild {
         let there = [AWSInventory.filter("vpc-id", vpc), AWSInventory.filter("cidr-block", "\(cidr)")]
         let suffix = wanted.use == .edge ? "-public" : ""
         var tags = tags("slipway-\(request.cluster.name)-\(wanted.zone)\(suffix)")
-        if design.isPrivate { tags[AWSTags.subnet] = wanted.use.rawValue }
+        if desired.isPrivate { tags[AWSTags.subnet] = wanted.use.rawValue }
         let all = tags.merging(roles) { _, role in role }
         return try await cloud.once(
             find: { try await aws.pages(EC2.DescribeSubnetsRequest(filters: there)).flatMap(\.subnets).first?.subnetId },
@@ -41,13 +41,13 @@ extension NetworkBuild {
     /// Returns the tags that controllers use to choose subnets for load balancers. Without them, other tagged subnets are preferred.
     private func balancerRoles(_ use: AWSSubnetUse) -> [String: String] {
         let (outside, inside) = ("kubernetes.io/role/elb", "kubernetes.io/role/internal-elb")
-        guard design.isPrivate else { return [outside: "1", inside: "1"] }
+        guard desired.isPrivate else { return [outside: "1", inside: "1"] }
         return use == .edge ? [outside: "1"] : [inside: "1"]
     }
 
     /// Updates the shared-subnets tag when a zone is added. A new security group is created with the tag.
     func noteSharedSubnets() async throws {
-        guard let shared = SharedSubnets(design), let group = found.groups[.controlPlane], found.sharedSubnets != shared else { return }
+        guard let shared = SharedSubnets(desired), let group = found.groups[.controlPlane], found.sharedSubnets != shared else { return }
         _ = try await aws.send(
             EC2.CreateTagsRequest(resources: [group.groupId ?? ""], tags: AWSTags.ec2([AWSTags.sharedSubnets: shared.tag])))
     }
@@ -59,8 +59,8 @@ extension NetworkBuild {
         _ vpc: String, subnets: [AWSSubnetUse: [String: String]], gateway: String, natGateways: [String: String]
     ) async throws {
         let associated = found.tableOfSubnet
-        try await each(design.tables) { kind in
-            let ids = design.subnets.filter { design.table(of: $0) == kind }.compactMap { subnets[$0.use]?[$0.zone] }
+        try await each(desired.tables) { kind in
+            let ids = desired.subnets.filter { desired.table(of: $0) == kind }.compactMap { subnets[$0.use]?[$0.zone] }
             let id = try await routeTable(kind, vpc)
             for subnet in ids where associated[subnet] != kind { try await associate(subnet, id) }
             var door = EC2.CreateRouteRequest(destinationCidrBlock: "\(IPv4CIDR.everywhere)", routeTableId: id)

@@ -7,14 +7,14 @@ import ClusterModel
 struct NetworkBuild: Sendable {
     let cloud: AWSCloud
     let request: NetworkRequest
-    let design: AWSNetworkDesign
+    let desired: DesiredAWSNetwork
     let found: AWSInventory
 
     var aws: AWSAccount { cloud.aws }
     var names: AWSNames { AWSNames(cluster: request.cluster) }
 
     func tags(_ name: String) -> [String: String] {
-        AWSTags.owned(request.tags.merging(design.tags) { ours, _ in ours }, cluster: request.cluster, name: name)
+        AWSTags.owned(request.tags.merging(desired.tags) { ours, _ in ours }, cluster: request.cluster, name: name)
     }
 
     /// Creates everything that is missing and returns the resulting inventory.
@@ -23,7 +23,7 @@ struct NetworkBuild: Sendable {
         try await changeOwnGroups()
         async let profiles: Void = profiles()
         let vpc = try await vpc()
-        async let gateway = design.sharesSubnets ? "" : gateway(vpc)
+        async let gateway = desired.sharesSubnets ? "" : gateway(vpc)
         async let subnets = subnets(vpc)
         async let groups: Void = groups(vpc)
         async let targets = targetGroups(vpc)
@@ -43,7 +43,7 @@ struct NetworkBuild: Sendable {
 
     /// Returns the inventory once AWS lists every desired part, or once the consistency timeout has passed.
     private func shown() async throws -> AWSInventory {
-        let wanted = design.parts.filter { !AWSNetworkPart.isRecord($0.key) }
+        let wanted = desired.parts.filter { !AWSNetworkPart.isRecord($0.key) }
         let whole = try await cloud.context.poll(every: .seconds(2), for: AWSCloud.consistency, ridingOut: { _ in }) {
             () async throws -> AWSInventory? in
             let inventory = try await cloud.inventory(request.cluster)
@@ -56,7 +56,7 @@ struct NetworkBuild: Sendable {
     // MARK: VPC
 
     private func vpc() async throws -> String {
-        if let shared = design.sharedVPC {
+        if let shared = desired.sharedVPC {
             guard found.vpc?.vpcId == shared else {
                 throw SlipwayError(
                     .refused, doing: "creating the network",
@@ -72,7 +72,7 @@ struct NetworkBuild: Sendable {
             make: {
                 try await $0.send(
                     EC2.CreateVpcRequest(
-                        cidrBlock: "\(design.vpcCIDR)", tagSpecifications: [AWSTags.spec("vpc", tags("slipway-\(request.cluster.name)"))])
+                        cidrBlock: "\(desired.vpcCIDR)", tagSpecifications: [AWSTags.spec("vpc", tags("slipway-\(request.cluster.name)"))])
                 ).vpc?.vpcId
             })
     }
@@ -115,15 +115,15 @@ struct NetworkBuild: Sendable {
         try await changeBoundaries()
         try await changeOwnPolicies()
         try await changeNodeRights()
-        guard found.permitted != design.permitted else { return }
+        guard found.permitted != desired.permitted else { return }
         let name = names.profile(.controlPlane)
-        try await grant(design.permitted.filter { !found.permitted.contains($0) }, to: name)
-        let wanted = Set(design.permitted.map(RolePermissions.name))
+        try await grant(desired.permitted.filter { !found.permitted.contains($0) }, to: name)
+        let wanted = Set(desired.permitted.map(RolePermissions.name))
         try await cloud.revoke(found.permitted.filter { !wanted.contains(RolePermissions.name($0)) }, from: name)
         // Write the tag last, because it marks the change as complete.
         _ = try await aws.send(
             IAM.TagInstanceProfileRequest(
-                instanceProfileName: name, tags: AWSTags.iam([AWSTags.permissions: design.permitted.joined(separator: " ")])))
+                instanceProfileName: name, tags: AWSTags.iam([AWSTags.permissions: desired.permitted.joined(separator: " ")])))
     }
 
     private func roles() async throws {
@@ -132,18 +132,18 @@ struct NetworkBuild: Sendable {
             var noted = self.tags(name)
             let creation = IAM.CreateRoleRequest(
                 assumeRolePolicyDocument: trustPolicy, description: "Machines of the cluster \(request.cluster.name)",
-                path: design.rolePath, permissionsBoundary: design.boundary, roleName: name, tags: AWSTags.iam(noted))
+                path: desired.rolePath, permissionsBoundary: desired.boundary, roleName: name, tags: AWSTags.iam(noted))
             do {
                 _ = try await aws.send(creation)
             } catch let error as AWSError where error.code == "EntityAlreadyExists" {
                 // A killed run created the role, perhaps from another spec. Only a profile records which boundary it has.
-                if design.boundary != nil, found.profiles[role] == nil { try await bound(leftOver: name, by: creation) }
-                if !design.tags.isEmpty { _ = try await aws.send(IAM.TagRoleRequest(roleName: name, tags: AWSTags.iam(design.tags))) }
+                if desired.boundary != nil, found.profiles[role] == nil { try await bound(leftOver: name, by: creation) }
+                if !desired.tags.isEmpty { _ = try await aws.send(IAM.TagRoleRequest(roleName: name, tags: AWSTags.iam(desired.tags))) }
             }
-            noted[AWSTags.boundary] = design.boundary
+            noted[AWSTags.boundary] = desired.boundary
             let tags = AWSTags.iam(noted)
             try await cloud.unlessDone("EntityAlreadyExists") {
-                _ = try await aws.send(IAM.CreateInstanceProfileRequest(instanceProfileName: name, path: design.rolePath, tags: tags))
+                _ = try await aws.send(IAM.CreateInstanceProfileRequest(instanceProfileName: name, path: desired.rolePath, tags: tags))
             }
             try await cloud.unlessDone("LimitExceeded") {
                 _ = try await aws.send(IAM.AddRoleToInstanceProfileRequest(instanceProfileName: name, roleName: name))

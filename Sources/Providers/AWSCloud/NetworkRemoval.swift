@@ -200,7 +200,7 @@ struct NetworkRemoval: Sendable {
 
     /// Revokes all add-on and backup policies, including any that a killed run never recorded.
     private func permissions(of role: String) async throws {
-        try await cloud.revoke(AWSNetworkDesign.addonsNeedingPermissions + [AWSNetworkDesign.backups], from: role)
+        try await cloud.revoke(DesiredAWSNetwork.addonsNeedingPermissions + [DesiredAWSNetwork.backups], from: role)
     }
 
     /// Runs `work`. If AWS still reports the resource as in use after the usual wait, the error lists what may be using it.

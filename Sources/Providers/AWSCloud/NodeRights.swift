@@ -5,7 +5,7 @@ import ClusterModel
 extension NetworkBuild {
     /// Gives both node roles a policy for each entry in the desired `nodeRights`, and removes obsolete policies.
     func changeNodeRights() async throws {
-        let wanted: [String] = design.nodeRights
+        let wanted: [String] = desired.nodeRights
         for role in MachineRole.ofNodes {
             let name = names.profile(role)
             let noted: TagNote = found.profiles[role]?.nodeRights ?? TagNote([])

@@ -6,7 +6,7 @@ extension NetworkBuild {
     /// Adds existing machines to the user's security groups, and removes them from groups that the spec no longer lists.
     func changeOwnGroups() async throws {
         for role in MachineRole.ofNodes {
-            let wanted: [String] = design.ownGroups[role] ?? []
+            let wanted: [String] = desired.ownGroups[role] ?? []
             let note = found.note(AWSTags.ownGroups(role))
             guard note != TagNote(wanted) else { continue }
             try await noting(AWSTags.ownGroups(role), wanted) {

@@ -7,7 +7,7 @@ extension NetworkBuild {
     func changeOwnPolicies() async throws {
         for role in MachineRole.ofNodes {
             let name = names.profile(role)
-            let wanted: [String] = design.ownPolicies[role] ?? []
+            let wanted: [String] = desired.ownPolicies[role] ?? []
             let noted = found.profiles[role]?.ownPolicies ?? TagNote([])
             guard noted != TagNote(wanted) else { continue }
             try await write(noted.onTheWay(to: wanted), as: AWSTags.ownPolicies, on: name)

@@ -2,8 +2,8 @@ import AWSAPI
 import ClusterModel
 import Foundation
 
-/// IAM policies for control plane machines (`AWSNetworkDesign.permitted`). Add-ons may change only resources tagged as the cluster's, and
-/// backups are limited to the cluster's folder. Workers also get the policies in `AWSNetworkDesign.nodeRights`.
+/// IAM policies for control plane machines (`DesiredAWSNetwork.permitted`). Add-ons may change only resources tagged as the cluster's, and
+/// backups are limited to the cluster's folder. Workers also get the policies in `DesiredAWSNetwork.nodeRights`.
 enum RolePermissions {
     /// Returns the name of the inline policy for a permission.
     static func name(_ permission: String) -> String { "slipway-\(permission.prefix { $0 != ":" })" }
@@ -11,7 +11,7 @@ enum RolePermissions {
     /// Returns the JSON policy document for a permission.
     static func document(for permission: String, cluster: ClusterIdentity, region: String) throws -> String {
         let own: JSONValue = ["StringEquals": ["aws:ResourceTag/\(AWSTags.ofKubernetes(cluster.name))": "owned"]]
-        let backups = "\(AWSNetworkDesign.backups):"
+        let backups = "\(DesiredAWSNetwork.backups):"
         let arn = "arn:\(partition(region))"
         let allowed: [JSONValue]
         if permission.hasPrefix(backups) {
@@ -53,7 +53,7 @@ enum RolePermissions {
                 allow(["ec2:CreateTags"], where: ["StringEquals": ["ec2:CreateAction": "CreateSnapshot"]]),
                 allow(["ec2:CreateVolume", "ec2:DeleteSnapshot"], on: "\(arn):ec2:*:*:snapshot/*", where: own),
             ]
-        case AWSNetworkDesign.ecr:
+        case DesiredAWSNetwork.ecr:
             // Allow all repositories. Those in other accounts apply their own policies.
             [allow(["ecr:BatchCheckLayerAvailability", "ecr:BatchGetImage", "ecr:GetAuthorizationToken", "ecr:GetDownloadUrlForLayer"])]
         default: []

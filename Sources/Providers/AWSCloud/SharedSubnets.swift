@@ -9,10 +9,10 @@ struct SharedSubnets: Sendable, Equatable {
     var ids: [AWSSubnetUse: [String]]
 
     /// Returns nil if the cluster has its own subnets.
-    init?(_ design: AWSNetworkDesign) {
-        guard design.sharesSubnets else { return nil }
-        isPrivate = design.isPrivate
-        ids = Dictionary(grouping: design.subnets, by: \.use).mapValues { $0.compactMap(\.sharedID).sorted() }
+    init?(_ desired: DesiredAWSNetwork) {
+        guard desired.sharesSubnets else { return nil }
+        isPrivate = desired.isPrivate
+        ids = Dictionary(grouping: desired.subnets, by: \.use).mapValues { $0.compactMap(\.sharedID).sorted() }
     }
 
     /// The tag value, in the form `private machines:ID,ID edge:ID`.
@@ -58,24 +58,24 @@ struct SharedSubnets: Sendable, Equatable {
 
     /// Returns the reasons that machines can't use the subnets, if any.
     /// - Parameter instances: IDs of the cluster's own instances. Routes to them aren't conflicts.
-    static func problems(_ design: AWSNetworkDesign, _ found: Found, podCIDR: IPv4CIDR, instances: Set<String>) -> [String] {
+    static func problems(_ desired: DesiredAWSNetwork, _ found: Found, podCIDR: IPv4CIDR, instances: Set<String>) -> [String] {
         var problems: [String] = []
-        for wanted in design.subnets {
+        for wanted in desired.subnets {
             guard let id = wanted.sharedID else { continue }
             guard let subnet = found.subnets.first(where: { $0.subnetId == id }) else {
-                problems.append("\(design.sharedVPC ?? "the VPC") has no subnet \(id)")
+                problems.append("\(desired.sharedVPC ?? "the VPC") has no subnet \(id)")
                 continue
             }
             if let zone = subnet.availabilityZone, zone != wanted.zone { problems.append("\(id) is in \(zone), not in \(wanted.zone)") }
-            if let range = subnet.cidrBlock.flatMap({ IPv4CIDR($0) }), !design.vpcCIDR.contains(range) {
+            if let range = subnet.cidrBlock.flatMap({ IPv4CIDR($0) }), !desired.vpcCIDR.contains(range) {
                 problems.append(
-                    "\(id), \(range), is not within vpcCIDR, \(design.vpcCIDR), the range that is allowed in as the cluster's network")
+                    "\(id), \(range), is not within vpcCIDR, \(desired.vpcCIDR), the range that is allowed in as the cluster's network")
             }
             let routes = found.tables[id]?.routes ?? []
             let way = routes.first { $0.isDefault && $0.state != "blackhole" }
             if way == nil {
                 problems.append("\(id) has no internet access: its route table has no working 0.0.0.0/0")
-            } else if wanted.use == .edge || !design.isPrivate, way?.gatewayId?.hasPrefix("igw-") != true {
+            } else if wanted.use == .edge || !desired.isPrivate, way?.gatewayId?.hasPrefix("igw-") != true {
                 problems.append("\(id) is not a public subnet: its 0.0.0.0/0 does not route to an internet gateway")
             }
             guard wanted.use == .machines else { continue }

@@ -21,21 +21,21 @@ enum SharedVPC {
     ///   - ranges: the VPC's CIDR blocks.
     ///   - subnets: the ranges of the VPC's existing subnets by ID, excluding the cluster's own.
     static func problems(
-        _ design: AWSNetworkDesign, id: String, ranges: [IPv4CIDR], subnets: [String: IPv4CIDR], hasGateway: Bool, podCIDR: IPv4CIDR
+        _ desired: DesiredAWSNetwork, id: String, ranges: [IPv4CIDR], subnets: [String: IPv4CIDR], hasGateway: Bool, podCIDR: IPv4CIDR
     ) -> [String] {
         var problems: [String] = []
-        if !ranges.contains(where: { $0.contains(design.vpcCIDR) }) {
+        if !ranges.contains(where: { $0.contains(desired.vpcCIDR) }) {
             problems.append(
-                "vpcCIDR \(design.vpcCIDR) is not within \(id), which has \(ranges.map { "\($0)" }.joined(separator: ", "))")
+                "vpcCIDR \(desired.vpcCIDR) is not within \(id), which has \(ranges.map { "\($0)" }.joined(separator: ", "))")
         }
         for range in ranges where range.overlaps(podCIDR) { problems.append("the pod range \(podCIDR) overlaps \(id), \(range)") }
-        for wanted in design.subnets {
+        for wanted in desired.subnets {
             guard case .own(let cidr) = wanted.place else { continue }
             for (other, range) in subnets.sorted(by: { $0.key < $1.key }) where range.overlaps(cidr) {
                 problems.append("the subnet of \(wanted.zone), \(cidr), would overlap \(other), \(range)")
             }
         }
-        if !hasGateway, !design.sharesSubnets { problems.append("\(id) has no internet gateway (\(gatewayHint))") }
+        if !hasGateway, !desired.sharesSubnets { problems.append("\(id) has no internet gateway (\(gatewayHint))") }
         return problems
     }
 }
@@ -44,10 +44,10 @@ extension AWSCloud {
     /// Returns the problems with the shared VPC and subnets that the spec names, if any.
     func sharedVPCProblems(_ cluster: Cluster) async throws -> [String] {
         // This fails only for a zone that doesn't exist, which is reported separately.
-        guard let design = try? AWSNetworkDesign(cluster.spec), let id = design.sharedVPC else { return [] }
+        guard let desired = try? DesiredAWSNetwork(cluster.spec), let id = desired.sharedVPC else { return [] }
         async let its = SharedVPC.read(id, aws)
-        async let others = design.sharesSubnets ? [:] : ranges(in: id, besides: cluster.name)
-        async let unfit = SharedSubnets(design).asyncMap { try await sharedSubnetsProblems($0, design, cluster) }
+        async let others = desired.sharesSubnets ? [:] : ranges(in: id, besides: cluster.name)
+        async let unfit = SharedSubnets(desired).asyncMap { try await sharedSubnetsProblems($0, desired, cluster) }
         let (found, gateway) = try await its
         guard let vpc = found else { return ["\(aws.region) has no VPC \(id)"] }
         let ranges = Set([vpc.cidrBlock].compactMap { $0 } + vpc.cidrBlockAssociationSet.compactMap(\.cidrBlock))
@@ -55,7 +55,7 @@ extension AWSCloud {
         let ofSubnets = try await unfit ?? []
         return foreign + ofSubnets
             + SharedVPC.problems(
-                design, id: id, ranges: ranges.sorted().compactMap { IPv4CIDR($0) }, subnets: try await others,
+                desired, id: id, ranges: ranges.sorted().compactMap { IPv4CIDR($0) }, subnets: try await others,
                 hasGateway: gateway != nil, podCIDR: cluster.spec.network.podCIDR)
     }
 
@@ -81,11 +81,11 @@ extension AWSCloud {
         }
     }
 
-    private func sharedSubnetsProblems(_ shared: SharedSubnets, _ design: AWSNetworkDesign, _ cluster: Cluster) async throws -> [String] {
+    private func sharedSubnetsProblems(_ shared: SharedSubnets, _ desired: DesiredAWSNetwork, _ cluster: Cluster) async throws -> [String] {
         let own = [AWSInventory.filter("tag:\(ClusterModel.Tag.cluster)", cluster.name)]
         async let instances = aws.instances(own)
-        let found = try await SharedSubnets.read(shared.all, vpc: design.sharedVPC ?? "", aws)
+        let found = try await SharedSubnets.read(shared.all, vpc: desired.sharedVPC ?? "", aws)
         return SharedSubnets.problems(
-            design, found, podCIDR: cluster.spec.network.podCIDR, instances: Set(try await instances.compactMap(\.instanceId)))
+            desired, found, podCIDR: cluster.spec.network.podCIDR, instances: Set(try await instances.compactMap(\.instanceId)))
     }
 }

@@ -45,7 +45,7 @@ extension HostsCloud: HostChecking {
     }
 
     /// Checks the hosts of the given machines. Spare hosts aren't checked.
-    public func preflight(_ machines: [MachineDesign], of spec: Cluster) async throws {
+    public func preflight(_ machines: [DesiredMachine], of spec: Cluster) async throws {
         try await refuseFaults(of: machines.compactMap(\.host), in: spec)
     }
 

@@ -65,7 +65,7 @@ public final class SafetyMonitor: Sendable {
     {
         guard let machine = world.machines[name], let node = network.nodes.first(where: { $0.name == name }) else { return false }
         return machine.cluster == network.cluster && machine.record.status == .running && machine.isHealthy(.kubelet, moment)
-            && !node.taints.contains(NodeDesign.startupTaint)
+            && !node.taints.contains(DesiredNode.startupTaint)
     }
 
     private static func isDrained(_ node: NodeObservation, _ network: SimulatedWorld.Network) -> Bool {

@@ -361,7 +361,7 @@ extension SimulatedWorld.Network {
             guard runs else { return false }
             let node = NodeObservation(
                 name: name, providerID: machine.record.providerID, labels: ["kubernetes.io/hostname": name],
-                taints: [NodeDesign.startupTaint], conditions: [ready], kubeletVersion: "v\(machine.binariesVersion)",
+                taints: [DesiredNode.startupTaint], conditions: [ready], kubeletVersion: "v\(machine.binariesVersion)",
                 addresses: ["\(machine.record.address)"], resourceVersion: "1")
             nodes.insert(node, at: position(of: name))
             return true

@@ -10,7 +10,7 @@ extension SimulatedWorld: CloudWithDefaults, LoadBalancerService {
         try await read(.preflight, spec.name) { _ in }
     }
 
-    public func preflight(_ machines: [MachineDesign], of spec: Cluster) async throws {
+    public func preflight(_ machines: [DesiredMachine], of spec: Cluster) async throws {
         let cloned: [IPv4Address] = with { $0.clonedHosts } ?? []
         let copies: [IPv4Address] = machines.compactMap { $0.host?.address }.filter { cloned.contains($0) }
         var unfit: [IPv4Address] = with { $0.unfitHosts } ?? []

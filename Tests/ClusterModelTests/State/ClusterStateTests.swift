@@ -10,7 +10,7 @@ import Testing
 
     private func entry(_ ordinal: Int, pool: String = "nodes") throws -> MachineEntry {
         MachineEntry(
-            MachineDesign(
+            DesiredMachine(
                 name: "demo-\(pool)-a-\(ordinal)", pool: pool, zone: "local-a", role: .worker, ordinal: ordinal,
                 instanceType: "local.small", podCIDR: try #require(IPv4CIDR("10.244.\(ordinal).0/24"))), token: "token-\(ordinal)")
     }

@@ -49,8 +49,8 @@ import Testing
         }
         for (before, after) in zip(chain, chain.dropFirst()) { #expect(precedes(before, after), "\(before) before \(after)") }
         #expect(plan.notes?.contains { $0.contains("3 of 3 machines replaced, one after the other") } == true)
-        let designs = plan.newMachines
-        #expect(designs.map(\.replaces) == Self.controlPlane && designs.allSatisfy { $0.instanceType == "local.medium" })
+        let desiredMachines = plan.newMachines
+        #expect(desiredMachines.map(\.replaces) == Self.controlPlane && desiredMachines.allSatisfy { $0.instanceType == "local.medium" })
         #expect(!plan.steps.contains { $0.address.name.contains("nodes") }, "the workers are left alone")
     }
 

@@ -15,7 +15,7 @@ import Testing
         return world
     }
 
-    private func designs(_ plan: Plan) -> [MachineDesign] {
+    private func desiredMachines(_ plan: Plan) -> [DesiredMachine] {
         plan.steps.compactMap { step in if case .cloud(.createMachine(let design)) = step.action { design } else { nil } }
     }
 
@@ -35,8 +35,8 @@ import Testing
         let update = try world.plan()
         #expect(update.isEmpty && update.warnings.first?.contains("slipway rolling-update cluster demo") == true)
         let plan = try Planner.roll(world.input, .differing)
-        #expect(designs(plan).map(\.replaces) == ["demo-nodes-a-1", "demo-nodes-a-2"])
-        #expect(designs(plan).allSatisfy { $0.market == (becomes ? .spot : nil) })
+        #expect(desiredMachines(plan).map(\.replaces) == ["demo-nodes-a-1", "demo-nodes-a-2"])
+        #expect(desiredMachines(plan).allSatisfy { $0.market == (becomes ? .spot : nil) })
         #expect(!plan.steps.contains { $0.action.name == .stopMachine })
         if strategy == .replace {
             let reason = plan.steps.first { $0.action.name == .cordonNode }?.reason
@@ -51,7 +51,7 @@ import Testing
         let gone = world.observation.cloud.machines[index].name
         world.observation.hosts[gone] = nil
         let plan = try world.plan()
-        #expect(designs(plan).map(\.replaces) == [gone] && designs(plan).map(\.market) == [.spot])
+        #expect(desiredMachines(plan).map(\.replaces) == [gone] && desiredMachines(plan).map(\.market) == [.spot])
     }
 
     @Test func nodeWithSpotNoticeStaysCordonedAndPassesOnNoLabels() throws {
@@ -59,7 +59,7 @@ import Testing
         let name = "demo-nodes-a-1"
         let index = try #require(world.observation.cluster.nodes.firstIndex { $0.name == name })
         world.observation.cluster.nodes[index].unschedulable = true
-        world.observation.cluster.nodes[index].labels[NodeDesign.unbalancedLabel] = NodeDesign.noticeValue
+        world.observation.cluster.nodes[index].labels[DesiredNode.unbalancedLabel] = DesiredNode.noticeValue
         #expect(try world.plan().isEmpty)
         #expect(world.input.marksByHand(on: name) == nil)
     }

@@ -39,7 +39,7 @@ import Testing
         world.node("demo-nodes-a-1") { node in
             node.labels["disk"] = "ssd"
             node.labels["kubernetes.io/hostname"] = node.name
-            node.labels[NodeDesign.unbalancedLabel] = NodeDesign.leavingValue
+            node.labels[DesiredNode.unbalancedLabel] = DesiredNode.leavingValue
             node.taints.append(taint)
         }
         let plan = try Planner.roll(world.input, .differing)
@@ -51,10 +51,10 @@ import Testing
 
     @Test func replacementGetsNewNameInSameZoneBeforeOldMachineIsDeleted() throws {
         let plan = try Planner.roll(Self.outdated(2, zones: ["local-a", "local-b"]).input, .differing)
-        let designs = plan.steps.compactMap { step in if case .cloud(.createMachine(let design)) = step.action { design } else { nil } }
-        #expect(designs.map(\.name) == ["demo-nodes-a-3", "demo-nodes-b-4"])
-        #expect(designs.map(\.replaces) == ["demo-nodes-a-1", "demo-nodes-b-2"])
-        #expect(designs.allSatisfy { $0.instanceType == "local.medium" })
+        let desiredMachines = plan.steps.compactMap { step in if case .cloud(.createMachine(let design)) = step.action { design } else { nil } }
+        #expect(desiredMachines.map(\.name) == ["demo-nodes-a-3", "demo-nodes-b-4"])
+        #expect(desiredMachines.map(\.replaces) == ["demo-nodes-a-1", "demo-nodes-b-2"])
+        #expect(desiredMachines.allSatisfy { $0.instanceType == "local.medium" })
         let old = "demo-nodes-a-1"
         let chain = [
             "node/demo-nodes-a-3#admit-node", "node/demo-nodes-a-3#validate-node", "node/\(old)#cordon-node", "node/\(old)#drain-node",
@@ -280,13 +280,13 @@ import Testing
         try world.converge()
         world.node("demo-nodes-a-1") { node in
             node.unschedulable = true
-            node.annotations[NodeDesign.cordonAnnotation] = "run"
+            node.annotations[DesiredNode.cordonAnnotation] = "run"
         }
         // A cordon that the user set must be left alone.
         world.node("demo-nodes-a-2") { $0.unschedulable = true }
         let plan = try world.plan()
         #expect(plan.steps.map(\.id) == ["node/demo-nodes-a-1#uncordon-node"])
-        world.node("demo-nodes-a-2") { $0.labels[NodeDesign.unbalancedLabel] = NodeDesign.leavingValue }
+        world.node("demo-nodes-a-2") { $0.labels[DesiredNode.unbalancedLabel] = DesiredNode.leavingValue }
         #expect(try world.plan().steps.map(\.id) == ["node/demo-nodes-a-1#uncordon-node", "node/demo-nodes-a-2#uncordon-node"])
     }
 

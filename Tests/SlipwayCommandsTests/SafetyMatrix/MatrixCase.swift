@@ -147,7 +147,7 @@ struct MatrixCase: Sendable, CustomStringConvertible {
             if !isDone { found.append("blocked: the other workers weren't rolled: \(run.messages.suffix(300))") }
         }
         if situation.isLasting, hasAPI, change == .more, [.update, .roll, .reconcile].contains(command) {
-            let admitted = shell.world.with { $0.networks.values.flatMap(\.nodes) }.filter { !$0.taints.contains(NodeDesign.startupTaint) }
+            let admitted = shell.world.with { $0.networks.values.flatMap(\.nodes) }.filter { !$0.taints.contains(DesiredNode.startupTaint) }
             if admitted.count <= cluster.controlPlaneCount + MatrixCluster.workerCount { found.append("blocked: no new worker joined") }
         }
         if situation.isLasting, !hasAPI, change == .controlPlaneSize, [.roll, .reconcile].contains(command),

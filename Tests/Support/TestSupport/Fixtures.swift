@@ -42,7 +42,7 @@ public enum Fixtures {
         let place = (role == .controlPlane ? 10 : 20) + ordinal
         let name = "demo-\(pool)-a-\(ordinal)"
         return MachineEntry(
-            MachineDesign(
+            DesiredMachine(
                 name: name, pool: pool, zone: "local-a", role: role, ordinal: ordinal, instanceType: "local.small",
                 podCIDR: cidr("10.244.\(place).0/24")), token: "0011aabb-\(name)", hostKeyFingerprint: hostKey,
             providerID: "local:///0011aabb/\(name)", address: address("100.96.8.\(place)"))
@@ -62,8 +62,8 @@ public enum Fixtures {
 
 extension Fixtures {
     /// Returns a desired machine with the fields that a cloud uses, and defaults for the rest.
-    public static func design(name: String, zone: String, role: MachineRole, instanceType: String) -> MachineDesign {
-        MachineDesign(
+    public static func design(name: String, zone: String, role: MachineRole, instanceType: String) -> DesiredMachine {
+        DesiredMachine(
             name: name, pool: "nodes", zone: zone, role: role, ordinal: 1, instanceType: instanceType, podCIDR: cidr("10.244.1.0/24"))
     }
 }

@@ -122,9 +122,9 @@ private struct MachineChange: Equatable {
             guard case .machine(.installBinaries(let version)) = step.action else { return nil }
             return ", Kubernetes \(version)"
         }.first
-        if case .cloud(.createMachine(let design)) = steps.first(where: { $0.action.name == .createMachine })?.action {
+        if case .cloud(.createMachine(let desired)) = steps.first(where: { $0.action.name == .createMachine })?.action {
             verb = .make
-            text = "\(Self.place): \(design.role.rawValue), \(StepText.size(of: design))\(version ?? "")"
+            text = "\(Self.place): \(desired.role.rawValue), \(StepText.size(of: desired))\(version ?? "")"
             return
         }
         if let delete = steps.first(where: { $0.action.name == .deleteMachine }) {

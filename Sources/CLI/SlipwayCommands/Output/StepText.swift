@@ -7,8 +7,8 @@ enum StepText {
         ([instanceType] + [market?.rawValue].compactMap { $0 }).joined(separator: " ")
     }
 
-    static func size(of design: MachineDesign) -> String {
-        design.host.map { "on \($0.address)" } ?? size(design.instanceType, design.market)
+    static func size(of desired: DesiredMachine) -> String {
+        desired.host.map { "on \($0.address)" } ?? size(desired.instanceType, desired.market)
     }
 
     /// Returns the text that follows the name of a deleted machine.
@@ -22,11 +22,11 @@ enum StepText {
         case .cloud(.ensureNetwork(let cidr, let pods, let services)):
             let range = cidr.map { "\($0)" } ?? "of a free range"
             return (plan.networkSummary ?? "network \(range)") + ", pods \(pods), services \(services)"
-        case .cloud(.createMachine(let design)):
+        case .cloud(.createMachine(let desired)):
             return
-                "\(design.name): \(design.role.rawValue), \(Self.size(of: design)), zone \(design.zone)"
-                + (design.role.isOfNodes ? ", pods \(design.podCIDR)" : "")
-                + (design.replaces.map { ", replaces \($0)" } ?? "")
+                "\(desired.name): \(desired.role.rawValue), \(Self.size(of: desired)), zone \(desired.zone)"
+                + (desired.role.isOfNodes ? ", pods \(desired.podCIDR)" : "")
+                + (desired.replaces.map { ", replaces \($0)" } ?? "")
         case .cloud(.startMachine): return "start \(name)"
         case .cloud(.stopMachine): return "stop \(name)"
         case .cloud(.deleteMachine): return name + loss(in: plan)

@@ -129,7 +129,7 @@ extension Action {
 public enum CloudAction: Codable, Sendable, Equatable {
     /// Creates the network, or brings it up again.
     case ensureNetwork(cidr: IPv4CIDR?, podCIDR: IPv4CIDR, serviceCIDR: IPv4CIDR)
-    case createMachine(design: MachineDesign)
+    case createMachine(design: DesiredMachine)
     case startMachine
     /// Shuts the machine down gracefully and keeps its disk.
     case stopMachine
@@ -231,7 +231,7 @@ public enum ClusterAction: Codable, Sendable, Equatable {
     /// Removes all objects of an add-on.
     case removeAddon
     /// Waits for the node, sets its pod range and labels, verifies it, and removes its startup taint.
-    case admitNode(design: NodeDesign)
+    case admitNode(design: DesiredNode)
     case deleteNode
     /// Makes the scheduler prefer other nodes.
     case taintNode

@@ -1,5 +1,5 @@
 /// The desired configuration of a machine, without its secrets.
-public struct MachineDesign: Codable, Sendable, Hashable {
+public struct DesiredMachine: Codable, Sendable, Hashable {
     public var name: String
     public var pool: String
     public var zone: String
@@ -34,7 +34,7 @@ public struct MachineDesign: Codable, Sendable, Hashable {
 }
 
 /// The desired state of a node in the Kubernetes API.
-public struct NodeDesign: Codable, Sendable, Equatable {
+public struct DesiredNode: Codable, Sendable, Equatable {
     /// Keeps pods off a new node. It is removed as the last step of admission.
     public static let startupTaint = Taint(key: "slipway.dev/starting", effect: .noSchedule)
     /// Marks nodes that are about to be replaced, so that new pods prefer other nodes.

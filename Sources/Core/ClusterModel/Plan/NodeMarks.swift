@@ -20,19 +20,19 @@ extension NodeMarks: CustomStringConvertible {
 
 extension NodeObservation {
     /// Whether Slipway has excluded the node from Service load balancers because it is about to be removed.
-    public var isUnbalanced: Bool { labels[NodeDesign.unbalancedLabel] == NodeDesign.leavingValue }
+    public var isUnbalanced: Bool { labels[DesiredNode.unbalancedLabel] == DesiredNode.leavingValue }
 
     /// Returns the labels and taints that neither Slipway nor Kubernetes set.
     /// - Parameter design: the desired node, which identifies Slipway's labels and taints if the annotations don't.
-    public func marksByHand(besides design: NodeDesign) -> NodeMarks {
+    public func marksByHand(besides design: DesiredNode) -> NodeMarks {
         func noted(_ annotation: String) -> Set<String> { Set((annotations[annotation] ?? "").split(separator: ",").map(String.init)) }
-        let ownLabels = noted(NodeDesign.labelsAnnotation).union(design.labels.keys)
-        let ownTaints = noted(NodeDesign.taintsAnnotation)
-            .union((design.taints + [NodeDesign.startupTaint, NodeDesign.leavingTaint]).map(\.description))
+        let ownLabels = noted(DesiredNode.labelsAnnotation).union(design.labels.keys)
+        let ownTaints = noted(DesiredNode.taintsAnnotation)
+            .union((design.taints + [DesiredNode.startupTaint, DesiredNode.leavingTaint]).map(\.description))
         return NodeMarks(
             labels: labels.filter {
                 !ownLabels.contains($0.key) && !Self.isOfKubernetes(label: $0.key)
-                    && !($0.key == NodeDesign.unbalancedLabel && (isUnbalanced || $0.value == NodeDesign.noticeValue))
+                    && !($0.key == DesiredNode.unbalancedLabel && (isUnbalanced || $0.value == DesiredNode.noticeValue))
             },
             taints: taints.filter { !ownTaints.contains($0.description) && !Self.isOfKubernetes(taint: $0.key) })
     }

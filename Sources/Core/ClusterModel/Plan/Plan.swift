@@ -68,7 +68,7 @@ public struct Plan: Codable, Sendable, Equatable {
     public func isDeferred(by reason: Deferral) -> Bool { deferrals?.contains(reason) == true }
 
     /// The machines that the plan creates, in step order.
-    public var newMachines: [MachineDesign] {
+    public var newMachines: [DesiredMachine] {
         steps.compactMap { step in
             guard case .cloud(.createMachine(let design)) = step.action else { return nil }
             return design

@@ -23,7 +23,7 @@ public protocol Cloud: Sendable {
     /// Throws `.refused` or `.unreachable`, listing everything that is missing.
     func preflight(_ spec: Cluster) async throws
     /// Checks the machines that a plan is about to create, on a cloud where each machine can have its own problems.
-    func preflight(_ machines: [MachineDesign], of spec: Cluster) async throws
+    func preflight(_ machines: [DesiredMachine], of spec: Cluster) async throws
 
     /// Checks that the caller has the permissions to create a new cluster. Changes nothing.
     /// - Returns: warnings about permissions that couldn't be confirmed.
@@ -96,7 +96,7 @@ extension CloudWithDefaults {
     public var hostKeysAreSeeds: Bool { provider.traits.hostKeysAreSeeds }
     public var calls: [String: Int]? { nil }
     public func remarks(onDeleting cluster: ClusterIdentity) async throws -> [String] { [] }
-    public func preflight(_ machines: [MachineDesign], of spec: Cluster) async throws {}
+    public func preflight(_ machines: [DesiredMachine], of spec: Cluster) async throws {}
     public func checkRights(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String] { [] }
     public func account() async throws -> String? { nil }
     public func obstacleToEgress() async -> String? { nil }
@@ -200,7 +200,7 @@ public struct NetworkRecord: Codable, Sendable, Equatable {
 @dynamicMemberLookup
 public struct MachineRequest: Sendable {
     public var cluster: ClusterIdentity
-    public var design: MachineDesign
+    public var design: DesiredMachine
     /// The idempotency token. It finds the machine again if the response to an earlier request was lost.
     public var token: String
     public var tags: [String: String]
@@ -224,7 +224,7 @@ public struct MachineRequest: Sendable {
     public var cloud: CloudSpec?
 
     public init(
-        cluster: ClusterIdentity, design: MachineDesign, token: String, tags: [String: String], hostKey: Secret, authorizedKeys: [String],
+        cluster: ClusterIdentity, design: DesiredMachine, token: String, tags: [String: String], hostKey: Secret, authorizedKeys: [String],
         toolsCheck: String?,
         wantedFiles: [String: AssetFile] = [:], wantedNotes: [String: String] = [:], cloud: CloudSpec? = nil
     ) {
@@ -240,7 +240,7 @@ public struct MachineRequest: Sendable {
         self.cloud = cloud
     }
 
-    public subscript<Value>(dynamicMember field: KeyPath<MachineDesign, Value>) -> Value { design[keyPath: field] }
+    public subscript<Value>(dynamicMember field: KeyPath<DesiredMachine, Value>) -> Value { design[keyPath: field] }
 }
 
 /// A machine as reported by its cloud.

@@ -208,7 +208,7 @@ public struct NodeObservation: Codable, Sendable, Equatable {
     public func status(of condition: String) -> String? { conditions.first { $0.type == condition }?.status }
     public var isReady: Bool { status(of: "Ready") == "True" }
     /// Whether Slipway has removed the startup taint.
-    public var isAdmitted: Bool { !taints.contains(NodeDesign.startupTaint) }
+    public var isAdmitted: Bool { !taints.contains(DesiredNode.startupTaint) }
     /// Whether the node may be running a workload.
     public var isServing: Bool { isReady && isAdmitted }
     /// Whether new pods may be scheduled on the node.

@@ -2,7 +2,7 @@
 @dynamicMemberLookup
 public struct MachineEntry: Sendable, Equatable {
     /// The machine as it was planned.
-    public var design: MachineDesign
+    public var design: DesiredMachine
     private var instance: Instance
 
     /// The details that become known once the machine is requested from the cloud.
@@ -27,7 +27,7 @@ public struct MachineEntry: Sendable, Equatable {
     }
 
     public init(
-        _ design: MachineDesign, make: MachineMake? = nil, token: String, hostKeyFingerprint: String? = nil, providerID: String? = nil,
+        _ design: DesiredMachine, make: MachineMake? = nil, token: String, hostKeyFingerprint: String? = nil, providerID: String? = nil,
         address: IPv4Address? = nil, accessAddress: IPv4Address? = nil
     ) {
         self.design = design
@@ -36,7 +36,7 @@ public struct MachineEntry: Sendable, Equatable {
             accessAddress: accessAddress)
     }
 
-    public subscript<Value>(dynamicMember field: WritableKeyPath<MachineDesign, Value>) -> Value {
+    public subscript<Value>(dynamicMember field: WritableKeyPath<DesiredMachine, Value>) -> Value {
         get { design[keyPath: field] }
         set { design[keyPath: field] = newValue }
     }
@@ -53,7 +53,7 @@ public struct MachineEntry: Sendable, Equatable {
 
 extension MachineEntry: Codable {
     public init(from decoder: any Decoder) throws {
-        design = try MachineDesign(from: decoder)
+        design = try DesiredMachine(from: decoder)
         instance = try Instance(from: decoder)
     }
 

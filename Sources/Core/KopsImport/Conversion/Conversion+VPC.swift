@@ -142,7 +142,7 @@ extension Conversion {
         let used = allSubnets.compactMap(\.range)
         // A subnet without a range could be anywhere.
         guard used.count == allSubnets.count else { return false }
-        let smallest = aws.isPrivate ? AWSNetworkDesign.smallestPrivateVPC : Self.vpcPrefixes.upperBound
+        let smallest = aws.isPrivate ? DesiredAWSNetwork.smallestPrivateVPC : Self.vpcPrefixes.upperBound
         for prefix in Self.vpcPrefixes.lowerBound...smallest {
             // Skip ranges wider than a /8: no VPC is that wide, and the search would be slow.
             for whole in vpcRanges where (8...prefix).contains(whole.prefix) {

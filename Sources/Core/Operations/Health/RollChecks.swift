@@ -13,8 +13,8 @@ struct RollChecks: Sendable {
     init(_ prober: Prober, plan: Plan, state: ClusterState, broken: Set<String>) {
         self.prober = prober
         self.broken = broken
-        let designs = state.machines.values.map(\.design) + plan.newMachines
-        successors = Dictionary(designs.compactMap { design in design.replaces.map { ($0, design.name) } }, uniquingKeysWith: { $1 })
+        let desiredMachines = state.machines.values.map(\.design) + plan.newMachines
+        successors = Dictionary(desiredMachines.compactMap { design in design.replaces.map { ($0, design.name) } }, uniquingKeysWith: { $1 })
     }
 
     /// Returns the problems that would keep pods from working on a machine.

@@ -79,7 +79,7 @@ struct TestObjects: Sendable {
         return [
             "containers": [container], "restartPolicy": "Never", "terminationGracePeriodSeconds": 1, "automountServiceAccountToken": false,
             "securityContext": ["runAsNonRoot": true, "runAsUser": 65535, "seccompProfile": ["type": "RuntimeDefault"]],
-            "nodeSelector": .object(pool.map { [NodeDesigns.poolLabel: .string($0.name)] } ?? [:]),
+            "nodeSelector": .object(pool.map { [DesiredNodes.poolLabel: .string($0.name)] } ?? [:]),
             "tolerations": .array((pool?.taints ?? []).map { ["key": .string($0.key), "operator": "Exists"] }),
         ]
     }

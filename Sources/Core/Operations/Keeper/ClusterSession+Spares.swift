@@ -16,7 +16,7 @@ extension ClusterSession {
                 input.failedHosts = failedHosts
                 return try Planner.keep(input, repair: repair)
             }
-            let claims: [MachineDesign] = made.newMachines.filter { $0.host != nil && known[$0.name] == nil }
+            let claims: [DesiredMachine] = made.newMachines.filter { $0.host != nil && known[$0.name] == nil }
             guard !claims.isEmpty else { return made }
             // Hosts that were removed while unreachable pass the checks, because an update cleans them first. The keeper doesn't.
             let returned: [IPv4Address] = try await lastObservation().cloud.machines.filter { known[$0.name] == nil }.map(\.loginAddress)
@@ -27,9 +27,9 @@ extension ClusterSession {
     }
 
     /// The checks take seconds, so hosts are added one by one only if some fail. Two copies of one disk fail only together.
-    private func unfitHosts(of claims: [MachineDesign], in desired: Cluster) async throws -> [IPv4Address] {
+    private func unfitHosts(of claims: [DesiredMachine], in desired: Cluster) async throws -> [IPv4Address] {
         if claims.count > 1, try await objection(to: claims, in: desired) == nil { return [] }
-        var fit: [MachineDesign] = []
+        var fit: [DesiredMachine] = []
         var unfit: [IPv4Address] = []
         for claim in claims {
             guard let address = claim.host?.address, let cause = try await objection(to: fit + [claim], in: desired) else {
@@ -42,7 +42,7 @@ extension ClusterSession {
         return unfit
     }
 
-    private func objection(to claims: [MachineDesign], in desired: Cluster) async throws -> String? {
+    private func objection(to claims: [DesiredMachine], in desired: Cluster) async throws -> String? {
         do {
             try await cloud.preflight(claims, of: desired)
             return nil

@@ -100,7 +100,7 @@ public struct ReadStatus: Sendable {
     private func planUpdate(_ inspection: ValidateCluster.Inspection) async throws -> Plan {
         let state = inspection.state
         let version = try await context.store.readSecrets(state.name).map { try ClusterSecrets(decoding: $0).versionID }
-        let content = try ContentDesign(desired: state.desired, state: state, secretsVersion: version, digests: context.digests)
+        let content = try DesiredContent(desired: state.desired, state: state, secretsVersion: version, digests: context.digests)
         let input = PlanningInput(
             desired: state.desired, state: state, observation: inspection.observation, hasSecrets: version != nil, content: content,
             now: context.run.now())

@@ -192,7 +192,7 @@ public struct ProbeRules: Sendable {
         return state.desired.spec.pools.compactMap { pool in
             let blocking = (members[pool.name] ?? []).map { node -> Taint? in
                 guard let range = state.machines[node.name]?.podCIDR else { return nil }
-                let design = NodeDesign(podCIDR: range, labels: [:], taints: pool.taints)
+                let design = DesiredNode(podCIDR: range, labels: [:], taints: pool.taints)
                 return node.marksByHand(besides: design).taints.first { $0.effect != .preferNoSchedule }
             }
             guard !blocking.contains(nil), let taint = blocking.first ?? nil else { return nil }
@@ -201,7 +201,7 @@ public struct ProbeRules: Sendable {
                 Address(.cluster, state.name),
                 "no node of pool \(pool.name) takes pods: all have taints that aren't in the spec (\(taint))",
                 "add the taint to the pool's spec, or run: "
-                    + "\(state.kubectl) taint nodes --selector \(NodeDesigns.poolLabel)=\(pool.name) \(removal)")
+                    + "\(state.kubectl) taint nodes --selector \(DesiredNodes.poolLabel)=\(pool.name) \(removal)")
         }
     }
 

@@ -40,7 +40,7 @@ extension Planner {
         var size: Int = max(present, change.size ?? 0) - unneeded.count
         if change.kind == .grow, !input.desired.spec.cloud.provider.traits.makesMachines {
             // A host that lost its claim file is left to its owner: the pool grows without claiming it again.
-            let lost: [MachineDesign] = input.state.machines.values.filter { $0.isLost(seen: input.seen.machines[$0.design.name]) }
+            let lost: [DesiredMachine] = input.state.machines.values.filter { $0.isLost(seen: input.seen.machines[$0.design.name]) }
                 .map(\.design).filter { $0.pool == change.pool && !change.made.contains($0.name) }
             input.unreplaced = Set(lost.map(\.name))
             input.unfitHosts.formUnion(lost.compactMap { $0.host?.address })

@@ -14,9 +14,9 @@ public struct TemplateNode: Sendable, Equatable {
         let spec = cluster.spec
         let zone = pool.zones.first ?? ""
         name = MachineName.text(cluster: cluster.name, pool: pool.name, zone: zone, ordinal: 0)
-        let machine = MachineDesign(
+        let machine = DesiredMachine(
             name: name, pool: pool.name, zone: zone, role: .worker, ordinal: 0, instanceType: type.name, podCIDR: spec.network.podCIDR)
-        let design = NodeDesigns.node(for: machine, pool: pool, version: version, region: spec.cloud.place.region)
+        let design = DesiredNodes.node(for: machine, pool: pool, version: version, region: spec.cloud.place.region)
         let ofKubelet = ["kubernetes.io/hostname": name, "kubernetes.io/os": "linux", "kubernetes.io/arch": architecture.rawValue]
         labels = design.labels.merging(ofKubelet) { _, new in new }
         taints = design.taints

@@ -105,7 +105,7 @@ extension Converge {
     /// Deletes nodes that a backup brought back and whose machines no longer exist. Manually joined nodes are left alone.
     mutating func planForgottenNodes() {
         for node in input.observation.cluster.nodes
-        where node.annotations[NodeDesign.labelsAnnotation] != nil && input.state.machines[node.name] == nil
+        where node.annotations[DesiredNode.labelsAnnotation] != nil && input.state.machines[node.name] == nil
             && input.seen.machines[node.name].map({ $0.status == .terminated }) ?? true
         {
             builder.add(

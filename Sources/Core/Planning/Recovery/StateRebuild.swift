@@ -47,7 +47,7 @@ public struct StateRebuild: Sendable {
                 hint: "if it does not belong to the cluster, remove the cluster's tags from it")
         }
         return MachineEntry(
-            MachineDesign(
+            DesiredMachine(
                 name: record.name, pool: pool, zone: record.zone, role: record.role, ordinal: ordinal, instanceType: record.instanceType,
                 market: record.market, podCIDR: podCIDR), make: MachineMake(tags: record.tags),
             token: record.tags[Tag.token] ?? "\(cluster.uid)-\(record.name)", hostKeyFingerprint: record.tags[Tag.hostKey],
@@ -77,17 +77,17 @@ public struct StateRebuild: Sendable {
         let taken = Set(state.machines.values.compactMap(\.providerID))
         for node in nodes.sorted(by: { $0.name < $1.name }) where state.machines[node.name] == nil {
             // Skip nodes that were joined manually.
-            guard let pool = node.labels[NodeDesigns.poolLabel] else { continue }
-            guard let ordinal = Self.ordinal(node.name), let zone = node.labels[NodeDesigns.zoneLabel],
+            guard let pool = node.labels[DesiredNodes.poolLabel] else { continue }
+            guard let ordinal = Self.ordinal(node.name), let zone = node.labels[DesiredNodes.zoneLabel],
                 let podCIDR = node.podCIDR.flatMap({ IPv4CIDR($0) }), let providerID = node.providerID, !taken.contains(providerID)
             else {
                 remarks.append("node \(node.name) has no machine, and lacks the details needed to replace it; remove it by hand")
                 continue
             }
             var entry = MachineEntry(
-                MachineDesign(
+                DesiredMachine(
                     name: node.name, pool: pool, zone: zone, role: pool == MachineRole.controlPlanePool ? .controlPlane : .worker,
-                    ordinal: ordinal, instanceType: node.labels[NodeDesigns.instanceTypeLabel] ?? "", podCIDR: podCIDR),
+                    ordinal: ordinal, instanceType: node.labels[DesiredNodes.instanceTypeLabel] ?? "", podCIDR: podCIDR),
                 token: "\(state.uid)-\(node.name)", providerID: providerID,
                 address: node.addresses.lazy.compactMap { IPv4Address($0) }.first)
             // A host that is only unreachable keeps its identity. Its key is in the spec or in `known_hosts`.
@@ -150,7 +150,7 @@ public struct StateRebuild: Sendable {
             let zone = zones.first { member.name.hasPrefix("\(prefix)\($0.split(separator: "-").last ?? "")-") } ?? zones.first ?? ""
             enter(
                 MachineEntry(
-                    MachineDesign(
+                    DesiredMachine(
                         name: member.name, pool: pool, zone: zone, role: .controlPlane, ordinal: ordinal,
                         instanceType: state.desired.spec.controlPlane.instanceType, podCIDR: podCIDR), token: "\(state.uid)-\(member.name)",
                     providerID: "lost:\(member.name)"))

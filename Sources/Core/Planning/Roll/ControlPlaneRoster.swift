@@ -3,9 +3,9 @@ import ClusterModel
 /// The control plane machines to keep, create and delete, in order.
 struct ControlPlaneRoster: Equatable {
     /// The existing machines that stay for now, including the old machines of `swaps`, which serve until they are replaced.
-    private(set) var kept: [MachineDesign] = []
+    private(set) var kept: [DesiredMachine] = []
     /// The machines to create.
-    private(set) var added: [MachineDesign] = []
+    private(set) var added: [DesiredMachine] = []
     /// Lost machines, and machines to remove whose etcd isn't running. They are removed before any other joins, because etcd accepts no new
     /// member while one is dead.
     private(set) var dead: [Retirement] = []

@@ -57,7 +57,7 @@ extension Converge {
     }
 
     /// Plans a new control plane node from creation to validation. Its API server starts once its etcd is a voting member.
-    private mutating func planNewControlPlaneNode(_ design: MachineDesign, after: [String]) throws -> String {
+    private mutating func planNewControlPlaneNode(_ design: DesiredMachine, after: [String]) throws -> String {
         let name = design.name
         let host = Address(.host, name)
         let node = Address(.node, name)
@@ -87,7 +87,7 @@ extension Converge {
         let started = builder.add(
             service("node"), .machine(.startServices(services: NodeService.node)), after: [api, route], reason: active)
         let admitted = builder.add(
-            node, .cluster(.admitNode(design: input.nodeDesign(of: design))), after: [started], reason: Reason("node", new: "admitted"))
+            node, .cluster(.admitNode(design: input.desiredNode(of: design))), after: [started], reason: Reason("node", new: "admitted"))
         return builder.add(
             node, .cluster(.validateNode), after: [controllers, admitted],
             reason: Reason("control plane", new: "healthy before \(design.replaces ?? "another one") goes"))

@@ -123,7 +123,7 @@ extension Converge {
     // MARK: Interrupted runs
 
     /// The remaining machines whose upgrade an earlier run started and didn't finish.
-    var unfinishedUpgrades: [MachineDesign] {
+    var unfinishedUpgrades: [DesiredMachine] {
         (controlPlane + workers).filter { $0.entry?.isUpgrading == true && !changedInPlace.contains($0.design.name) }.map(\.design)
     }
 

@@ -245,5 +245,5 @@ extension Converge {
 
 extension NodeObservation {
     /// Whether the node has a taint or cordon from a rolling update.
-    var isMarkedByRoll: Bool { annotations[NodeDesign.cordonAnnotation] != nil || taints.contains(NodeDesign.leavingTaint) }
+    var isMarkedByRoll: Bool { annotations[DesiredNode.cordonAnnotation] != nil || taints.contains(DesiredNode.leavingTaint) }
 }

@@ -36,7 +36,7 @@ struct InPlaceChange: Equatable {
     }
 
     /// The machine after the change.
-    var design: MachineDesign {
+    var design: DesiredMachine {
         var design = machine.entry.design
         design.instanceType = instanceType ?? design.instanceType
         design.version = nil
@@ -44,7 +44,7 @@ struct InPlaceChange: Equatable {
     }
 
     /// The machine after its start, if the change has to wait for that.
-    var started: MachineDesign {
+    var started: DesiredMachine {
         var design = machine.entry.design
         if machine.condition == .dead { design.instanceType = instanceType ?? design.instanceType }
         return design

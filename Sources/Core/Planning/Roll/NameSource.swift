@@ -60,7 +60,7 @@ struct NameSource {
     ///   - predecessors: The machines whose pod range the new one may wait for.
     mutating func next(
         zone: String? = nil, after predecessors: PodRanges.Predecessors = .lost, ranges: inout PodRanges
-    ) throws -> MachineDesign {
+    ) throws -> DesiredMachine {
         let open = zones.filter { !full.contains($0) }
         let zone: String? = zone.flatMap { full.contains($0) ? nil : $0 }
         let emptiest = (open.isEmpty ? zones : open).min { perZone[$0, default: 0] < perZone[$1, default: 0] }
@@ -75,7 +75,7 @@ struct NameSource {
         if zone == nil { perZone[chosen, default: 0] += 1 }
         ordinal += 1
         let range = try ranges.take(after: predecessors, remedy: remedy(predecessors))
-        var design = MachineDesign(
+        var design = DesiredMachine(
             name: MachineName.text(cluster: cluster, pool: pool, zone: chosen, ordinal: ordinal), pool: pool, zone: chosen, role: role,
             ordinal: ordinal, instanceType: instanceType, market: market, podCIDR: range)
         design.host = host

@@ -8,9 +8,9 @@ struct PoolRoster: Equatable {
     /// The pool's desired size.
     let count: Int
     /// The existing machines that stay for now.
-    private(set) var kept: [MachineDesign] = []
+    private(set) var kept: [DesiredMachine] = []
     /// The machines to create.
-    private(set) var added: [MachineDesign] = []
+    private(set) var added: [DesiredMachine] = []
     /// The machines that the cloud no longer has.
     private(set) var lost: [Retirement] = []
     /// The existing machines to delete with no replacement pending, because they are surplus or their pool was removed.
@@ -31,7 +31,7 @@ struct PoolRoster: Equatable {
     /// The reason that some work has to wait for the next plan.
     private(set) var deferral: Deferral?
     /// The machines that are started instead of being changed in place. Stopped ones are resized first.
-    private var started: [MachineDesign] = []
+    private var started: [DesiredMachine] = []
     /// The machines in `kept` that still need replacing or changing, with the reason.
     private(set) var outdated: [Outdated] = []
     private(set) var budget: RollBudget?
@@ -41,7 +41,7 @@ struct PoolRoster: Equatable {
     private(set) var least = 0
 
     /// All machines that exist once the plan is applied, including old ones that stay for now.
-    var machines: [MachineDesign] { kept + added + swaps.map(\.new) }
+    var machines: [DesiredMachine] { kept + added + swaps.map(\.new) }
 
     static func == (left: Self, right: Self) -> Bool {
         left.machines == right.machines && left.lost == right.lost && left.leaving == right.leaving && left.swaps == right.swaps
@@ -139,7 +139,7 @@ struct PoolRoster: Equatable {
         }
         // A new machine can also replace an unlisted host. Otherwise each retry of that host's drain would claim another spare.
         let listed = PoolHosts(pool, of: input.desired.spec)
-        let going: [MachineDesign] = spec.scales ? leaving.map(\.entry.design) : []
+        let going: [DesiredMachine] = spec.scales ? leaving.map(\.entry.design) : []
         var unlisted: [String] = going.filter { listed?.lists($0) == false && !followed.contains($0.name) }.map(\.name)
         for index in 0..<min(names.room, scope == .repair ? min(lost.count, lacking) : lacking) {
             var design = try names.next(ranges: &ranges)

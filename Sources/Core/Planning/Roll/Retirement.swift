@@ -52,6 +52,6 @@ struct Swap: Equatable {
     }
 
     var old: Retirement
-    var new: MachineDesign
+    var new: DesiredMachine
     var style: Style
 }

@@ -21,7 +21,7 @@ extension SpecRules {
 
     private static func recordNameProblem(_ name: String) -> SpecTextProblem? {
         // The TXT ownership record has one more label.
-        let fits = name.utf8.count + AWSNetworkDesign.ownerLabel.utf8.count + 1 <= 253
+        let fits = name.utf8.count + DesiredAWSNetwork.ownerLabel.utf8.count + 1 <= 253
         let plain = name.lowercased().split(separator: ".").joined(separator: ".")
         guard fits, plain.contains("."), HostName.isDNSName(plain) else {
             return SpecTextProblem("\(TerminalText.quoted(name)) is not a valid DNS name in a zone", "for example api.demo.example.com")

@@ -14,10 +14,10 @@ extension SpecRules {
             }
             return
         }
-        if aws.subnets == nil, aws.vpcCIDR.prefix > AWSNetworkDesign.smallestPrivateVPC {
+        if aws.subnets == nil, aws.vpcCIDR.prefix > DesiredAWSNetwork.smallestPrivateVPC {
             error(
                 .vpcCIDR, "\(aws.vpcCIDR) is too small for private and public subnets in each zone",
-                "a /16 to a /\(AWSNetworkDesign.smallestPrivateVPC)", related: [.topology])
+                "a /16 to a /\(DesiredAWSNetwork.smallestPrivateVPC)", related: [.topology])
         }
         if let type = aws.bastionType {
             checkInstanceType(type, at: .bastionType)

@@ -14,11 +14,11 @@ public enum TerraformNetwork {
         guard aws.subnets == nil else {
             throw refusal(cluster, "its spec names subnets that exist: Slipway creates no network for it", hint: "leave out aws.subnets")
         }
-        let design = try AWSNetworkDesign(cluster.spec)
+        let network = try DesiredAWSNetwork(cluster.spec)
         let text = [
-            head(cluster.name, region: aws.region), vpc(design, name: cluster.name), subnets(design, name: cluster.name),
-            design.isPrivate ? privateRoutes(design, name: cluster.name) : "", publicRoutes(design, name: cluster.name),
-            output(cluster, design),
+            head(cluster.name, region: aws.region), vpc(network, name: cluster.name), subnets(network, name: cluster.name),
+            network.isPrivate ? privateRoutes(network, name: cluster.name) : "", publicRoutes(network, name: cluster.name),
+            output(cluster, network),
         ]
         return text.filter { !$0.isEmpty }.joined(separator: "\n")
     }
@@ -48,8 +48,8 @@ public enum TerraformNetwork {
         """
     }
 
-    private static func vpc(_ design: AWSNetworkDesign, name: String) -> String {
-        if let shared = design.sharedVPC {
+    private static func vpc(_ network: DesiredAWSNetwork, name: String) -> String {
+        if let shared = network.sharedVPC {
             return """
                 data "aws_vpc" "cluster" {
                   id = \(HCLValue.quoted(shared))
@@ -66,7 +66,7 @@ public enum TerraformNetwork {
         }
         return """
             resource "aws_vpc" "cluster" {
-              cidr_block = "\(design.vpcCIDR)"
+              cidr_block = "\(network.vpcCIDR)"
               tags       = { Name = "\(name)" }
             }
 
@@ -79,19 +79,19 @@ public enum TerraformNetwork {
     }
 
     /// Returns the prefix for a reference to the VPC or its gateway.
-    private static func owner(_ design: AWSNetworkDesign) -> String { design.sharedVPC == nil ? "" : "data." }
+    private static func owner(_ network: DesiredAWSNetwork) -> String { network.sharedVPC == nil ? "" : "data." }
 
-    private static func subnets(_ design: AWSNetworkDesign, name: String) -> String {
+    private static func subnets(_ network: DesiredAWSNetwork, name: String) -> String {
         AWSSubnetUse.allCases.map { use in
-            let subnets = design.subnets.filter { $0.use == use }
+            let subnets = network.subnets.filter { $0.use == use }
             guard !subnets.isEmpty else { return "" }
             let suffix = use == .edge ? "-public" : ""
-            let role = design.isPrivate && use == .machines ? "internal-elb" : "elb"
+            let role = network.isPrivate && use == .machines ? "internal-elb" : "elb"
             return """
                 resource "aws_subnet" "\(resource(use))" {
                   for_each = \(HCLValue.object(subnets.map { ($0.zone, .text($0.text)) }).text(depth: 1))
 
-                  vpc_id            = \(owner(design))aws_vpc.cluster.id
+                  vpc_id            = \(owner(network))aws_vpc.cluster.id
                   availability_zone = each.key
                   cidr_block        = each.value
                   tags              = { Name = "\(name)-${each.key}\(suffix)", "kubernetes.io/role/\(role)" = "1" }
@@ -104,9 +104,9 @@ public enum TerraformNetwork {
     private static func resource(_ use: AWSSubnetUse) -> String { use == .edge ? "public" : "machines" }
 
     /// Renders a route table for each zone, which points to the zone's NAT gateway or to the shared one.
-    private static func privateRoutes(_ design: AWSNetworkDesign, name: String) -> String {
-        let zones = HCLValue.list(design.natZones.map { .text($0) }).text(depth: 1)
-        let gateway = design.natZones.count == 1 ? HCLValue.quoted(design.natZones[0]) : "each.key"
+    private static func privateRoutes(_ network: DesiredAWSNetwork, name: String) -> String {
+        let zones = HCLValue.list(network.natZones.map { .text($0) }).text(depth: 1)
+        let gateway = network.natZones.count == 1 ? HCLValue.quoted(network.natZones[0]) : "each.key"
         return """
             resource "aws_eip" "nat" {
               for_each = toset(\(zones))
@@ -121,13 +121,13 @@ public enum TerraformNetwork {
               allocation_id = each.value.id
               subnet_id     = aws_subnet.public[each.key].id
               tags          = { Name = "\(name)-${each.key}" }
-              depends_on    = [\(owner(design))aws_internet_gateway.cluster]
+              depends_on    = [\(owner(network))aws_internet_gateway.cluster]
             }
 
             resource "aws_route_table" "machines" {
               for_each = aws_subnet.machines
 
-              vpc_id = \(owner(design))aws_vpc.cluster.id
+              vpc_id = \(owner(network))aws_vpc.cluster.id
               tags   = { Name = "\(name)-${each.key}" }
             }
 
@@ -150,19 +150,19 @@ public enum TerraformNetwork {
             """
     }
 
-    private static func publicRoutes(_ design: AWSNetworkDesign, name: String) -> String {
-        let subnets = resource(design.isPrivate ? .edge : .machines)
-        let note = design.isPrivate ? "" : "# Slipway adds routes to pods: leave each route a resource of its own.\n"
+    private static func publicRoutes(_ network: DesiredAWSNetwork, name: String) -> String {
+        let subnets = resource(network.isPrivate ? .edge : .machines)
+        let note = network.isPrivate ? "" : "# Slipway adds routes to pods: leave each route a resource of its own.\n"
         return """
             resource "aws_route_table" "public" {
-              vpc_id = \(owner(design))aws_vpc.cluster.id
+              vpc_id = \(owner(network))aws_vpc.cluster.id
               tags   = { Name = "\(name)-public" }
             }
 
             \(note)resource "aws_route" "public" {
               route_table_id         = aws_route_table.public.id
               destination_cidr_block = "0.0.0.0/0"
-              gateway_id             = \(owner(design))aws_internet_gateway.cluster.id
+              gateway_id             = \(owner(network))aws_internet_gateway.cluster.id
             }
 
             resource "aws_route_table_association" "public" {
@@ -175,17 +175,17 @@ public enum TerraformNetwork {
             """
     }
 
-    private static func output(_ cluster: Cluster, _ design: AWSNetworkDesign) -> String {
+    private static func output(_ cluster: Cluster, _ network: DesiredAWSNetwork) -> String {
         func ids(_ use: AWSSubnetUse) -> HCLValue {
             .expression("{ for zone, subnet in aws_subnet.\(resource(use)) : zone => subnet.id }")
         }
         // Terraform now manages the NAT gateways.
         let changes: [(String, HCLValue?)] = [
-            ("vpcID", .expression("\(owner(design))aws_vpc.cluster.id")), ("subnets", ids(.machines)),
-            ("publicSubnets", design.isPrivate ? ids(.edge) : nil), ("natGateways", nil),
+            ("vpcID", .expression("\(owner(network))aws_vpc.cluster.id")), ("subnets", ids(.machines)),
+            ("publicSubnets", network.isPrivate ? ids(.edge) : nil), ("natGateways", nil),
         ]
         let spec = changes.reduce(HCLValue(cluster.written)) { $0.setting(["spec", "cloud", "aws", $1.0], to: $1.1) }
-        let routes = ["public"] + (design.isPrivate ? ["machines"] : [])
+        let routes = ["public"] + (network.isPrivate ? ["machines"] : [])
         let ways = routes.flatMap { ["aws_route.\($0)", "aws_route_table_association.\($0)"] }.joined(separator: ", ")
         return """
             # terraform output -json cluster | slipway create cluster \(cluster.name) -f -

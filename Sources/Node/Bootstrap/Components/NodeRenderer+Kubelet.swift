@@ -86,7 +86,7 @@ extension NodeRenderer {
         command.flag("node-ip", input.late.address)
         // NodeRestriction lets a node set only a few of its own labels. The rest are set through the API.
         command.flag(
-            "node-labels", ["\(NodeDesigns.poolLabel)=\(input.pool)", "\(NodeDesigns.zoneLabel)=\(input.zone)"])
+            "node-labels", ["\(DesiredNodes.poolLabel)=\(input.pool)", "\(DesiredNodes.zoneLabel)=\(input.zone)"])
         if gates.namesPauseImage { command.flag("pod-infra-container-image", NodeImages.pause) }
         if gates.isLegacy {
             command.flag("register-with-taints", registrationTaints.map(\.flagText))
@@ -95,7 +95,7 @@ extension NodeRenderer {
         return command
     }
 
-    private var registrationTaints: [Taint] { input.taints + [NodeDesign.startupTaint] }
+    private var registrationTaints: [Taint] { input.taints + [DesiredNode.startupTaint] }
 
     private var kubeletConfiguration: JSONValue {
         let disk = DiskLimits.of(input.provider)

@@ -44,8 +44,8 @@ extension AWSCloudSpec: CloudSettings {
             }.first
     }
 
-    public func networkSummary(_ spec: ClusterSpec) throws -> String? { try AWSNetworkDesign(spec).summary }
-    public func networkParts(_ spec: ClusterSpec) throws -> [String: String]? { try AWSNetworkDesign(spec).parts }
+    public func networkSummary(_ spec: ClusterSpec) throws -> String? { try DesiredAWSNetwork(spec).summary }
+    public func networkParts(_ spec: ClusterSpec) throws -> [String: String]? { try DesiredAWSNetwork(spec).parts }
 }
 
 extension CloudTraits {

@@ -1,4 +1,4 @@
-/// The keeper's permissions. Each is an item in `AWSNetworkDesign.permitted`, with its argument after a colon.
+/// The keeper's permissions. Each is an item in `DesiredAWSNetwork.permitted`, with its argument after a colon.
 public enum KeeperPermission: String, Sendable, CaseIterable {
     /// Access to workers, their routes, and the cluster's part of the given state store.
     case cluster = "keeper"

@@ -11,7 +11,7 @@ public struct PoolHosts: Sendable {
     }
 
     /// Whether the machine's host is still listed, with the same zone and addresses.
-    public func lists(_ machine: MachineDesign) -> Bool {
+    public func lists(_ machine: DesiredMachine) -> Bool {
         machine.host.flatMap { host in byAddress[host.address]?.isSamePlace(as: host) } ?? false
     }
 

@@ -1,4 +1,4 @@
-extension NodeDesign {
+extension DesiredNode {
     /// The annotations that record which labels and taints Slipway manages.
     public var annotations: [String: String] {
         [

@@ -1,7 +1,7 @@
 public import ClusterModel
 
 /// Computes the desired Node object for a machine.
-public enum NodeDesigns {
+public enum DesiredNodes {
     public static let poolLabel = "slipway.dev/pool"
     public static let zoneLabel = "topology.kubernetes.io/zone"
     public static let regionLabel = "topology.kubernetes.io/region"
@@ -12,8 +12,8 @@ public enum NodeDesigns {
     ///   - pool: The machine's pool, or nil for the control plane.
     ///   - region: The region, or nil if the cloud has none.
     public static func node(
-        for machine: MachineDesign, pool: PoolSpec?, version: KubernetesVersion, region: String? = nil
-    ) -> NodeDesign {
+        for machine: DesiredMachine, pool: PoolSpec?, version: KubernetesVersion, region: String? = nil
+    ) -> DesiredNode {
         let gates = VersionGates(machine.version ?? version)
         var labels = pool?.labels ?? [:]
         labels[poolLabel] = machine.pool
@@ -28,17 +28,17 @@ public enum NodeDesigns {
                 if !taints.contains(taint) { taints.append(taint) }
             }
         }
-        return NodeDesign(podCIDR: machine.podCIDR, labels: labels, taints: taints)
+        return DesiredNode(podCIDR: machine.podCIDR, labels: labels, taints: taints)
     }
 
     /// Returns the desired node, looking up the machine's pool in the spec.
     public static func node(
-        for machine: MachineDesign, of spec: ClusterSpec, version: KubernetesVersion, region: String? = nil
-    ) -> NodeDesign {
+        for machine: DesiredMachine, of spec: ClusterSpec, version: KubernetesVersion, region: String? = nil
+    ) -> DesiredNode {
         let pool = machine.role == .worker ? spec.pools.first { $0.name == machine.pool } : nil
         var node = node(for: machine, pool: pool, version: version, region: region)
         if machine.role == .controlPlane, spec.cloud.provider.traits.cloudController != nil, spec.pools.contains(where: { $0.count > 0 }) {
-            node.labels[NodeDesign.unbalancedLabel] = ""
+            node.labels[DesiredNode.unbalancedLabel] = ""
         }
         return node
     }

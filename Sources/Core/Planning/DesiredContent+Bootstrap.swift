@@ -2,7 +2,7 @@ import Addons
 public import Bootstrap
 public import ClusterModel
 
-extension ContentDesign {
+extension DesiredContent {
     /// Creates the content that `Bootstrap` renders for the desired spec.
     /// - Parameters:
     ///   - secretsVersion: Nil if the secrets don't exist yet, in which case the digests match no machine.
@@ -25,14 +25,14 @@ extension ContentDesign {
                 input.issuers = issuers
                 return try digests.specDigest(of: input)
             },
-            node: { NodeDesigns.node(for: $0, of: spec, version: version, region: spec.cloud.place.region) },
+            node: { DesiredNodes.node(for: $0, of: spec, version: version, region: spec.cloud.place.region) },
             manifestsDigest: ClusterManifests.digest(cluster: cluster, version: version),
             addons: try Self.addons(of: desired, for: held), nextAddons: try held.map { _ in try Self.addons(of: desired, for: nil) },
             recoveryDigest: RecoveryKit.digest(
                 cluster: cluster, desired: desired, secretsVersion: secretsVersion ?? "not made yet"))
     }
 
-    private static func addons(of desired: Cluster, for version: KubernetesVersion?) throws -> [AddonDesign] {
+    private static func addons(of desired: Cluster, for version: KubernetesVersion?) throws -> [DesiredAddon] {
         let input = try AddonInput(desired, for: version)
         let addons = try desired.spec.wantedAddons.map { (name: $0.name, objects: try $0.objects(input)) }
         var needs = AddonOrder.needs(of: addons)
@@ -41,7 +41,7 @@ extension ContentDesign {
             for manifest in desired.spec.manifests ?? [] { needs[manifest.name, default: []].insert(Addon.imagesName) }
         }
         return addons.map { name, objects in
-            AddonDesign(name: name, digest: ClusterManifests.digest(of: objects), needs: needs[name] ?? [], version: version)
+            DesiredAddon(name: name, digest: ClusterManifests.digest(of: objects), needs: needs[name] ?? [], version: version)
         }
     }
 }

@@ -2,12 +2,12 @@ import Bootstrap
 import ClusterModel
 import Testing
 
-@Suite struct DesignTests {
-    private func design(_ role: MachineRole, version: String, pool: PoolSpec? = nil) throws -> NodeDesign {
-        let machine = MachineDesign(
+@Suite struct DesiredNodeTests {
+    private func design(_ role: MachineRole, version: String, pool: PoolSpec? = nil) throws -> DesiredNode {
+        let machine = DesiredMachine(
             name: "demo-nodes-a-1", pool: role == .worker ? "nodes" : MachineRole.controlPlanePool, zone: "local-a", role: role, ordinal: 1,
             instanceType: "local.small", podCIDR: Fixture.cidr("10.244.1.0/24"))
-        return NodeDesigns.node(for: machine, pool: pool, version: try #require(KubernetesVersion(version)))
+        return DesiredNodes.node(for: machine, pool: pool, version: try #require(KubernetesVersion(version)))
     }
 
     @Test(arguments: [
@@ -21,7 +21,7 @@ import Testing
     @Test func labelsDescribeTheMachine() throws {
         let pool = PoolSpec(
             name: "nodes", zones: ["local-a"], count: 1, instanceType: "local.small",
-            labels: ["tier": "web", NodeDesigns.poolLabel: "lie"],
+            labels: ["tier": "web", DesiredNodes.poolLabel: "lie"],
             taints: [Taint(key: "a", effect: .noSchedule)])
         let worker = try design(.worker, version: "1.20.2", pool: pool)
         #expect(

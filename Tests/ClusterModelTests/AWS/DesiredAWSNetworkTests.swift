@@ -2,7 +2,7 @@ import ClusterModel
 import TestSupport
 import Testing
 
-struct NetworkDesignTests {
+struct DesiredAWSNetworkTests {
     private func spec(_ zones: [String], exposure: AWSAPIExposure = .internetFacing) -> ClusterSpec {
         var spec = Fixtures.cluster().spec
         spec.cloud = CloudSpec(provider: .aws, aws: AWSCloudSpec(region: "eu-central-1", apiExposure: exposure))
@@ -17,8 +17,8 @@ struct NetworkDesignTests {
     }
 
     @Test func subnetRangeDependsOnlyOnZoneLetter() throws {
-        let one = try AWSNetworkDesign(spec(["eu-central-1c"]))
-        let three = try AWSNetworkDesign(spec(["eu-central-1b", "eu-central-1c", "eu-central-1a"]))
+        let one = try DesiredAWSNetwork(spec(["eu-central-1c"]))
+        let three = try DesiredAWSNetwork(spec(["eu-central-1b", "eu-central-1c", "eu-central-1a"]))
         #expect(one.subnets.map { "\($0.zone) \($0.text)" } == ["eu-central-1c 172.20.32.0/20"])
         #expect(
             three.subnets.map { "\($0.zone) \($0.text)" } == [
@@ -27,7 +27,7 @@ struct NetworkDesignTests {
     }
 
     @Test func securityGroupsHaveExactlyTheExpectedRules() throws {
-        let rules = try AWSNetworkDesign(spec(["eu-central-1a"])).rules
+        let rules = try DesiredAWSNetwork(spec(["eu-central-1a"])).rules
         #expect(
             rules.map(\.part).sorted() == [
                 "rule control-plane: all to 0.0.0.0/0", "rule control-plane: icmp 3/4 from 0.0.0.0/0",
@@ -47,7 +47,7 @@ struct NetworkDesignTests {
         hidden.cloud.aws?.topology = .private
         hidden.cloud.aws?.bastionType = "t3.micro"
         let allowed = /[a-zA-Z0-9. _\-:\/()#,@\[\]+=&;{}!$*]{1,255}/
-        for rule in try AWSNetworkDesign(spec(["eu-central-1a"])).rules + AWSNetworkDesign(hidden).rules {
+        for rule in try DesiredAWSNetwork(spec(["eu-central-1a"])).rules + DesiredAWSNetwork(hidden).rules {
             let description = SecurityRule.mark + rule.purpose
             #expect(description.wholeMatch(of: allowed) != nil, "\(description)")
         }
@@ -55,10 +55,10 @@ struct NetworkDesignTests {
 
     @Test func dnsRecordFollowsTheSpec() throws {
         var spec = spec(["eu-central-1a"])
-        let without = try AWSNetworkDesign(spec)
+        let without = try DesiredAWSNetwork(spec)
         #expect(!without.parts.keys.contains(where: AWSNetworkPart.isRecord) && !without.summary.contains("record"))
         spec.cloud.aws?.dnsName = "api.demo.example.com"
-        let with = try AWSNetworkDesign(spec)
+        let with = try DesiredAWSNetwork(spec)
         #expect(with.parts["record api.demo.example.com"] == "points to the API")
         #expect(with.summary == without.summary + ", record api.demo.example.com")
         #expect(
@@ -68,8 +68,8 @@ struct NetworkDesignTests {
     }
 
     @Test func onlyInternetFacingAPIHasPublicLoadBalancer() throws {
-        #expect(try AWSNetworkDesign(spec(["eu-central-1a"])).loadBalancers.map(\.suffix) == ["internal", "public"])
-        #expect(try AWSNetworkDesign(spec(["eu-central-1a"], exposure: .internal)).loadBalancers.map(\.suffix) == ["internal"])
+        #expect(try DesiredAWSNetwork(spec(["eu-central-1a"])).loadBalancers.map(\.suffix) == ["internal", "public"])
+        #expect(try DesiredAWSNetwork(spec(["eu-central-1a"], exposure: .internal)).loadBalancers.map(\.suffix) == ["internal"])
     }
 
     @Test func differencesListMissingChangedAndSurplusParts() {
@@ -91,7 +91,7 @@ struct NetworkDesignTests {
         var spec = spec(["eu-central-1a", "eu-central-1b"])
         spec.cloud.aws?.topology = .private
         spec.cloud.aws?.bastionType = "t3.micro"
-        let design = try AWSNetworkDesign(spec)
+        let design = try DesiredAWSNetwork(spec)
         #expect(
             design.subnets.map { "\($0.use) \($0.zone) \($0.text)" } == [
                 "machines eu-central-1a 172.20.0.0/20", "machines eu-central-1b 172.20.16.0/20", "edge eu-central-1a 172.20.240.0/24",
@@ -104,7 +104,7 @@ struct NetworkDesignTests {
             ])
         #expect(design.summary.contains("4 private and public subnets, 2 NAT gateways, 3 security groups"))
         spec.cloud.aws?.natGateways = .one
-        let frugal = try AWSNetworkDesign(spec)
+        let frugal = try DesiredAWSNetwork(spec)
         #expect(frugal.natZones == ["eu-central-1a"])
         #expect(frugal.subnets.map { frugal.table(of: $0) } == [.nat("eu-central-1a"), .nat("eu-central-1a"), .edge, .edge])
         for table in frugal.tables { #expect(AWSRouteTable(table.text) == table) }

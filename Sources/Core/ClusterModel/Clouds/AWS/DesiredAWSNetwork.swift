@@ -3,7 +3,7 @@
 /// The network is one VPC, new or existing, with one machine subnet per zone. An existing VPC is left unchanged. In public subnets,
 /// machines have public addresses that only the ranges in `access` can reach. Private subnets use NAT gateways, which are in separate
 /// public subnets along with everything that faces the internet.
-public struct AWSNetworkDesign: Sendable, Equatable {
+public struct DesiredAWSNetwork: Sendable, Equatable {
     public struct Subnet: Sendable, Hashable {
         public enum Place: Sendable, Hashable {
             /// A subnet that Slipway creates with this range.
