@@ -32,7 +32,7 @@ import Testing
 
     @Test func latenciesFollowTheirDistributions() {
         func draws(_ latency: Latency) -> [Double] {
-            let dice = Dice(seed: 7)
+            let dice = SeededRandom(seed: 7)
             return (0..<4000).map { _ in
                 var generator = dice.generator(for: "draw")
                 return latency.draw(using: &generator)
@@ -48,7 +48,7 @@ import Testing
     }
 
     @Test func drawsDependOnTheSeedAndNotOnTheOrder() {
-        let (one, other, third) = (Dice(seed: 1), Dice(seed: 1), Dice(seed: 2))
+        let (one, other, third) = (SeededRandom(seed: 1), SeededRandom(seed: 1), SeededRandom(seed: 2))
         let first = ["a", "b", "a"].map { one.number(for: $0) }
         let second = ["b", "a", "a"].map { other.number(for: $0) }
         #expect(first == [second[1], second[0], second[2]] && Set(first).count == 3)

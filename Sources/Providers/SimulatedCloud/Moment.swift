@@ -5,7 +5,7 @@ import Foundation
 struct Moment: Sendable {
     var now: Date
     var conditions: Conditions
-    var dice: Dice
+    var dice: SeededRandom
 
     /// Returns when the work finishes. If it has no latency, returns `start`, which may be nil.
     func end(of work: SimulatedWork, _ subject: String, from start: Date? = nil) -> Date? {

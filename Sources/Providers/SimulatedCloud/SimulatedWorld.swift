@@ -34,7 +34,7 @@ public final class SimulatedWorld: Sendable {
     public let monitor: SafetyMonitor?
     let run: RunContext
     let failpoints: Failpoints?
-    private let dice: Dice
+    private let dice: SeededRandom
     private let file: WorldFile?
     private let contents: Mutex<Contents>
     private let counts = Mutex<[SimulatedWork: Int]>([:])
@@ -68,7 +68,7 @@ public final class SimulatedWorld: Sendable {
         self.run = run
         self.conditions = conditions
         self.failpoints = failpoints
-        dice = Dice(seed: conditions.seed)
+        dice = SeededRandom(seed: conditions.seed)
         self.file = file
         self.monitor = monitor
         self.contents = Mutex(contents)

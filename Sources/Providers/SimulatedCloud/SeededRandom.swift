@@ -2,7 +2,7 @@ import Synchronization
 
 /// A random source whose draws depend only on the seed, the subject and the number of earlier draws for that subject. Concurrent steps
 /// therefore get the same numbers in any order.
-final class Dice: Sendable {
+final class SeededRandom: Sendable {
     private let seed: UInt64
     private let counts = Mutex<[String: UInt64]>([:])
 
