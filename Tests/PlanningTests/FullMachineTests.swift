@@ -24,7 +24,7 @@ import Testing
         }
         #expect(try disks(91) == [])
         #expect(try disks(92) == ["its disk is 92 % full, and pods are evicted at 95 %"])
-        #expect(DiskRoom.shortage(86, on: .aws) == nil && DiskRoom.shortage(87, on: .aws) != nil)
+        #expect(DiskSpace.shortage(86, on: .aws) == nil && DiskSpace.shortage(87, on: .aws) != nil)
     }
 
     /// Etcd's log doesn't say how to fix this.

@@ -376,7 +376,7 @@ public enum Validation {
                 }
                 problems += health(node, of: entry)
                 let used = observation.hosts[entry.name]?.facts?.diskUsed
-                if let shortage = DiskRoom.shortage(used, on: desired.spec.cloud.provider) {
+                if let shortage = DiskSpace.shortage(used, on: desired.spec.cloud.provider) {
                     problems.append(
                         problem(address, shortage, "see what fills it: slipway ssh \(state.name) \(entry.name) -- du -hd 3 /var"))
                 }

@@ -2,7 +2,7 @@ import Bootstrap
 import ClusterModel
 
 /// Detects a disk that keeps filling although kubelet removes unused images. Kubelet's next step is to evict pods.
-enum DiskRoom {
+enum DiskSpace {
     /// - Parameter used: The disk usage in percent, or nil if unknown.
     static func shortage(_ used: Int?, on provider: CloudProvider) -> String? {
         let evictsFrom = 100 - DiskLimits.of(provider).evictsBelow
