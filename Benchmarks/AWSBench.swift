@@ -56,7 +56,7 @@ enum AWSBench {
                 run: .live, store: store,
                 infrastructure: { _ in
                     Infrastructure(
-                        cloud: DoubledCloud(aws: aws, world: world), hosts: world, assets: { _, _ in world.assets },
+                        cloud: HybridCloud(aws: aws, world: world), hosts: world, assets: { _, _ in world.assets },
                         connect: { world.connect($0) })
                 })
             _ = try callsOnServer()

@@ -4,7 +4,7 @@ import SimulatedCloud
 
 /// An AWS cloud whose instances are backed by simulated machines with the same addresses. Cloud calls go to AWS; SSH and Kubernetes API
 /// calls go to the simulator, where they take no time.
-struct DoubledCloud: CloudWithDefaults, LoadBalancerService {
+struct HybridCloud: CloudWithDefaults, LoadBalancerService {
     let aws: AWSCloud
     let world: SimulatedWorld
 
