@@ -9,7 +9,7 @@ import Testing
 
 /// The mock (Tests/Mocks/moto_limits) must reject what AWS rejects. Otherwise the tests that use it prove little.
 @Suite("The AWS mock", .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
-struct DoubleTests {
+struct AWSMockTests {
     /// An account with a network.
     private struct Place: Sendable {
         let account: Account
