@@ -128,13 +128,13 @@ extension SimulatedWorld {
         /// The contents of etcd backups, by name.
         var copies: [String: SimulatedWorld.ObjectsOfEtcd]?
         /// Snapshots from before each recent change, which serve lagging reads.
-        var earlier: [Earlier] = []
+        var earlier: [CloudSnapshot] = []
         var index = ContentsIndex()
 
         public init() {}
     }
 
-    struct Earlier: Codable, Sendable, Equatable {
+    struct CloudSnapshot: Codable, Sendable, Equatable {
         /// When the snapshot stopped being current.
         var until: Date
         var networks: [String: Network]
@@ -149,7 +149,7 @@ extension SimulatedWorld.Contents {
     mutating func remember(at now: Date, lag: Double) {
         guard lag > 0 else { return }
         earlier.removeAll { $0.until.addingTimeInterval(lag) <= now }
-        earlier.append(SimulatedWorld.Earlier(until: now, networks: networks, machines: machines))
+        earlier.append(SimulatedWorld.CloudSnapshot(until: now, networks: networks, machines: machines))
     }
 
     /// Returns the cluster as it was `lag` seconds ago.
