@@ -95,7 +95,7 @@ struct ProgramStage: Sendable {
         }
     }
 
-    struct Ended: Sendable, CustomStringConvertible {
+    struct ProcessResult: Sendable, CustomStringConvertible {
         var status: Int32?
         var signal: Int32?
         var errors: String
@@ -129,7 +129,7 @@ struct ProgramStage: Sendable {
     /// Writes the scenario's desired spec to a file.
     func write(_ scenario: Scenario) throws { try write(scenario.wanted) }
 
-    func run(_ scenario: Scenario, _ environment: [String: String], _ more: [String] = []) async throws -> Ended {
+    func run(_ scenario: Scenario, _ environment: [String: String], _ more: [String] = []) async throws -> ProcessResult {
         try write(scenario)
         return try await slipway(scenario.arguments(folder: folder) + more, environment)
     }
@@ -141,15 +141,15 @@ struct ProgramStage: Sendable {
         ].merging(more) { $1 }
     }
 
-    func slipway(_ arguments: [String], _ more: [String: String] = [:]) async throws -> Ended {
+    func slipway(_ arguments: [String], _ more: [String: String] = [:]) async throws -> ProcessResult {
         let environment = environment(more)
         let result = try await Subprocess.run(
             .path(FilePath(Self.binary ?? "")), arguments: Arguments(arguments),
             environment: .custom(Dictionary(uniqueKeysWithValues: environment.map { (Environment.Key(stringLiteral: $0.key), $0.value) })),
             input: .none, output: .discarded, error: .string(limit: 1 << 20))
         return switch result.terminationStatus {
-        case .exited(let code): Ended(status: code, errors: result.standardError)
-        case .signaled(let signal): Ended(signal: signal, errors: result.standardError)
+        case .exited(let code): ProcessResult(status: code, errors: result.standardError)
+        case .signaled(let signal): ProcessResult(signal: signal, errors: result.standardError)
         }
     }
 
