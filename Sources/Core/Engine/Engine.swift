@@ -38,7 +38,7 @@ public struct Engine: Sendable {
         var report = RunReport()
         clock.emit(.runStarted, message: TerminalText.counted(plan.steps.count, "step"))
 
-        await withTaskGroup(of: Ending.self) { group in
+        await withTaskGroup(of: StepResult.self) { group in
             group.addTask { [interrupt] in
                 await interrupt.wait()
                 return .interrupted
@@ -96,7 +96,7 @@ public struct Engine: Sendable {
         return report
     }
 
-    private enum Ending: Sendable {
+    private enum StepResult: Sendable {
         case interrupted
         /// The step was not approved.
         case declined(Step)
@@ -118,7 +118,7 @@ public struct Engine: Sendable {
         return answer.withLock { $0 }
     }
 
-    private func perform(_ step: Step, clock: RunClock) async -> Ending {
+    private func perform(_ step: Step, clock: RunClock) async -> StepResult {
         let start = run.now()
         clock.emit(.stepStarted, step: step, message: step.reason.description)
         do {
