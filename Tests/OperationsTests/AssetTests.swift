@@ -56,7 +56,7 @@ import Testing
     }
 
     /// An asset source whose downloads never finish.
-    private struct Endless: AssetSource {
+    private struct HangingSource: AssetSource {
         let name = "/mirror"
         let begun: @Sendable () -> Void
 
@@ -77,7 +77,7 @@ import Testing
             var context = harness.context
             context.infrastructure = { [world = harness.world, interrupt = harness.interrupt] _ in
                 Infrastructure(
-                    cloud: world, hosts: world, assets: { _, _ in Endless { interrupt.request() } }, connect: { world.connect($0) })
+                    cloud: world, hosts: world, assets: { _, _ in HangingSource { interrupt.request() } }, connect: { world.connect($0) })
             }
             await #expect(throws: CancellationError.self) { _ = try await CreateCluster(context)(Fixtures.cluster(), yes: true) { _ in } }
             #expect(harness.world.isEmpty && harness.world.changes.all.isEmpty)
