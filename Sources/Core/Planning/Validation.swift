@@ -256,7 +256,7 @@ public enum Validation {
                 if view.leader == nil { problems.append(problem(address, "the member knows no leader", log(name, .etcd))) }
                 for error in view.errors {
                     let leader = views.first { $0.1.id == view.leader }?.0 ?? name
-                    problems.append(problem(address, "etcd says: \(error)", EtcdRoom.remedy(error, state, leader) ?? log(name, .etcd)))
+                    problems.append(problem(address, "etcd says: \(error)", EtcdSpace.remedy(error, state, leader) ?? log(name, .etcd)))
                 }
                 for learner in view.members where learner.isLearner {
                     problems.append(problem(address, "the member \(learner.name) is still a learner and cannot vote"))

@@ -2,7 +2,7 @@ import Bootstrap
 import ClusterModel
 
 /// The remedy for an etcd database that is full or nearly full, which etcd's log doesn't mention.
-enum EtcdRoom {
+enum EtcdSpace {
     /// - Parameter leader: The machine with the etcd leader, which runs the command for all members.
     /// - Returns: Nil for any other etcd error.
     static func remedy(_ error: String, _ state: ClusterState, _ leader: String) -> String? {
