@@ -26,7 +26,7 @@ struct HostsWorld: Sendable {
     }
 
     /// An event that a test can cause on a host.
-    enum Fate: String, Sendable {
+    enum HostEvent: String, Sendable {
         case kill, boot, reboot, reinstall, cut, mend
     }
 
@@ -94,7 +94,7 @@ struct HostsWorld: Sendable {
     }
 
     /// Causes the event and waits for it to complete. After a boot, the host is up.
-    func cause(_ fate: Fate, _ host: Host) async throws {
+    func cause(_ fate: HostEvent, _ host: Host) async throws {
         let result = try await harness.run(Self.script, [fate.rawValue, folder, host.rawValue]).expect(0)
         harness.say("\(text(result.seconds))  \(fate.rawValue) \(host.rawValue)")
     }
