@@ -68,7 +68,7 @@ struct Traffic: Sendable {
     private func during(
         _ prefix: [String], gate: String, loadBalancer: String?, _ body: () async throws -> Void
     ) async throws -> (requests: [Request], fewestAvailable: Int) {
-        let fewest = Fewest()
+        let fewest = MinimumTracker()
         let watch = Task {
             while !Task.isCancelled {
                 try? await watchPods(telling: fewest)
@@ -96,7 +96,7 @@ struct Traffic: Sendable {
     }
 
     /// Watches the number of available pods for a few seconds only, because the API server may vanish without closing the watch.
-    private func watchPods(telling fewest: Fewest) async throws {
+    private func watchPods(telling fewest: MinimumTracker) async throws {
         let arguments: [String] = [
             "--context", cluster, "--request-timeout=15s", "get", "deployment", "web", "--watch", "-o",
             #"jsonpath={.status.availableReplicas}{"\n"}"#,
@@ -113,7 +113,7 @@ struct Traffic: Sendable {
         }
     }
 
-    private final class Fewest: Sendable {
+    private final class MinimumTracker: Sendable {
         private let seen = Mutex<Int?>(nil)
         var value: Int? { seen.withLock { $0 } }
         func see(_ number: Int) { seen.withLock { $0 = min($0 ?? number, number) } }
