@@ -21,7 +21,7 @@ extension Descriptor {
 }
 
 /// Runs local programs that read from one open file and write to another.
-struct Filter: Sendable {
+struct FilterProcess: Sendable {
     enum Outcome: Sendable, Equatable {
         case done
         /// The program isn't installed.

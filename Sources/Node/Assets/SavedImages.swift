@@ -16,7 +16,7 @@ public struct SavedImages: Sendable {
     public static func with<Result: Sendable>(
         _ names: [String], path: String? = nil, _ body: ([SavedImages]) async throws -> Result
     ) async throws -> Result {
-        let search = Search(filter: Filter(path: path))
+        let search = Search(filter: FilterProcess(path: path))
         var archives: [SavedImages] = []
         do {
             for name in names { archives.append(try await search.find(name)) }
@@ -33,7 +33,7 @@ public struct SavedImages: Sendable {
     }
 
     private struct Search {
-        let filter: Filter
+        let filter: FilterProcess
 
         func find(_ name: String) async throws -> SavedImages {
             // A folder may have the same name as the image that is built from it.
