@@ -91,7 +91,7 @@ public struct EtcdDriver: Driver {
         context.progress("starting \(names.count) member\(names.count == 1 ? "" : "s")")
         try await onAll(names, Self.startScript, input: archive, state: state, doing: "starting etcd")
         let lines = ProgressOnChange(context.progress)
-        let first = FirstOnly(ServiceStart.joinScript(NodeService.etcd.unit))
+        let first = OneShotScript(ServiceStart.joinScript(NodeService.etcd.unit))
         let healthy = try await context.run.poll(
             every: .milliseconds(100), for: ServiceStart.patience, ridingOut: { lines.say($0.cause) }
         ) {

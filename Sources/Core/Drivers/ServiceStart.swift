@@ -92,7 +92,7 @@ struct ServiceStart {
         let endpoint = try await login.endpoint(machine, state: state)
         let script = ServiceHealth.sickScript(services, running: running)
         let lines = ProgressOnChange(context.progress)
-        let first = FirstOnly(joining)
+        let first = OneShotScript(joining)
         let healthy = try await context.run.poll(
             every: .milliseconds(50), for: ServiceStart.patience, ridingOut: { lines.say($0.cause) }
         ) { () async throws -> Bool? in
@@ -161,7 +161,7 @@ struct ServiceStart {
 }
 
 /// A script prefix that runs only in the first iteration of a poll.
-final class FirstOnly: Sendable {
+final class OneShotScript: Sendable {
     private let script: Mutex<String>
 
     init(_ script: String) { self.script = Mutex(script) }
