@@ -74,7 +74,7 @@ final class AWSClient: Sendable {
     ) async throws -> Value {
         var attempt = 1
         var paid: Int?
-        var fixed = Fixed()
+        var fixed = Corrections()
         while true {
             let asked: Duration?
             let timedOut: Bool
@@ -109,14 +109,14 @@ final class AWSClient: Sendable {
     }
 
     /// The corrections already applied to a request. Each is allowed once.
-    private struct Fixed {
+    private struct Corrections {
         var clock = false
         var credentials = false
     }
 
     /// Corrects clock skew or drops expired credentials. Returns true if the request can be retried immediately.
     private func fix(
-        _ error: AWSError, _ answer: AWSHTTPResponse, signed time: Date, by credentials: AWSCredentials?, _ fixed: inout Fixed
+        _ error: AWSError, _ answer: AWSHTTPResponse, signed time: Date, by credentials: AWSCredentials?, _ fixed: inout Corrections
     ) async -> Bool {
         if !fixed.clock, let correction = ClockSkew.correction(error, answer, signed: time, now: context.now()) {
             fixed.clock = true
