@@ -86,7 +86,7 @@ struct KeeperRightsTests {
 
     @Test func `In existing subnets the role can change routes only in their VPC`() async throws {
         let account = try await Account()
-        let foreign = try await SharedSubnetsTests.Foreign(account)
+        let foreign = try await SharedSubnetsTests.ExistingNetwork(account)
         var spec = try foreign.spec()
         spec.keeper = Self.spec.keeper
         _ = try await account.cloud().ensureNetwork(Sample.network(spec))

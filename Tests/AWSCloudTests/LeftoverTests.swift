@@ -160,7 +160,7 @@ struct LeftoverTests {
         async throws
     {
         let account = try await Account()
-        let foreign = try await SharedSubnetsTests.Foreign(account)
+        let foreign = try await SharedSubnetsTests.ExistingNetwork(account)
         let maker = Maker(aws: try account.owner(), vpc: foreign.vpc, subnet: foreign.edge["us-east-1a"] ?? "")
         let theirs = try await maker.group("nodes.demo", Self.named)
         try await maker.classic("their-classic", before: theirs)

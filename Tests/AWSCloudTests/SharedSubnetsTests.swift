@@ -11,7 +11,7 @@ import Testing
     .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
 struct SharedSubnetsTests {
     /// A network that Slipway did not create: a private and a public subnet in each of two zones, the private ones behind a NAT gateway.
-    struct Foreign {
+    struct ExistingNetwork {
         var vpc: String
         var machines: [String: String] = [:]
         var edge: [String: String] = [:]
@@ -65,7 +65,7 @@ struct SharedSubnetsTests {
 
     @Test func `Machines and pod routes use the existing subnets, which delete leaves unchanged`() async throws {
         let account = try await Account()
-        let foreign = try await Foreign(account)
+        let foreign = try await ExistingNetwork(account)
         let before = try await account.listing()
         let cloud = try account.cloud()
         let spec = try foreign.spec()
@@ -100,7 +100,7 @@ struct SharedSubnetsTests {
 
     @Test func `Preflight reports all problems with the subnets before creating anything`() async throws {
         let account = try await Account()
-        let foreign = try await Foreign(account)
+        let foreign = try await ExistingNetwork(account)
         let cloud = try account.cloud()
         let aws = try account.owner()
         _ = try await aws.send(
