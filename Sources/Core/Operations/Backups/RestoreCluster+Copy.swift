@@ -64,7 +64,7 @@ extension RestoreCluster {
     }
 
     /// - Throws: `.exists` if the cluster is not a copy of the original, because it couldn't decrypt the data.
-    func open(_ original: Original, for name: String) async throws -> Found {
+    func open(_ original: Original, for name: String) async throws -> LocatedBackup {
         let own = try await context.store.readSecrets(name).map { try ClusterSecrets(decoding: $0) }
         guard let own, own.reads(dataOf: original.secrets) else {
             throw SlipwayError(

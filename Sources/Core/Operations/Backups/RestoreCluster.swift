@@ -38,13 +38,13 @@ public struct RestoreCluster: Sendable {
             var run = PlanRun(
                 command: .restore, planners: [{ open, desired, _ in try await open.plan(desired, intent: .restore) }])
             let progress = try await RestoreProgress(state.restoring, asked: original?.record.id ?? brought?.id ?? wanted, machines)
-            var found: Found?
+            var found: LocatedBackup?
             if case .inPlace(let note) = progress {
                 context.say("backup \(note.backup) is already in place: running the remaining restore steps")
                 if yes, !note.isInPlace { try await session.record(.restoring(note.inPlace)) }
             } else {
                 let source =
-                    if case .begun(let note, let holder?) = progress { Found(id: note.backup, machine: holder) } else if let original {
+                    if case .begun(let note, let holder?) = progress { LocatedBackup(id: note.backup, machine: holder) } else if let original {
                         try await open(original, for: name)
                     } else if let brought { brought } else { try await find(wanted, progress, machines, secrets: secrets, yes: yes) }
                 context.backup = RestoredBackup(
@@ -64,7 +64,7 @@ public struct RestoreCluster: Sendable {
     }
 
     /// A backup and its location: a machine, or a local file.
-    struct Found: Sendable {
+    struct LocatedBackup: Sendable {
         var id: String
         var machine: String?
         var file: AssetFile?
@@ -75,7 +75,7 @@ public struct RestoreCluster: Sendable {
 
     private func find(
         _ wanted: String?, _ progress: RestoreProgress, _ machines: ControlPlaneMachines, secrets: [String: Secret]?, yes: Bool
-    ) async throws -> Found {
+    ) async throws -> LocatedBackup {
         let state = machines.state
         guard let secrets else { throw missing(wanted, of: state.name, known: []) }
         let shelf = BackupShelf(state.name, in: context.store)
@@ -110,17 +110,17 @@ public struct RestoreCluster: Sendable {
             }
             throw error
         }
-        var found: Found
+        var found: LocatedBackup
         if let holders = snapshots[id]?.map(\.machine), let first = holders.first {
             // An older etcd can't join a newer one, so restore on a machine with the oldest release.
             func release(_ machine: String) -> KubernetesVersion? { state.machines[machine].flatMap { state.version(of: $0) } }
             let answering = Array(try await machines.answers(to: "true").keys)
             let oldest = (answering + machines.stopped).compactMap(release).min()
             if let holder = holders.first(where: { release($0) == oldest }) {
-                found = Found(id: id, machine: holder)
+                found = LocatedBackup(id: id, machine: holder)
             } else {
                 let (hidden, file) = try await machines.fetch(id, from: first)
-                found = Found(id: id, file: file, hidden: hidden)
+                found = LocatedBackup(id: id, file: file, hidden: hidden)
             }
         } else {
             let key = BackupKey(try ClusterSecrets(decoding: secrets))
@@ -135,7 +135,7 @@ public struct RestoreCluster: Sendable {
 
     /// Takes snapshots first if etcd has no leader, because the machines may have writes that are newer than the last backup.
     /// - Returns: the newest snapshot, or a placeholder for it without `yes`. Nil if etcd has a leader or no machine has data.
-    private func snapshotWhatIsLeft(_ machines: ControlPlaneMachines, yes: Bool) async throws -> Found? {
+    private func snapshotWhatIsLeft(_ machines: ControlPlaneMachines, yes: Bool) async throws -> LocatedBackup? {
         let facts = try await machines.facts()
         guard ControlPlaneMachines.leader(facts) == nil else { return nil }
         let name = machines.state.name
@@ -147,7 +147,7 @@ public struct RestoreCluster: Sendable {
         }
         let left = facts.filter(\.value.hasEtcdData).keys.sorted()
         guard !left.isEmpty else { return nil }
-        guard yes else { return Found(id: "taken now from what \(left.joined(separator: " or ")) has", machine: left[0]) }
+        guard yes else { return LocatedBackup(id: "taken now from what \(left.joined(separator: " or ")) has", machine: left[0]) }
         context.say("etcd has no leader: copying the remaining data from \(left.joined(separator: " and "))")
         let (snapshots, failures) = try await machines.snapshots(onAllWithData: facts)
         if var failure = failures.first {
@@ -155,24 +155,24 @@ public struct RestoreCluster: Sendable {
                 "the machine may have the latest writes; to do without them, choose a backup with --backup: slipway get backups \(name)"
             throw failure
         }
-        return snapshots.last.map { Found(id: $0.id, machine: $0.machine) }
+        return snapshots.last.map { LocatedBackup(id: $0.id, machine: $0.machine) }
     }
 
-    func open(_ record: BackupRecord, on shelf: BackupShelf, key: BackupKey) async throws -> Found {
+    func open(_ record: BackupRecord, on shelf: BackupShelf, key: BackupKey) async throws -> LocatedBackup {
         if let sent = record.sent { return try await open(record.id, sentTo: sent, by: record.cluster, record.desired.spec, key: key) }
         let hidden = try await shelf.open(record, key: key)
-        return Found(id: record.id, file: AssetFile(path: hidden.path, sha256: record.sha256, size: record.size), hidden: hidden)
+        return LocatedBackup(id: record.id, file: AssetFile(path: hidden.path, sha256: record.sha256, size: record.size), hidden: hidden)
     }
 
     private func open(
         _ id: String, sentTo store: String, by cluster: ClusterIdentity, _ spec: ClusterSpec, key: BackupKey
-    ) async throws -> Found {
+    ) async throws -> LocatedBackup {
         guard let sent = try SentBackups(store, of: cluster, spec, context) else { throw missing(id, of: cluster.name, known: []) }
         let (hidden, file) = try await sent.open(id, key: key)
-        return Found(id: id, file: file, hidden: hidden)
+        return LocatedBackup(id: id, file: file, hidden: hidden)
     }
 
-    private static func file(_ path: String) throws -> Found {
+    private static func file(_ path: String) throws -> LocatedBackup {
         var isFolder: ObjCBool = false
         if FileManager.default.fileExists(atPath: path, isDirectory: &isFolder), isFolder.boolValue {
             throw SlipwayError(
@@ -190,7 +190,7 @@ public struct RestoreCluster: Sendable {
             size += bytes.count
         }
         let sha256 = hash.finalize().hexadecimal
-        return Found(id: BackupID.ofFile(sha256: sha256), file: AssetFile(path: path, sha256: sha256, size: size))
+        return LocatedBackup(id: BackupID.ofFile(sha256: sha256), file: AssetFile(path: path, sha256: sha256, size: size))
     }
 
     func missing(_ id: String?, of name: String, known: [String]) -> SlipwayError {
