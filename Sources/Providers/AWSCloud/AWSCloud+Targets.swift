@@ -41,7 +41,7 @@ extension AWSCloud {
         }
         let vpc = try await ids(cluster).vpc
         let found = try await AWSInventory.missing("LoadBalancerNotFound") { () async throws -> [String]? in
-            let made = try await FoundBalancer.current(in: vpc, aws).filter { AWSTags.claim($0.tags, for: cluster.name) }
+            let made = try await DiscoveredLoadBalancer.current(in: vpc, aws).filter { AWSTags.claim($0.tags, for: cluster.name) }
             var groups: [String] = []
             for arn in made.compactMap(\.arn).sorted() {
                 groups += try await aws.pages(ELBv2.DescribeTargetGroupsRequest(loadBalancerArn: arn)).flatMap(\.targetGroups)

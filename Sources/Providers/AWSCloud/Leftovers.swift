@@ -7,7 +7,7 @@ import ClusterModel
 /// Controllers tag by cluster name, which another cluster in the same VPC may share, so the name alone never proves ownership. A resource
 /// must also have the uid, be located where only this cluster could have put it, or be allowed in by the cluster's own security groups.
 struct Leftovers: Sendable {
-    var loadBalancers: [FoundBalancer] = []
+    var loadBalancers: [DiscoveredLoadBalancer] = []
     var groups: [EC2.SecurityGroup] = []
     /// IDs of GuardDuty's VPC endpoints.
     var endpoints: [String] = []
@@ -32,8 +32,8 @@ struct Leftovers: Sendable {
     static func read(_ cluster: ClusterIdentity, _ found: AWSInventory, _ aws: AWSAccount) async throws -> Leftovers {
         guard let vpc = found.vpc?.vpcId else { return Leftovers() }
         let inside = [AWSInventory.filter("vpc-id", vpc)]
-        async let current = FoundBalancer.current(in: vpc, aws)
-        async let classic = FoundBalancer.classic(in: vpc, aws)
+        async let current = DiscoveredLoadBalancer.current(in: vpc, aws)
+        async let classic = DiscoveredLoadBalancer.classic(in: vpc, aws)
         let groups = try await aws.pages(EC2.DescribeSecurityGroupsRequest(filters: inside)).flatMap(\.securityGroups)
         let balancers = try await current + classic
         var hasNeighbours = found.sharesVPC
@@ -67,7 +67,7 @@ private struct Evidence {
     /// True if the VPC is shared or has instances from outside the cluster.
     let hasNeighbours: Bool
 
-    func sift(_ balancers: [FoundBalancer]) -> Leftovers {
+    func sift(_ balancers: [DiscoveredLoadBalancer]) -> Leftovers {
         let forAPI = Set(found.loadBalancers.values.compactMap { $0.loadBalancer?.loadBalancerArn })
         var left = Leftovers()
         var usedByOthers: Set<String> = []
@@ -93,7 +93,7 @@ private struct Evidence {
         AWSTags.claim(tags, for: cluster.name) && (tags[ClusterModel.Tag.clusterUID] ?? cluster.uid) == cluster.uid
     }
 
-    private func owns(_ balancer: FoundBalancer) -> Bool {
+    private func owns(_ balancer: DiscoveredLoadBalancer) -> Bool {
         if balancer.tags[ClusterModel.Tag.clusterUID] == cluster.uid { return true }
         if admittedNames.contains(balancer.name) || !admittedGroups.isDisjoint(with: balancer.groups) { return true }
         // Controllers find subnets by cluster name, so a same-named cluster's controller may have chosen this cluster's subnets.
@@ -131,7 +131,7 @@ private struct Evidence {
     }
 }
 
-extension FoundBalancer {
+extension DiscoveredLoadBalancer {
     var words: String { "load balancer \(name)" }
 }
 

@@ -12,7 +12,7 @@ extension NetworkRemoval {
     }
 
     /// Deletes load balancers and their target groups.
-    func remove(loadBalancers: [FoundBalancer]) async throws {
+    func remove(loadBalancers: [DiscoveredLoadBalancer]) async throws {
         for loadBalancer in loadBalancers {
             tell(loadBalancer.words)
             guard let arn = loadBalancer.arn else {

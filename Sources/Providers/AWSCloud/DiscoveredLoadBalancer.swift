@@ -2,7 +2,7 @@ import AWSAPI
 import AWSRequests
 
 /// A load balancer of any kind and any owner.
-struct FoundBalancer: Sendable {
+struct DiscoveredLoadBalancer: Sendable {
     var name: String
     /// The ARN, or nil for a classic load balancer, which has only a name.
     var arn: String?
@@ -11,7 +11,7 @@ struct FoundBalancer: Sendable {
     var tags: [String: String] = [:]
 
     /// Returns the VPC's network and application load balancers.
-    static func current(in vpc: String?, _ aws: AWSAccount) async throws -> [FoundBalancer] {
+    static func current(in vpc: String?, _ aws: AWSAccount) async throws -> [DiscoveredLoadBalancer] {
         let listed = try await aws.pages(ELBv2.DescribeLoadBalancersRequest()).flatMap(\.loadBalancers).filter { $0.vpcId == vpc }
         let tags = try await readTags(of: listed.compactMap(\.loadBalancerArn)) { arns in
             var told: TagsByName = [:]
@@ -20,15 +20,15 @@ struct FoundBalancer: Sendable {
             }
             return told
         }
-        return listed.map { one -> FoundBalancer in
+        return listed.map { one -> DiscoveredLoadBalancer in
             let arn = one.loadBalancerArn ?? ""
-            return FoundBalancer(
+            return DiscoveredLoadBalancer(
                 name: one.loadBalancerName ?? arn, arn: arn, subnets: one.availabilityZones.compactMap(\.subnetId),
                 groups: one.securityGroups, tags: tags[arn] ?? [:])
         }
     }
 
-    static func classic(in vpc: String, _ aws: AWSAccount) async throws -> [FoundBalancer] {
+    static func classic(in vpc: String, _ aws: AWSAccount) async throws -> [DiscoveredLoadBalancer] {
         let listed = try await aws.pages(ELB.DescribeLoadBalancersRequest()).flatMap(\.loadBalancerDescriptions).filter { $0.vpcId == vpc }
         let tags = try await readTags(of: listed.compactMap(\.loadBalancerName)) { names in
             var told: TagsByName = [:]
@@ -37,9 +37,9 @@ struct FoundBalancer: Sendable {
             }
             return told
         }
-        return listed.map { one -> FoundBalancer in
+        return listed.map { one -> DiscoveredLoadBalancer in
             let name = one.loadBalancerName ?? ""
-            return FoundBalancer(name: name, arn: nil, subnets: one.subnets, groups: one.securityGroups, tags: tags[name] ?? [:])
+            return DiscoveredLoadBalancer(name: name, arn: nil, subnets: one.subnets, groups: one.securityGroups, tags: tags[name] ?? [:])
         }
     }
 
