@@ -5,7 +5,7 @@ import Testing
 @testable import Planning
 
 /// Tests that a filling disk or etcd database is reported while there is still time to act.
-@Suite struct FullMachineTests {
+@Suite struct DiskSpaceTests {
     private static let controlPlaneNode = "demo-control-plane-a-1"
 
     private func problems(_ condition: String, _ change: (inout HostFacts) -> Void) throws -> [ValidationReport.Problem] {
