@@ -16,7 +16,7 @@ struct RollingControlPlaneTests {
     @Test("one control plane node becomes three, and the first is not restarted")
     func controlPlaneGrowsFromOneToThree() async throws {
         try await withHarness { harness in
-            let cluster = Growing(store: harness.store("state"))
+            let cluster = ResizableCluster(store: harness.store("state"))
             let created = try await harness.run(
                 harness.binary, ["create", "cluster", Self.name, "-f", try cluster.specFile(controlPlane: 1), "--yes"],
                 environment: cluster.store.environment
@@ -35,7 +35,7 @@ struct RollingControlPlaneTests {
     @Test("a lost control plane node is removed from etcd and replaced by one with a new name")
     func lostControlPlaneNodeIsReplaced() async throws {
         try await withHarness { harness in
-            let cluster = Growing(store: harness.store("state"))
+            let cluster = ResizableCluster(store: harness.store("state"))
             let host = try await HostMachines(Self.name, of: cluster.store)
             let lost = "\(Self.name)-control-plane-a-1"
             kill(try unwrap(host.leaders()[lost], "\(lost) has no process 1"), SIGKILL)
@@ -49,7 +49,7 @@ struct RollingControlPlaneTests {
     @Test("three control plane nodes shrink to one, keeping the API and its data")
     func controlPlaneShrinksFromThreeToOne() async throws {
         try await withHarness { harness in
-            let cluster = Growing(store: harness.store("state"))
+            let cluster = ResizableCluster(store: harness.store("state"))
             try await cluster.update(controlPlane: 1)
             try await cluster.expect(controlPlane: ["a-4"])
         }
@@ -58,7 +58,7 @@ struct RollingControlPlaneTests {
     @Test("the only control plane node is resized in place, keeping its name and data")
     func singleControlPlaneNodeIsResizedInPlace() async throws {
         try await withHarness { harness in
-            let cluster = Growing(store: harness.store("state"))
+            let cluster = ResizableCluster(store: harness.store("state"))
             let file = try cluster.specFile(controlPlane: 1, type: "local.medium")
             let update = try await cluster.store.slipway("update", "cluster", Self.name, "-f", file, "--yes").expect(0)
             let words = (update.output + update.errors).split(whereSeparator: \.isWhitespace).joined(separator: " ")
@@ -76,7 +76,7 @@ struct RollingControlPlaneTests {
     }
 }
 
-private struct Growing: Sendable {
+private struct ResizableCluster: Sendable {
     static let name = RollingControlPlaneTests.name
 
     let store: Store
