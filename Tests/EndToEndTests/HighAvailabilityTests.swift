@@ -32,7 +32,7 @@ struct HighAvailabilityTests {
     )
     func killedCreateBuildsThreeControlPlaneNodes() async throws {
         try await withHarness { harness in
-            let create = try HA.createArguments(on: harness)
+            let create = try HACluster.createArguments(on: harness)
             let store = harness.store("state")
             for (number, moment) in Self.moments.enumerated() {
                 try await store.kill(at: moment, or: Self.moments.dropFirst(number + 1) + [Self.admission], create)
@@ -42,7 +42,7 @@ struct HighAvailabilityTests {
             try check((again.output + again.errors).contains("no changes"), "create left something to do:\(again.lastWords)")
             try await store.expectHealthy(Self.name, wait: "8m")
 
-            let cluster = try await HA.standing(on: harness)
+            let cluster = try await HACluster.standing(on: harness)
             let machines = cluster.machines
             let names = ["control-plane-a-1", "control-plane-b-2", "control-plane-c-3", "heavy-a-1", "nodes-a-1", "nodes-b-2"]
             try check(machines.map(\.name).sorted() == names.map { "\(Self.name)-\($0)" }, "the machines are \(machines.map(\.name))")
@@ -158,7 +158,7 @@ struct HighAvailabilityTests {
 
     /// Checks that with one zone disconnected, the others accept writes and validate reports the loss. Writes are retried, because a
     /// request in flight while the address moves may be reset.
-    private func expectWrites(_ cluster: HA, without zone: String, holder: String) async throws {
+    private func expectWrites(_ cluster: HACluster, without zone: String, holder: String) async throws {
         _ = try await until("a control plane node of another zone holds the address") { () -> Bool? in
             try await cluster.holders(except: holder).count == 1 ? true : nil
         }
@@ -289,7 +289,7 @@ struct HighAvailabilityTests {
         """
     }
 
-    private func onHA(_ name: String = #function, _ body: (HA) async throws -> Void) async throws {
-        try await withHarness(name) { harness in try await body(try await HA.standing(on: harness)) }
+    private func onHA(_ name: String = #function, _ body: (HACluster) async throws -> Void) async throws {
+        try await withHarness(name) { harness in try await body(try await HACluster.standing(on: harness)) }
     }
 }

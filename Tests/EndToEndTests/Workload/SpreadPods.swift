@@ -3,7 +3,7 @@ import Foundation
 /// Idle pods that request more than half of a small node's memory, so only one fits on each node. An optional pod is too large for a small
 /// node, and runs on the memory-heavy pool.
 struct SpreadPods: Sendable {
-    let cluster: HA
+    let cluster: HACluster
 
     /// Deploys the pods, and waits until `running` of them run, plus the heavy pod if requested.
     func deploy(replicas: Int, running: Int, heavy: Bool) async throws {

@@ -2,7 +2,7 @@ import ClusterModel
 import Foundation
 import TestSupport
 
-extension HA {
+extension HACluster {
     /// Kills pods instead of letting the drain move them, to prove that the measurement detects failures.
     private static var breaksDrains: Bool { Setup.environment["SLIPWAY_TEST_BROKEN_DRAIN"] != nil }
 

@@ -1,7 +1,7 @@
 import Foundation
 
 /// The cluster for the high availability tests.
-struct HA: Sendable {
+struct HACluster: Sendable {
     static let name = HighAvailabilityTests.name
 
     let store: Store
@@ -10,9 +10,9 @@ struct HA: Sendable {
     var harness: Harness { store.harness }
 
     /// Returns the cluster in a healthy state, whatever the previous test did to it.
-    static func standing(on harness: Harness) async throws -> HA {
+    static func standing(on harness: Harness) async throws -> HACluster {
         let store = harness.store("state")
-        var cluster = HA(store: store, machines: [])
+        var cluster = HACluster(store: store, machines: [])
         if !FileManager.default.fileExists(atPath: "\(store.folder(of: name))/state.json") {
             let created = try await harness.run(
                 harness.binary, try createArguments(on: harness), environment: store.environment
@@ -26,7 +26,7 @@ struct HA: Sendable {
     }
 
     static func createArguments(on harness: Harness) throws -> [String] {
-        ["create", "cluster", name, "-f", try HA(store: harness.store("state"), machines: []).specFile(workers: 2), "--yes"]
+        ["create", "cluster", name, "-f", try HACluster(store: harness.store("state"), machines: []).specFile(workers: 2), "--yes"]
     }
 
     /// Writes the spec, and returns its path. `workers` and `type` apply to the first pool.
