@@ -255,8 +255,8 @@ import Testing
         let sealed = try AES._CBC.encrypt(copy, using: SymmetricKey(data: derived.prefix(32)), iv: AES._CBC.IV(ivBytes: derived.suffix(16)))
         let body = Array("Salted__".utf8) + salt + [UInt8](sealed)
         let code = HMAC<SHA256>.authenticationCode(for: body, using: SymmetricKey(data: SHA256.hash(data: Data("backup ".utf8) + text)))
-        func open(_ bytes: [UInt8]) throws -> (hidden: HiddenFile, file: AssetFile)? {
-            let file = try HiddenFile()
+        func open(_ bytes: [UInt8]) throws -> (hidden: TemporaryFile, file: AssetFile)? {
+            let file = try TemporaryFile()
             try file.append(bytes)
             return try BackupKey(secrets).openSent(file)
         }

@@ -43,7 +43,7 @@ struct BackupKey: Sendable {
     /// Decrypts a file that `slipway-etcd-backup-send` encrypted with openssl: a salt, the AES-256 ciphertext, then an HMAC. Works in
     /// chunks, because a backup may not fit in memory.
     /// - Returns: nil if none of the keys decrypts the file.
-    func openSent(_ sealed: HiddenFile) throws -> (hidden: HiddenFile, file: AssetFile)? {
+    func openSent(_ sealed: TemporaryFile) throws -> (hidden: TemporaryFile, file: AssetFile)? {
         let end = sealed.size - SHA256.byteCount
         let head = try sealed.read(from: 0, count: Self.saltMark.count + 8)
         guard head.starts(with: Self.saltMark), end > head.count, (end - head.count).isMultiple(of: 16),
@@ -55,7 +55,7 @@ struct BackupKey: Sendable {
         let bytes = derived.withUnsafeBytes { [UInt8]($0) }
         let key = SymmetricKey(data: bytes.prefix(32))
         var previous = Array(bytes.suffix(16))
-        let hidden = try HiddenFile()
+        let hidden = try TemporaryFile()
         var (hash, size) = (SHA256(), 0)
         for offset in stride(from: head.count, to: end, by: Self.chunk) {
             let part = try sealed.read(from: offset, count: min(Self.chunk, end - offset))
@@ -73,7 +73,7 @@ struct BackupKey: Sendable {
     }
 
     /// Returns the base64 text of the key that authenticates the whole file, or nil if none does.
-    private func key(of sealed: HiddenFile, end: Int) throws -> Data? {
+    private func key(of sealed: TemporaryFile, end: Int) throws -> Data? {
         let texts = secrets.encryptionKeys.map { Data($0.reveal()).base64EncodedData() }
         var codes = texts.map { HMAC<SHA256>(key: SymmetricKey(data: SHA256.hash(data: Data("backup ".utf8) + $0))) }
         for offset in stride(from: 0, to: end, by: Self.chunk) {

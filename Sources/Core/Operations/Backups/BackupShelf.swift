@@ -110,8 +110,8 @@ struct BackupShelf: Sendable {
     func secrets(of record: BackupRecord) async throws -> [UInt8]? { try await files.read(path(record.id, Self.secretsName)) }
 
     /// Decrypts the snapshot into a private temporary file that disappears when this process exits.
-    func open(_ record: BackupRecord, key: BackupKey) async throws -> HiddenFile {
-        let file = try HiddenFile()
+    func open(_ record: BackupRecord, key: BackupKey) async throws -> TemporaryFile {
+        let file = try TemporaryFile()
         var hash = SHA256()
         for index in 0..<record.parts {
             guard let sealed = try await files.read(part(record.id, index)) else { throw damage(record, "its part \(index) is missing") }

@@ -131,8 +131,8 @@ struct ControlPlaneMachines: Sendable {
     }
 
     /// Downloads a snapshot into a temporary file.
-    func fetch(_ snapshot: String, from machine: String) async throws -> (hidden: HiddenFile, file: AssetFile) {
-        let hidden = try HiddenFile()
+    func fetch(_ snapshot: String, from machine: String) async throws -> (hidden: TemporaryFile, file: AssetFile) {
+        let hidden = try TemporaryFile()
         var (hash, size, part) = (SHA256(), 0, 0)
         while true {
             let bytes = try await read(snapshot, part: part, size: BackupShelf.partSize, on: machine)

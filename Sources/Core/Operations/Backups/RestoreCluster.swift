@@ -68,7 +68,7 @@ public struct RestoreCluster: Sendable {
         var id: String
         var machine: String?
         var file: AssetFile?
-        var hidden: HiddenFile?
+        var hidden: TemporaryFile?
         /// The highest revision of all known backups.
         var highestRevision = 0
     }

@@ -43,8 +43,8 @@ struct SentBackups: Sendable {
     }
 
     /// Downloads and decrypts a backup into a private temporary file. Reads in ranges, so that a slow connection doesn't time out.
-    func open(_ id: String, key: BackupKey) async throws -> (hidden: HiddenFile, file: AssetFile) {
-        let sealed = try HiddenFile()
+    func open(_ id: String, key: BackupKey) async throws -> (hidden: TemporaryFile, file: AssetFile) {
+        let sealed = try TemporaryFile()
         var size = 0
         while true {
             guard let bytes = try await files.read(path(id), from: size, count: BackupShelf.partSize) else {

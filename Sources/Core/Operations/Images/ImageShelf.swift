@@ -40,8 +40,8 @@ struct ImageShelf: Sendable {
     }
 
     /// Reads the archive into a temporary file. Returns nil if the archive is missing or incomplete.
-    func open(_ digest: String) async throws -> (file: HiddenFile, size: Int)? {
-        let file = try HiddenFile()
+    func open(_ digest: String) async throws -> (file: TemporaryFile, size: Int)? {
+        let file = try TemporaryFile()
         return try await read(digest) { try file.append($0) }.map { (file, $0) }
     }
 
@@ -94,7 +94,7 @@ struct ImageShelf: Sendable {
 actor LoadedImages {
     private let shelf: ImageShelf
     private let wanted: @Sendable () async -> [ImageSpec]
-    private var opened: [String: Task<(file: HiddenFile, size: Int)?, any Error>] = [:]
+    private var opened: [String: Task<(file: TemporaryFile, size: Int)?, any Error>] = [:]
 
     init(_ shelf: ImageShelf, wanted: @escaping @Sendable () async -> [ImageSpec]) {
         self.shelf = shelf

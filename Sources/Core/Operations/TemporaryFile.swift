@@ -3,7 +3,7 @@ import Foundation
 import Glibc
 
 /// An unlinked temporary file.
-final class HiddenFile: Sendable {
+final class TemporaryFile: Sendable {
     private let descriptor: Int32
 
     /// A path that is valid while this process has the file open.
