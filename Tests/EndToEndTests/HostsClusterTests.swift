@@ -11,7 +11,7 @@ struct HostsClusterTests {
         try await withHarness { harness in
             try await HostsWorld.with(harness) { world in
                 let cluster = HostsCluster(world: world)
-                let found = try await HostsAsFound(world)
+                let found = try await HostsBaseline(world)
                 try await expectFaultsNamed(cluster)
                 try await found.expectUnchanged(world.hosts)
 

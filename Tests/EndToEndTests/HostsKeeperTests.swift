@@ -40,7 +40,7 @@ struct HostsKeeperTests {
             try await slipway(verb, "cluster", cluster.name, "-f", cluster.specFile, "--yes")
         }
         try await placeCredentials(world, variables: variables)
-        let found = try await HostsAsFound(world)
+        let found = try await HostsBaseline(world)
 
         try await apply("create", withKeeper: true)
         let first = try await worker(among: Host.controlPlane, in: world)

@@ -12,7 +12,7 @@ struct HostsLongTests {
         try await withHarness { harness in
             try await HostsWorld.with(harness, hosts: HostsWorld.Host.controlPlane + Self.workers) { world in
                 let cluster = HostsCluster(world: world)
-                var found = try await HostsAsFound(world)
+                var found = try await HostsBaseline(world)
                 try cluster.writeSpec(workers: Self.workers)
                 try await cluster.slipway("create", "cluster", cluster.name, "-f", cluster.specFile, "--yes").expect(0)
                 try await cluster.expectHealthy(workers: Self.workers)

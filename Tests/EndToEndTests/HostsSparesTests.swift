@@ -10,7 +10,7 @@ struct HostsSparesTests {
         try await withHarness { harness in
             try await HostsWorld.with(harness, hosts: [.cp1, .w1, .w3]) { world in
                 let cluster = HostsCluster(world: world)
-                let found = try await HostsAsFound(world)
+                let found = try await HostsBaseline(world)
                 try cluster.writeSpec(controlPlane: [.cp1], workers: [.w1, .w3], count: 1, maximum: 2, controlPlaneCount: 1)
                 try await cluster.slipway("create", "cluster", cluster.name, "-f", cluster.specFile, "--yes").expect(0)
                 try await cluster.kubectl("apply", "-f", "-", input: Rough.steady(replicas: 1))
@@ -38,7 +38,7 @@ private struct HostsScaling {
 
     private var harness: Harness { cluster.harness }
 
-    func run(_ found: HostsAsFound) async throws {
+    func run(_ found: HostsBaseline) async throws {
         try await said("answering cluster-autoscaler", by: keeper)
         try await expectPool(on: [.w1])
         try await expectPod(on: .w1)

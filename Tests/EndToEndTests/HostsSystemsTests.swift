@@ -18,7 +18,7 @@ struct HostsSystemsTests {
                 try await followAdvice(cluster)
                 // A reload lists the same rules in another order.
                 try await world.on(.w3, "firewall-cmd --reload")
-                let found = try await HostsAsFound(world)
+                let found = try await HostsBaseline(world)
 
                 let said = try await cluster.slipway("create", "cluster", cluster.name, "-f", cluster.specFile, "--yes").expect(0).errors
                 #expect(said.contains("each reload of firewalld"))

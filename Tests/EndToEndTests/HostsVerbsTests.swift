@@ -34,7 +34,7 @@ private struct HostsVerbs {
 
     func run() async throws {
         try await timed("checks") { try await prepareHosts() }
-        let found = try await HostsAsFound(world)
+        let found = try await HostsBaseline(world)
         try await timed("create") { try await create() }
         try await part("pods") { try await traffic.expectPodsReachEachOther(on: .w1, .w2) }
         try await part("upgrade") { try await upgrade() }
@@ -141,7 +141,7 @@ private struct HostsVerbs {
     }
 
     /// The client's requests pass through the suggested nftables rules. The released host is the one where a package was installed.
-    private func rollThroughTheSpare(_ found: HostsAsFound) async throws {
+    private func rollThroughTheSpare(_ found: HostsBaseline) async throws {
         try await change("spec.pools[nodes].update.strategy=replace")
         let machine = try await cluster.machine(on: .w1)
         var said = ""

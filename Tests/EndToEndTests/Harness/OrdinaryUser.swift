@@ -52,7 +52,7 @@ struct OrdinaryUser: Sendable {
 
     func createRollAndDeleteCluster(with slipway: String) async throws {
         let cluster = HostsCluster(world: world)
-        let found = try await HostsAsFound(world)
+        let found = try await HostsBaseline(world)
         try cluster.writeSpec(controlPlane: [.cp1], workers: [.w1, .w3], count: 1, controlPlaneCount: 1)
         let spec = try String(contentsOfFile: cluster.specFile, encoding: .utf8)
             .replacing(world.keyFile, with: "\(home)/identity").replacing(world.harness.mirror, with: Setup.mirror)

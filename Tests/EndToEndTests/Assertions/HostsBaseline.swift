@@ -1,7 +1,7 @@
 import Foundation
 
 /// A snapshot of the hosts, to check that Slipway returns them unchanged. It is independent of Slipway's own comparison.
-struct HostsAsFound: Sendable {
+struct HostsBaseline: Sendable {
     /// Prints one fact per line. Omits things that change by themselves: counters and empty firewall tables.
     private static let script = #"""
         places="/etc /opt /usr/local /home /root"
