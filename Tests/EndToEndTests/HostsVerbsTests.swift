@@ -9,7 +9,7 @@ struct HostsVerbsTests {
     func maintenanceCommandsWorkOnHosts() async throws {
         try await withHarness { harness in
             try await HostsWorld.with(harness) { world in
-                try await HostsVerbs(cluster: HostsCluster(world: world)).run()
+                try await HostsMaintenance(cluster: HostsCluster(world: world)).run()
             }
         }
     }
@@ -17,7 +17,7 @@ struct HostsVerbsTests {
 
 /// `cp1` has ufw, `w2` has nftables, `w1` lacks a package, and `w3` is the spare. Most commands take longer with each control plane host,
 /// so there is only one until a part needs three.
-private struct HostsVerbs {
+private struct HostsMaintenance {
     typealias Host = HostsWorld.Host
 
     private static let package = "conntrack"
