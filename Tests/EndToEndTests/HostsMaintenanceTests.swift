@@ -3,8 +3,8 @@ import Foundation
 import Testing
 
 /// Maintenance commands on hosts that have their own firewalls. Too slow for `make test`.
-@Suite("HostsVerbsTests", .serialized, .harness("hosts-verbs"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
-struct HostsVerbsTests {
+@Suite("HostsMaintenanceTests", .serialized, .harness("hosts-verbs"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+struct HostsMaintenanceTests {
     @Test("a cluster behind ufw and nftables is upgraded, rolled through a spare, restored, rotated and reconciled")
     func maintenanceCommandsWorkOnHosts() async throws {
         try await withHarness { harness in
