@@ -2,7 +2,7 @@ import TestSupport
 import Testing
 
 /// Runs each test of a suite while no other test of any process uses the host.
-struct HostToItself: SuiteTrait, TestTrait, TestScoping {
+struct ExclusiveHost: SuiteTrait, TestTrait, TestScoping {
     var isRecursive: Bool { true }
 
     func provideScope(
@@ -15,6 +15,6 @@ struct HostToItself: SuiteTrait, TestTrait, TestScoping {
     }
 }
 
-extension Trait where Self == HostToItself {
+extension Trait where Self == ExclusiveHost {
     static var hostToItself: Self { Self() }
 }
