@@ -167,7 +167,7 @@ import Testing
     }
 
     /// Tracks how many callers are in the critical section at once.
-    private final class Inside: Sendable {
+    private final class ConcurrencyCounter: Sendable {
         private let state = Mutex((now: 0, most: 0, count: 0))
 
         func enter() {
@@ -192,7 +192,7 @@ import Testing
     @Test func lockOnRemovedFileIsRetried() async throws {
         let path = FileManager.default.temporaryDirectory.appendingPathComponent("slipway-edit-\(UUID().uuidString)").path
         defer { try? FileManager.default.removeItem(atPath: path) }
-        let inside = Inside()
+        let inside = ConcurrencyCounter()
         await withTaskGroup(of: Void.self) { group in
             for index in 0..<8 {
                 group.addTask {
