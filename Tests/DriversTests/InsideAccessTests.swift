@@ -6,7 +6,7 @@ import Testing
 @testable import Drivers
 
 /// Tests `serve --inside`, where firewalls only admit the control plane at private addresses.
-@Suite struct InsideTests {
+@Suite struct InsideAccessTests {
     private var state: ClusterState {
         var machines: [MachineEntry] = [Fixtures.machine(.controlPlane, 1), Fixtures.machine(.controlPlane, 2), Fixtures.machine(.worker)]
         for index in machines.indices { machines[index].accessAddress = Fixtures.address("198.51.100.\(index + 1)") }
