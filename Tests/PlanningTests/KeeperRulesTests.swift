@@ -17,7 +17,7 @@ import Testing
     /// The keeper's rules and their inputs, without running any operation.
     private struct Scene {
         var look: KeeperLook
-        var watch = KeeperWatch()
+        var watch = FaultTracker()
         var history = KeeperHistory()
         var now = Date(timeIntervalSince1970: 1_800_000_000)
         var ordinal: Int
@@ -205,7 +205,7 @@ import Testing
                 try #require(count <= limit, "seed \(seed): \(done)")
                 // Simulate a restart from the stored history.
                 guard random.chance(10) else { continue }
-                scene.watch = KeeperWatch()
+                scene.watch = FaultTracker()
                 scene.history = try JSONDecoder().decode(KeeperHistory.self, from: JSONEncoder().encode(scene.history))
             }
             for index in 1...5 { scene.look.machines[index].condition = .healthy }

@@ -9,7 +9,7 @@ import Synchronization
 final class KeptCluster: Sendable {
     private struct Memory: Sendable {
         var status: KeeperStatus
-        var watch = KeeperWatch()
+        var watch = FaultTracker()
         /// Whether this keeper is the active one.
         var leads = false
         /// The status that was last written to the store.
@@ -139,7 +139,7 @@ final class KeptCluster: Sendable {
         let look = try await context.look(at: state, wishes: scaler.wishes)
         memory.withLock { $0.status.isBlind = look.blindness != nil }
         let time = now
-        let watch = memory.withLock { memory -> KeeperWatch in
+        let watch = memory.withLock { memory -> FaultTracker in
             memory.watch.note(look, at: time)
             return memory.watch
         }
@@ -254,7 +254,7 @@ final class KeptCluster: Sendable {
 
     /// Reports a round without an observation. The duration of problems is counted again from the next observation.
     private func standBack(_ phase: KeeperStatus.Phase, _ detail: String) async throws {
-        memory.withLock { $0.watch = KeeperWatch() }
+        memory.withLock { $0.watch = FaultTracker() }
         try await report(phase, detail)
     }
 

@@ -136,7 +136,7 @@ public struct KeeperHistory: Codable, Sendable, Equatable {
 
 /// Tracks how long one keeper has continuously seen each machine unhealthy. Not stored, because anything may have happened while no keeper
 /// was watching.
-public struct KeeperWatch: Sendable, Equatable {
+public struct FaultTracker: Sendable, Equatable {
     private struct Fault: Sendable, Equatable {
         var condition: KeeperLook.Condition
         var since: Date

@@ -37,11 +37,11 @@ public struct KeeperRules: Sendable {
     static let mostTries = 3
 
     private let look: KeeperLook
-    private let watch: KeeperWatch
+    private let watch: FaultTracker
     private let history: KeeperHistory
     private let now: Date
 
-    public static func verdict(on look: KeeperLook, watch: KeeperWatch, history: KeeperHistory, now: Date) -> KeeperVerdict {
+    public static func verdict(on look: KeeperLook, watch: FaultTracker, history: KeeperHistory, now: Date) -> KeeperVerdict {
         let rules = KeeperRules(look: look, watch: watch, history: history.settled(by: look), now: now)
         if let verdict = rules.ofCluster ?? rules.ofPersons { return verdict }
         return look.makesMachines ? rules.ofStorm ?? rules.ofWorkers : rules.ofHosts
