@@ -36,7 +36,7 @@ private struct StateAfterStatus: StateStore {
     let base: any StateStore
     let asked = Interrupt()
 
-    var keepers: any KeptFiles {
+    var keepers: any FileStorage {
         asked.request()
         return base.keepers
     }
@@ -47,8 +47,8 @@ private struct StateAfterStatus: StateStore {
     }
 
     var location: String { base.location }
-    var backups: any KeptFiles { base.backups }
-    var images: any KeptFiles { base.images }
+    var backups: any FileStorage { base.backups }
+    var images: any FileStorage { base.images }
     func id() async throws -> String? { try await base.id() }
     func clusters() async throws -> [String] { try await base.clusters() }
     func readSecrets(_ cluster: String) async throws -> [String: Secret]? { try await base.readSecrets(cluster) }

@@ -40,13 +40,13 @@ public protocol StateStore: Sendable {
     func history(_ cluster: String) async throws -> [KeptState]
 
     /// Cluster backups, which outlive their clusters.
-    var backups: any KeptFiles { get }
+    var backups: any FileStorage { get }
 
     /// The image archives that users have loaded.
-    var images: any KeptFiles { get }
+    var images: any FileStorage { get }
 
     /// The keepers' records about the clusters that they watch.
-    var keepers: any KeptFiles { get }
+    var keepers: any FileStorage { get }
 
     /// Returns the cluster's secrets in their stored, encrypted form, or nil if none were saved.
     func sealedSecrets(_ cluster: String) async throws -> [UInt8]?

@@ -16,9 +16,9 @@ public struct FailpointStore: StateStore {
     public func clusters() async throws -> [String] { try await base.clusters() }
     public func readState(_ cluster: String) async throws -> ClusterState? { try await base.readState(cluster) }
     public func readSecrets(_ cluster: String) async throws -> [String: Secret]? { try await base.readSecrets(cluster) }
-    public var backups: any KeptFiles { base.backups }
-    public var images: any KeptFiles { base.images }
-    public var keepers: any KeptFiles { base.keepers }
+    public var backups: any FileStorage { base.backups }
+    public var images: any FileStorage { base.images }
+    public var keepers: any FileStorage { base.keepers }
     public func sealedSecrets(_ cluster: String) async throws -> [UInt8]? { try await base.sealedSecrets(cluster) }
     public func resealSecrets(_ sealed: [UInt8], cluster: String) async throws -> (sealed: [UInt8], key: KeyUse) {
         try await base.resealSecrets(sealed, cluster: cluster)

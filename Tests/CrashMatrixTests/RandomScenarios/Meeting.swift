@@ -63,9 +63,9 @@ struct MeetingStore: StateStore {
     }
 
     var location: String { base.location }
-    var backups: any KeptFiles { base.backups }
-    var images: any KeptFiles { base.images }
-    var keepers: any KeptFiles { base.keepers }
+    var backups: any FileStorage { base.backups }
+    var images: any FileStorage { base.images }
+    var keepers: any FileStorage { base.keepers }
     func id() async throws -> String? { try await base.id() }
     func clusters() async throws -> [String] { try await base.clusters() }
     func readState(_ cluster: String) async throws -> ClusterState? { try await base.readState(cluster) }

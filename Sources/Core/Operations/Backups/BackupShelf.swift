@@ -12,7 +12,7 @@ struct BackupShelf: Sendable {
     static let secretsName = "secrets.enc"
 
     let cluster: String
-    let files: any KeptFiles
+    let files: any FileStorage
 
     init(_ cluster: String, in store: any StateStore) {
         self.cluster = cluster

@@ -6,7 +6,7 @@ struct SentBackups: Sendable {
     /// The URL of the folder that holds the backups.
     let url: String
     private let cluster: ClusterIdentity
-    private let files: any KeptFiles
+    private let files: any FileStorage
     private let say: @Sendable (String) -> Void
     private static let suffix = ".sealed"
 

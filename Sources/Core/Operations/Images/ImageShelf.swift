@@ -9,7 +9,7 @@ struct ImageShelf: Sendable {
     private static let partSize = 8 << 20
 
     let cluster: String
-    let files: any KeptFiles
+    let files: any FileStorage
 
     init(_ cluster: String, in store: any StateStore) {
         self.cluster = cluster

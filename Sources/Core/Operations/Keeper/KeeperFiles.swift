@@ -28,7 +28,7 @@ struct KeeperFiles: Sendable {
     }
 
     private let cluster: String
-    private let files: any KeptFiles
+    private let files: any FileStorage
 
     init(_ cluster: String, in store: any StateStore) {
         self.cluster = cluster

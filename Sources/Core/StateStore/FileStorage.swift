@@ -4,7 +4,7 @@ import Foundation
 import HostFiles
 
 /// Files that a store keeps alongside its clusters, and that outlive them. Each is written atomically and readable only by its owner.
-public protocol KeptFiles: Sendable {
+public protocol FileStorage: Sendable {
     /// The files' location, for display.
     var location: String { get }
     /// Returns the sizes of all files under a folder, by path. "" is the top folder; a missing folder gives an empty result.
@@ -20,12 +20,12 @@ public protocol KeptFiles: Sendable {
     func removeLeftovers(_ folder: String) async throws
 }
 
-extension KeptFiles {
+extension FileStorage {
     /// Returns the sorted paths of all files under a folder.
     public func list(_ folder: String) async throws -> [String] { try await sizes(folder).keys.sorted() }
 
     /// Copies files to another folder in the given order, skipping those that already exist there.
-    public func copy(_ paths: [String], of folder: String, to target: String, in other: any KeptFiles) async throws {
+    public func copy(_ paths: [String], of folder: String, to target: String, in other: any FileStorage) async throws {
         let there = Set(try await other.list(target))
         for path in paths {
             let place = target + path.dropFirst(folder.count)
@@ -39,12 +39,12 @@ extension KeptFiles {
 }
 
 extension FileStateStore {
-    public var backups: any KeptFiles { KeptFolder(root: "\(root)/\(BackupSpec.storeFolder)", files: files) }
-    public var images: any KeptFiles { KeptFolder(root: "\(root)/.images", files: files) }
-    public var keepers: any KeptFiles { KeptFolder(root: "\(root)/.keepers", files: files) }
+    public var backups: any FileStorage { KeptFolder(root: "\(root)/\(BackupSpec.storeFolder)", files: files) }
+    public var images: any FileStorage { KeptFolder(root: "\(root)/.images", files: files) }
+    public var keepers: any FileStorage { KeptFolder(root: "\(root)/.keepers", files: files) }
 }
 
-private struct KeptFolder: KeptFiles {
+private struct KeptFolder: FileStorage {
     let root: String
     let files: FileSystem
 
@@ -108,16 +108,16 @@ private struct KeptFolder: KeptFiles {
 }
 
 extension S3StateStore {
-    public var backups: any KeptFiles { keptObjects(BackupSpec.storeFolder) }
-    public var images: any KeptFiles { keptObjects(".images") }
-    public var keepers: any KeptFiles { keptObjects(".keepers") }
+    public var backups: any FileStorage { keptObjects(BackupSpec.storeFolder) }
+    public var images: any FileStorage { keptObjects(".images") }
+    public var keepers: any FileStorage { keptObjects(".keepers") }
 
     private func keptObjects(_ folder: String) -> KeptObjects {
         KeptObjects(root: "\(prefix.isEmpty ? "" : "\(prefix)/")\(folder)/", location: "\(location)/\(folder)", objects: objects)
     }
 }
 
-private struct KeptObjects: KeptFiles {
+private struct KeptObjects: FileStorage {
     let root: String
     let location: String
     let objects: any ObjectStore
