@@ -39,12 +39,12 @@ extension FileStorage {
 }
 
 extension FileStateStore {
-    public var backups: any FileStorage { KeptFolder(root: "\(root)/\(BackupSpec.storeFolder)", files: files) }
-    public var images: any FileStorage { KeptFolder(root: "\(root)/.images", files: files) }
-    public var keepers: any FileStorage { KeptFolder(root: "\(root)/.keepers", files: files) }
+    public var backups: any FileStorage { FolderStorage(root: "\(root)/\(BackupSpec.storeFolder)", files: files) }
+    public var images: any FileStorage { FolderStorage(root: "\(root)/.images", files: files) }
+    public var keepers: any FileStorage { FolderStorage(root: "\(root)/.keepers", files: files) }
 }
 
-private struct KeptFolder: FileStorage {
+private struct FolderStorage: FileStorage {
     let root: String
     let files: FileSystem
 
