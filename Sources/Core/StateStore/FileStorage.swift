@@ -112,12 +112,12 @@ extension S3StateStore {
     public var images: any FileStorage { keptObjects(".images") }
     public var keepers: any FileStorage { keptObjects(".keepers") }
 
-    private func keptObjects(_ folder: String) -> KeptObjects {
-        KeptObjects(root: "\(prefix.isEmpty ? "" : "\(prefix)/")\(folder)/", location: "\(location)/\(folder)", objects: objects)
+    private func keptObjects(_ folder: String) -> S3Storage {
+        S3Storage(root: "\(prefix.isEmpty ? "" : "\(prefix)/")\(folder)/", location: "\(location)/\(folder)", objects: objects)
     }
 }
 
-private struct KeptObjects: FileStorage {
+private struct S3Storage: FileStorage {
     let root: String
     let location: String
     let objects: any ObjectStore
