@@ -37,7 +37,7 @@ public protocol StateStore: Sendable {
 
     /// Returns the retained states, oldest first and ending with the current one. Empty if there is no such cluster. Throws as `readState`
     /// does.
-    func history(_ cluster: String) async throws -> [KeptState]
+    func history(_ cluster: String) async throws -> [HistoryEntry]
 
     /// Cluster backups, which outlive their clusters.
     var backups: any FileStorage { get }
@@ -83,7 +83,7 @@ public struct BrokenLock: Sendable, Equatable {
 }
 
 /// A state in a store's history.
-public struct KeptState: Sendable, Equatable {
+public struct HistoryEntry: Sendable, Equatable {
     public var state: ClusterState
     /// The time it was written. Nil for the current state, part of which may still be in the journal.
     public var written: Date?

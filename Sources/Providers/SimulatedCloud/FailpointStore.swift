@@ -28,7 +28,7 @@ public struct FailpointStore: StateStore {
         try await base.openSecrets(sealed, cluster: cluster)
     }
     public func breakLock(_ cluster: String, id: String) async throws -> BrokenLock { try await base.breakLock(cluster, id: id) }
-    public func history(_ cluster: String) async throws -> [KeptState] { try await base.history(cluster) }
+    public func history(_ cluster: String) async throws -> [HistoryEntry] { try await base.history(cluster) }
     public func runs(_ cluster: String) async throws -> [String] { try await base.runs(cluster) }
     public func runEvents(_ cluster: String, run: String) async throws -> [RunEvent] { try await base.runEvents(cluster, run: run) }
     public func runExcerpt(_ cluster: String, run: String) async throws -> RunExcerpt { try await base.runExcerpt(cluster, run: run) }

@@ -75,7 +75,7 @@ struct MeetingStore: StateStore {
         try await base.openSecrets(sealed, cluster: cluster)
     }
     func breakLock(_ cluster: String, id: String) async throws -> BrokenLock { try await base.breakLock(cluster, id: id) }
-    func history(_ cluster: String) async throws -> [KeptState] { try await base.history(cluster) }
+    func history(_ cluster: String) async throws -> [HistoryEntry] { try await base.history(cluster) }
     func runs(_ cluster: String) async throws -> [String] { try await base.runs(cluster) }
     func runEvents(_ cluster: String, run: String) async throws -> [RunEvent] { try await base.runEvents(cluster, run: run) }
     func runExcerpt(_ cluster: String, run: String) async throws -> RunExcerpt { try await base.runExcerpt(cluster, run: run) }

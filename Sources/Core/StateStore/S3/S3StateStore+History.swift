@@ -3,16 +3,16 @@ import ClusterModel
 
 extension S3StateStore {
     /// Returns the documents under `history/`, followed by the current state. Damaged documents are skipped.
-    public func history(_ cluster: String) async throws -> [KeptState] {
+    public func history(_ cluster: String) async throws -> [HistoryEntry] {
         guard let now = try await readState(cluster) else { return [] }
         let keys = try keys(cluster)
-        var kept: [KeptState] = []
+        var kept: [HistoryEntry] = []
         for object in try await objects.get(keys.states(in: objects.list(keys.history, delimiter: nil).entries)) {
             guard let object, let document = try? StateDocument(object.bytes), document.state.lineage == now.lineage,
                 document.state.serial < now.serial
             else { continue }
-            kept.append(KeptState(document.state, written: object.modified))
+            kept.append(HistoryEntry(document.state, written: object.modified))
         }
-        return kept + [KeptState(now, written: nil)]
+        return kept + [HistoryEntry(now, written: nil)]
     }
 }
