@@ -103,7 +103,7 @@ import Testing
 }
 
 /// Tests tokens that one step takes and a later step releases.
-@Suite struct KeptTokenTests {
+@Suite struct HeldTokenTests {
     private let token = Token.surge(pool: "nodes")
 
     private func pair(_ name: String) -> [Step] {
