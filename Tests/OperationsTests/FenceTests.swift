@@ -31,13 +31,13 @@ private final class LeasedSession: StateSession {
     var state: ClusterState? { nil }
     var unfinishedSteps: [String] { [] }
     func create(_ initial: ClusterState) async throws { throw UnexpectedCall("create") }
-    func rebuild(_ state: ClusterState, secrets: [String: Secret]) async throws -> KeyUse { throw UnexpectedCall("rebuild") }
+    func rebuild(_ state: ClusterState, secrets: [String: Secret]) async throws -> KeyInfo { throw UnexpectedCall("rebuild") }
     func record(_ change: StateChange) async throws { throw UnexpectedCall("record") }
     func journal(_ mark: JournalMark) async throws { throw UnexpectedCall("journal") }
     func checkpoint() async throws { throw UnexpectedCall("checkpoint") }
-    func prepareKey() async throws -> KeyUse { throw UnexpectedCall("prepareKey") }
+    func prepareKey() async throws -> KeyInfo { throw UnexpectedCall("prepareKey") }
     func secrets() async throws -> [String: Secret]? { throw UnexpectedCall("secrets") }
-    func saveSecrets(_ secrets: [String: Secret]) async throws -> KeyUse { throw UnexpectedCall("saveSecrets") }
+    func saveSecrets(_ secrets: [String: Secret]) async throws -> KeyInfo { throw UnexpectedCall("saveSecrets") }
     func runLog(_ id: String) async throws -> any RunLog { throw UnexpectedCall("runLog") }
     func remove() async throws { throw UnexpectedCall("remove") }
     func release() async {}

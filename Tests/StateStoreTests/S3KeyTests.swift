@@ -26,7 +26,7 @@ import Testing
             await session.release()
             func open(_ change: (inout SecretsKey) -> Void) -> S3StateStore { store(fixture, change) }
             let words = Passphrase(from: "a test", rounds: 16) { _ in Secret("correct horse battery") }
-            func rotate(_ successor: SecretsKey.Successor, _ change: (inout SecretsKey) -> Void = { _ in }) async throws -> KeyUse {
+            func rotate(_ successor: SecretsKey.Successor, _ change: (inout SecretsKey) -> Void = { _ in }) async throws -> KeyInfo {
                 let store = open {
                     change(&$0)
                     $0.successor = successor

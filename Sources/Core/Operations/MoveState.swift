@@ -20,7 +20,7 @@ public struct MoveState: Sendable {
     /// - Returns: the key that encrypts the secrets at the destination, or nil if there were no secrets.
     /// - Throws: `.exists` if the destination has another cluster of that name; `.refused` if the cluster is being moved to a different
     ///   store.
-    public func callAsFunction(_ name: String) async throws -> KeyUse? {
+    public func callAsFunction(_ name: String) async throws -> KeyInfo? {
         _ = try await context.recoveredState(of: name)
         guard destination.location != context.store.location else {
             throw SlipwayError(
@@ -57,7 +57,7 @@ public struct MoveState: Sendable {
         }
     }
 
-    private func move(_ session: any StateSession, to target: any StateSession) async throws -> KeyUse? {
+    private func move(_ session: any StateSession, to target: any StateSession) async throws -> KeyInfo? {
         let state = try await session.known()
         let secrets = try await session.secrets()
         try await check(state, at: target)
@@ -77,7 +77,7 @@ public struct MoveState: Sendable {
             try await ClusterNotes.update(for: state, in: destination) { $0 = notes }
             try await target.create(arriving)
         }
-        var use: KeyUse?
+        var use: KeyInfo?
         if let secrets, try await target.secrets() == nil { use = try await target.saveSecrets(secrets) }
         // Read both back before removing them from the source. Any difference at the destination is a newer change.
         let brought = try await target.secrets()

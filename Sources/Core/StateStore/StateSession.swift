@@ -28,7 +28,7 @@ public protocol StateSession: Sendable {
     /// An existing state is replaced only by one with the same lineage and a higher serial, as after the store was restored from an older
     /// copy. Throws `.exists` otherwise.
     @discardableResult
-    func rebuild(_ state: ClusterState, secrets: [String: Secret]) async throws -> KeyUse
+    func rebuild(_ state: ClusterState, secrets: [String: Secret]) async throws -> KeyInfo
 
     /// Makes a change durable before returning. Concurrent calls share one sync, and changes apply in submission order. After a failure,
     /// all later calls fail and the stored state ends before the failed change.
@@ -44,14 +44,14 @@ public protocol StateSession: Sendable {
     /// Returns the key that encrypts secrets, creating one if no secrets in this store need an existing key. If `created` is set, the
     /// caller should remind the user to back the key up.
     @discardableResult
-    func prepareKey() async throws -> KeyUse
+    func prepareKey() async throws -> KeyInfo
 
     /// Returns the last saved secrets, or nil if there are none.
     func secrets() async throws -> [String: Secret]?
 
     /// Replaces all secrets durably. Requires a state, because secrets are bound to its lineage.
     @discardableResult
-    func saveSecrets(_ secrets: [String: Secret]) async throws -> KeyUse
+    func saveSecrets(_ secrets: [String: Secret]) async throws -> KeyInfo
 
     /// Opens the log of one run. Logs outlive the cluster. `id` may contain letters, digits, `.`, `_` and `-`.
     func runLog(_ id: String) async throws -> any RunLog
@@ -82,7 +82,7 @@ public protocol RunLog: Sendable {
 }
 
 /// A description of a key that was found or created. It contains nothing secret.
-public struct KeyUse: Sendable, Equatable {
+public struct KeyInfo: Sendable, Equatable {
     /// An identifier that doesn't reveal the key.
     public var id: String
     /// The key's location.

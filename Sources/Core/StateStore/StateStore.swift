@@ -55,7 +55,7 @@ public protocol StateStore: Sendable {
     func openSecrets(_ sealed: [UInt8], cluster: String) async throws -> [String: Secret]
 
     /// Re-encrypts data returned by `sealedSecrets` with the store's current key. Throws as `readSecrets` does.
-    func resealSecrets(_ sealed: [UInt8], cluster: String) async throws -> (sealed: [UInt8], key: KeyUse)
+    func resealSecrets(_ sealed: [UInt8], cluster: String) async throws -> (sealed: [UInt8], key: KeyInfo)
 
     /// Returns the IDs of the runs that have a log, oldest first if the IDs begin with a time.
     func runs(_ cluster: String) async throws -> [String]
@@ -97,7 +97,7 @@ public struct HistoryEntry: Sendable, Equatable {
 extension StateStore {
     public func id() async throws -> String? { nil }
 
-    public func resealSecrets(_ sealed: [UInt8], cluster: String) async throws -> (sealed: [UInt8], key: KeyUse) {
+    public func resealSecrets(_ sealed: [UInt8], cluster: String) async throws -> (sealed: [UInt8], key: KeyInfo) {
         throw SlipwayError(.failed, at: Address(.secrets, cluster), doing: "re-encrypting the secrets", cause: "this store has no key")
     }
 }

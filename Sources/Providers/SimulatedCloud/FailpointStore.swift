@@ -20,7 +20,7 @@ public struct FailpointStore: StateStore {
     public var images: any FileStorage { base.images }
     public var keepers: any FileStorage { base.keepers }
     public func sealedSecrets(_ cluster: String) async throws -> [UInt8]? { try await base.sealedSecrets(cluster) }
-    public func resealSecrets(_ sealed: [UInt8], cluster: String) async throws -> (sealed: [UInt8], key: KeyUse) {
+    public func resealSecrets(_ sealed: [UInt8], cluster: String) async throws -> (sealed: [UInt8], key: KeyInfo) {
         try await base.resealSecrets(sealed, cluster: cluster)
     }
 
@@ -68,7 +68,7 @@ private struct FailpointSession: StateSession {
 
     func create(_ initial: ClusterState) async throws { try await around("state") { try await base.create(initial) } }
 
-    func rebuild(_ state: ClusterState, secrets: [String: Secret]) async throws -> KeyUse {
+    func rebuild(_ state: ClusterState, secrets: [String: Secret]) async throws -> KeyInfo {
         try await around("rebuilt state") { try await base.rebuild(state, secrets: secrets) }
     }
 
@@ -83,10 +83,10 @@ private struct FailpointSession: StateSession {
     }
 
     func checkpoint() async throws { try await around("checkpoint") { try await base.checkpoint() } }
-    func prepareKey() async throws -> KeyUse { try await around("key") { try await base.prepareKey() } }
+    func prepareKey() async throws -> KeyInfo { try await around("key") { try await base.prepareKey() } }
     func secrets() async throws -> [String: Secret]? { try await base.secrets() }
 
-    func saveSecrets(_ secrets: [String: Secret]) async throws -> KeyUse {
+    func saveSecrets(_ secrets: [String: Secret]) async throws -> KeyInfo {
         try await around("secrets") { try await base.saveSecrets(secrets) }
     }
 

@@ -74,7 +74,7 @@ public actor FileStateSession: StateSession {
     }
 
     @discardableResult
-    public func rebuild(_ state: ClusterState, secrets: [String: Secret]) async throws -> KeyUse {
+    public func rebuild(_ state: ClusterState, secrets: [String: Secret]) async throws -> KeyInfo {
         if phase.followed(by: state) != nil { return try succeed(with: state, secrets) }
         try phase.checkMayBegin(state, cluster: cluster, doing: "rebuilding the state")
         var state = state
@@ -86,7 +86,7 @@ public actor FileStateSession: StateSession {
         return use
     }
 
-    private func succeed(with state: ClusterState, _ secrets: [String: Secret]) throws -> KeyUse {
+    private func succeed(with state: ClusterState, _ secrets: [String: Secret]) throws -> KeyInfo {
         let use = try seal(secrets, lineage: state.lineage)
         try fold()
         guard let document = phase.followed(by: state) else { throw misuse("rebuilding the state") }
@@ -114,7 +114,7 @@ public actor FileStateSession: StateSession {
     // MARK: Secrets
 
     @discardableResult
-    public func prepareKey() throws -> KeyUse { try store.seal(for: cluster, in: folder).use }
+    public func prepareKey() throws -> KeyInfo { try store.seal(for: cluster, in: folder).use }
 
     public func secrets() throws -> [String: Secret]? {
         switch phase {
@@ -126,12 +126,12 @@ public actor FileStateSession: StateSession {
     }
 
     @discardableResult
-    public func saveSecrets(_ secrets: [String: Secret]) throws -> KeyUse {
+    public func saveSecrets(_ secrets: [String: Secret]) throws -> KeyInfo {
         guard case .live(let document) = phase else { throw misuse("saving the secrets") }
         return try seal(secrets, lineage: document.state.lineage)
     }
 
-    private func seal(_ secrets: [String: Secret], lineage: String) throws -> KeyUse {
+    private func seal(_ secrets: [String: Secret], lineage: String) throws -> KeyInfo {
         try checkLock()
         let seal = try store.seal(for: cluster, in: folder)
         try store.save(SecretsDocument(sealing: secrets, lineage: lineage, with: seal), in: folder)

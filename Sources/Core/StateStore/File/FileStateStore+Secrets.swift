@@ -7,7 +7,7 @@ extension FileStateStore {
         return try await BlockingWork.run { try files.read(folder.secrets) }
     }
 
-    public func resealSecrets(_ sealed: [UInt8], cluster: String) async throws -> (sealed: [UInt8], key: KeyUse) {
+    public func resealSecrets(_ sealed: [UInt8], cluster: String) async throws -> (sealed: [UInt8], key: KeyInfo) {
         try await BlockingWork.run { try key.reseal(sealed, cluster: cluster, files) }
     }
 

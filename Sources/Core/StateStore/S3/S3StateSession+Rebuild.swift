@@ -4,7 +4,7 @@ public import ClusterModel
 extension S3StateSession {
     /// Rebuilds the state. The lost document's segments and history are left in place for inspection.
     @discardableResult
-    public func rebuild(_ state: ClusterState, secrets: [String: Secret]) async throws -> KeyUse {
+    public func rebuild(_ state: ClusterState, secrets: [String: Secret]) async throws -> KeyInfo {
         if phase.followed(by: state) != nil { return try await succeed(with: state, secrets) }
         try phase.checkMayBegin(state, cluster: cluster, doing: "rebuilding the state")
         var state = state
@@ -17,7 +17,7 @@ extension S3StateSession {
         return use
     }
 
-    private func succeed(with state: ClusterState, _ secrets: [String: Secret]) async throws -> KeyUse {
+    private func succeed(with state: ClusterState, _ secrets: [String: Secret]) async throws -> KeyInfo {
         let use = try await seal(secrets, lineage: state.lineage)
         try await fold()
         guard let document = phase.followed(by: state) else { throw misuse("rebuilding the state") }

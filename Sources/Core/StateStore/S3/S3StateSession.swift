@@ -112,7 +112,7 @@ public actor S3StateSession: StateSession {
     }
 
     @discardableResult
-    public func prepareKey() async throws -> KeyUse { try await store.seal(for: cluster, own: try await readSecrets()?.bytes).use }
+    public func prepareKey() async throws -> KeyInfo { try await store.seal(for: cluster, own: try await readSecrets()?.bytes).use }
 
     public func secrets() async throws -> [String: Secret]? {
         let lineage: String?
@@ -127,12 +127,12 @@ public actor S3StateSession: StateSession {
     }
 
     @discardableResult
-    public func saveSecrets(_ secrets: [String: Secret]) async throws -> KeyUse {
+    public func saveSecrets(_ secrets: [String: Secret]) async throws -> KeyInfo {
         guard case .live(let document) = phase else { throw misuse("saving the secrets") }
         return try await seal(secrets, lineage: document.state.lineage)
     }
 
-    func seal(_ secrets: [String: Secret], lineage: String) async throws -> KeyUse {
+    func seal(_ secrets: [String: Secret], lineage: String) async throws -> KeyInfo {
         let before = try await readSecrets()
         let copy = try await objects.head(keys.secretsCopy)
         let seal = try await store.seal(for: cluster, own: before?.bytes)

@@ -45,7 +45,7 @@ public struct SecretsKey: Sendable {
         var derivation: Derivation?
         /// The encrypted data key, if the key comes from KMS.
         var envelope: Envelope?
-        var use: KeyUse
+        var use: KeyInfo
     }
 
     /// Opens the secrets of a cluster. Blocks.
@@ -55,7 +55,7 @@ public struct SecretsKey: Sendable {
     }
 
     /// Opens a document, and seals its secrets again for the same lineage. Blocks.
-    func reseal(_ bytes: [UInt8], cluster: String, _ files: FileSystem = .store) throws -> (sealed: [UInt8], key: KeyUse) {
+    func reseal(_ bytes: [UInt8], cluster: String, _ files: FileSystem = .store) throws -> (sealed: [UInt8], key: KeyInfo) {
         let document = try SecretsDocument(bytes, cluster: cluster)
         let secrets = try open(document, cluster: cluster, files)
         let seal = try seal(replacing: document, cluster: cluster, neededElsewhere: { nil }, files)
@@ -79,7 +79,7 @@ public struct SecretsKey: Sendable {
             }
             if successor == nil {
                 if own.isOfKeyFile { return try seal(with: keyFile, neededID: own.keyID, files) }
-                let use = KeyUse(id: key.id, path: place, created: false)
+                let use = KeyInfo(id: key.id, path: place, created: false)
                 return Seal(key: key, derivation: own.derivation, envelope: own.envelope, use: use)
             }
         }
@@ -97,17 +97,17 @@ public struct SecretsKey: Sendable {
 
     private func seal(with file: KeyFile, neededID: String?, _ files: FileSystem) throws -> Seal {
         let (key, created) = try file.loadOrCreate(neededID: neededID, files)
-        return Seal(key: key, derivation: nil, use: KeyUse(id: key.id, path: file.path, created: created))
+        return Seal(key: key, derivation: nil, use: KeyInfo(id: key.id, path: file.path, created: created))
     }
 
     private func seal(with passphrase: Passphrase) throws -> Seal {
         let (derivation, key) = try passphrase.fresh()
-        return Seal(key: key, derivation: derivation, use: KeyUse(id: key.id, path: passphrase.origin, created: false))
+        return Seal(key: key, derivation: derivation, use: KeyInfo(id: key.id, path: passphrase.origin, created: false))
     }
 
     private func seal(with kms: KMSKey, cluster: String) throws -> Seal {
         let (envelope, key) = try kms.fresh(cluster: cluster)
-        return Seal(key: key, envelope: envelope, use: KeyUse(id: key.id, path: kms.place, created: false))
+        return Seal(key: key, envelope: envelope, use: KeyInfo(id: key.id, path: kms.place, created: false))
     }
 
     /// Returns the key that sealed a document, and where it was found.
