@@ -248,7 +248,7 @@ import Testing
         try await Self.three.copy { harness in
             let copy = try FolderCopy(of: harness.store.root)
             _ = try await RotateCluster(harness.context)("demo", [.encryptionKey], yes: true) { _ in }
-            let kits = harness.world.with { $0.machines.mapValues(\.recoveryKit) }
+            let bundles = harness.world.with { $0.machines.mapValues(\.recoveryKit) }
             try harness.putBack(copy)
             // Earlier releases of Slipway don't set this tag.
             harness.world.network(try await harness.uid) { $0.tags[Tag.secrets] = nil }
@@ -257,7 +257,7 @@ import Testing
             harness.world.changes.clear()
             let failure = try await #require(throws: RunFailure.self) { _ = try await harness.update() }
             #expect(failure.report.errors.contains { $0.code == .refused && $0.cause.contains("they were rotated since") })
-            #expect(harness.world.with { $0.machines.mapValues(\.recoveryKit) } == kits)
+            #expect(harness.world.with { $0.machines.mapValues(\.recoveryKit) } == bundles)
             #expect(harness.world.changes.all.allSatisfy { !$0.contains("deliver") && !$0.contains("recovery kit") })
             var context = harness.context
             context.recovery = RecoveryRequest()

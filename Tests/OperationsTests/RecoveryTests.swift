@@ -208,9 +208,9 @@ import Testing
             }
             // Another cluster's bundle, with its own secrets and the highest serial.
             let foreign = try ClusterSecrets.generate(clusterName: "demo", now: harness.clock.now)
-            let kit = RecoveryKit(
+            let bundle = RecoveryBundle(
                 cluster: before.identity, lineage: before.lineage, serial: 9999, desired: Fixtures.cluster(), secrets: foreign.encoded())
-            harness.world.machine("demo-control-plane-a-3") { $0.recoveryKit.value = kit.bytes }
+            harness.world.machine("demo-control-plane-a-3") { $0.recoveryKit.value = bundle.bytes }
             try loseStore(harness)
             _ = try await recover(harness, key: Self.operatorKey)
             #expect(try await harness.state().desired == other)

@@ -131,11 +131,11 @@ import Testing
         var cluster = Fixtures.cluster(workers: 2)
         cluster.spec.controlPlane.count = 3
         let steps = try World(cluster).plan().steps
-        let kits = steps.filter { $0.action.name == .keepRecoveryKit }
-        #expect(kits.map(\.address.name).sorted() == (1...3).map { "demo-control-plane-a-\($0)" })
-        for kit in kits { #expect(kit.after == ["\(kit.address)#install-content"]) }
+        let bundles = steps.filter { $0.action.name == .keepRecoveryKit }
+        #expect(bundles.map(\.address.name).sorted() == (1...3).map { "demo-control-plane-a-\($0)" })
+        for bundle in bundles { #expect(bundle.after == ["\(bundle.address)#install-content"]) }
         let waitedFor = Set(steps.flatMap(\.after))
-        #expect(kits.allSatisfy { !waitedFor.contains($0.id) }, "nothing waits for it")
+        #expect(bundles.allSatisfy { !waitedFor.contains($0.id) }, "nothing waits for it")
     }
 
     @Test func outdatedBundleIsUpdatedWithoutOtherChanges() throws {
@@ -157,7 +157,7 @@ import Testing
         let plan = try Planner.roll(world.input, .differing)
         let new = plan.newMachines.map(\.name)
         #expect(new.count == 3)
-        let kits = plan.steps.filter { $0.action.name == .keepRecoveryKit }.map(\.address.name)
-        #expect(Set(kits).isSuperset(of: new))
+        let bundles = plan.steps.filter { $0.action.name == .keepRecoveryKit }.map(\.address.name)
+        #expect(Set(bundles).isSuperset(of: new))
     }
 }

@@ -6,14 +6,14 @@ extension MachineDriver {
     /// Stores the applied spec and the secrets on the machine, readable only by root, so that the state can be recovered.
     func keepRecoveryKit(on machine: String, state: ClusterState) async throws -> StepOutcome {
         let secrets = try await secretsCache.secrets()
-        let digest = RecoveryKit.digest(
+        let digest = RecoveryBundle.digest(
             cluster: state.identity, desired: state.desired, secretsVersion: secrets.versionID)
-        let present = try await login.run(RecoveryKit.digestScript, on: machine, state: state, doing: "checking the recovery bundle")
+        let present = try await login.run(RecoveryBundle.digestScript, on: machine, state: state, doing: "checking the recovery bundle")
         if present.text.split(separator: "\n").first.map(String.init) == digest { return .unchanged }
-        let kit = RecoveryKit(
+        let bundle = RecoveryBundle(
             cluster: state.identity, lineage: state.lineage, serial: state.serial, desired: state.desired, secrets: secrets.encoded())
         try await login.run(
-            kit.storeScript(digest: digest), on: machine, state: state, doing: "storing the recovery bundle", input: kit.bytes.reveal())
+            bundle.storeScript(digest: digest), on: machine, state: state, doing: "storing the recovery bundle", input: bundle.bytes.reveal())
         return .changed
     }
 }

@@ -63,10 +63,10 @@ struct Converge {
     var all: [MachineSituation] { controlPlane + workers }
 
     /// - Parameters:
-    ///   - keepsKits: Whether to update the recovery bundles on control plane machines.
+    ///   - updatesRecoveryBundles: Whether to update the recovery bundles on control plane machines.
     ///   - forgetsNodes: Whether to delete nodes that a backup restored and whose machines no longer exist.
     ///   - removesAddons: Whether to remove add-ons that are no longer in the spec.
-    mutating func build(keepsKits: Bool, forgetsNodes: Bool, removesAddons: Bool) throws {
+    mutating func build(updatesRecoveryBundles: Bool, forgetsNodes: Bool, removesAddons: Bool) throws {
         try ControlPlaneRules.check(input, mark: mark)
         try refuseUnknown()
         try planSecrets()
@@ -108,7 +108,7 @@ struct Converge {
             addonsUpgraded = planAddons(nextAddons, after: controlPlaneSettled + ready.filter { !successors.contains($0) })
         }
         try planRosters()
-        if keepsKits { planRecoveryKits() }
+        if updatesRecoveryBundles { planRecoveryBundles() }
         planBastionSwap()
         builder.sort()
     }

@@ -28,7 +28,7 @@ extension DesiredContent {
             node: { DesiredNodes.node(for: $0, of: spec, version: version, region: spec.cloud.place.region) },
             manifestsDigest: ClusterManifests.digest(cluster: cluster, version: version),
             addons: try Self.addons(of: desired, for: held), nextAddons: try held.map { _ in try Self.addons(of: desired, for: nil) },
-            recoveryDigest: RecoveryKit.digest(
+            recoveryDigest: RecoveryBundle.digest(
                 cluster: cluster, desired: desired, secretsVersion: secretsVersion ?? "not made yet"))
     }
 

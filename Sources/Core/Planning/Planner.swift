@@ -66,7 +66,7 @@ public enum Planner {
             // A repair only replaces what was lost, and a start changes nothing.
             let isWhole = [.create, .update, .roll, .restore].contains(intent)
             try converge.build(
-                keepsKits: isWhole,
+                updatesRecoveryBundles: isWhole,
                 // Also without a recorded restore, because an older copy of the store doesn't know about it.
                 forgetsNodes: isWhole || isRestoring,
                 // The next plan will see which add-ons are installed.

@@ -79,7 +79,7 @@ extension SimulatedWorld.Machine {
 /// Recognizes the drivers' scripts by their text and simulates their effects on a machine.
 enum MachineScript {
     private static let reads = [
-        ObservationScript.text, RecoveryKit.readScript, RecoveryKit.digestScript, HostKeyRenewal.proofScript(), HostKeyRenewal.readScript,
+        ObservationScript.text, RecoveryBundle.readScript, RecoveryBundle.digestScript, HostKeyRenewal.proofScript(), HostKeyRenewal.readScript,
         APIReadiness.script, DeprecatedAPIMetrics.script, EtcdUser.script, NodeBinaries.diskCheckScript, "true",
     ]
     private static let readFragments =
@@ -109,7 +109,7 @@ enum MachineScript {
         if script == HostKeyRenewal.stageScript() { return "make a host key ready" }
         if let label = BackupScripts.label(script) { return label }
         if HostKeyScript.key(script) != nil { return "activate the host key" }
-        if script.has(RecoveryKit.checksumPath), script != RecoveryKit.digestScript, script != RecoveryKit.readScript {
+        if script.has(RecoveryBundle.checksumPath), script != RecoveryBundle.digestScript, script != RecoveryBundle.readScript {
             return "keep the recovery kit"
         }
         return script.pieces(between: "\n").joined(separator: " ")
@@ -132,10 +132,10 @@ enum MachineScript {
         if script == ObservationScript.text {
             return said(machine.facts(etcd, hasQuorum: contents.hasQuorum(machine.cluster, moment), moment))
         }
-        if script == RecoveryKit.digestScript { return said(machine.recoveryDigest.map { $0 + "\n" } ?? "") }
-        if script == RecoveryKit.readScript {
-            guard let kit = machine.recoveryKit.value else { return HostResult(exitStatus: 3, output: [], errorOutput: []) }
-            return HostResult(exitStatus: 0, output: kit.reveal(), errorOutput: [])
+        if script == RecoveryBundle.digestScript { return said(machine.recoveryDigest.map { $0 + "\n" } ?? "") }
+        if script == RecoveryBundle.readScript {
+            guard let bundle = machine.recoveryKit.value else { return HostResult(exitStatus: 3, output: [], errorOutput: []) }
+            return HostResult(exitStatus: 0, output: bundle.reveal(), errorOutput: [])
         }
         if script == HostKeyRenewal.stageScript() { return said(machine.stageHostKey() + "\n") }
         if let key = HostKeyScript.key(script) {
@@ -153,7 +153,7 @@ enum MachineScript {
         }
         if reads.contains(script) || RequiredTools.isCheck(script) { return said("") }
         if BinaryCheck.isCheck(script) { return checkBinaries(script, on: machine, incompatible: contents.incompatibleBinaries ?? []) }
-        if script.has(RecoveryKit.checksumPath) {
+        if script.has(RecoveryBundle.checksumPath) {
             machine.recoveryKit.value = Secret(input)
             machine.recoveryDigest = words(script, after: "printf '# %s\\n%s  %s\\n'").first.map { $0.trimmingCharacters(in: ["'"]) }
             return said("")

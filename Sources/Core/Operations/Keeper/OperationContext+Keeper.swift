@@ -13,7 +13,7 @@ extension OperationContext {
         let clients = try await keepersClients(state)
         return try await clients.closing { () async throws -> KeeperLook in
             let secrets = try await clients.secretsCache.existing()
-            let digest = RecoveryKit.digest(cluster: state.identity, desired: state.desired, secretsVersion: secrets?.versionID ?? "")
+            let digest = RecoveryBundle.digest(cluster: state.identity, desired: state.desired, secretsVersion: secrets?.versionID ?? "")
             let isRotating = secrets?.rotation != nil
             var seen = try await RunContext.waiting { try await clients.machinesAndNodes(state) }
             var look = KeeperLook(state, seen: seen, isRotating: isRotating, recoveryDigest: digest, wishes: wishes)

@@ -96,23 +96,23 @@ public struct RecoverCluster: Sendable {
                 name, on: infrastructure.cloud, "the state and the secrets are lost, and there is no SSH key that its machines accept")
         }
         var survey = try await surveyControlPlane(cluster, infrastructure, identities: identities)
-        let kit = newest(survey.answers)
+        let bundle = newest(survey.answers)
         // If no control plane machine is left, the outdated state stands in for its bundle.
         let isAlone = old != nil && !survey.seen.machines.contains { $0.role == .controlPlane }
         let hasOlderSpec = if let old { try await Admission(context).hasOlderSpec(old, seen: survey.seen) } else { false }
-        if kit == nil, !isAlone {
+        if bundle == nil, !isAlone {
             try refuse(
                 cluster, survey, on: infrastructure.cloud, spec: spec ?? (hasOlderSpec ? nil : old?.desired), hasSecrets: stored != nil)
         }
         // Edits that were never applied may have raised the older copy's serial above the bundle's.
-        let isKitLater = kit.map { hasOlderSpec || $0.serial > old?.serial ?? -1 } ?? false
+        let isBundleNewer = bundle.map { hasOlderSpec || $0.serial > old?.serial ?? -1 } ?? false
         let given = hasOlderSpec ? old.flatMap { spec?.resolved(as: $0.desired) } : old == nil ? spec : nil
-        guard var secrets = try newestSecrets(survey.answers, stored, prefersKits: old != nil && isKitLater),
-            var desired = isKitLater ? kit?.desired : given ?? old?.desired
+        guard var secrets = try newestSecrets(survey.answers, stored, prefersBundles: old != nil && isBundleNewer),
+            var desired = isBundleNewer ? bundle?.desired : given ?? old?.desired
         else {
             throw SlipwayError(.bug, doing: "rebuilding the state", cause: "there are neither secrets nor a spec")
         }
-        let isSpecLost = hasOlderSpec && !isKitLater && given == nil
+        let isSpecLost = hasOlderSpec && !isBundleNewer && given == nil
         if isSpecLost, survey.seen.network?.tags[Tag.deletionProtection] == "true" { desired.spec.deletionProtection = true }
         guard desired.spec.kubernetesVersion != nil else {
             throw SlipwayError(
@@ -126,8 +126,8 @@ public struct RecoverCluster: Sendable {
             survey.seen = try await infrastructure.cloud.observe(cluster)
         }
         var rebuilt = try StateRebuild(
-            cluster, lineage: old?.lineage ?? kit?.lineage ?? UUID().uuidString.lowercased(),
-            serial: max(kit?.serial ?? 0, old?.serial ?? 0, survey.seen.appliedSerial ?? 0) + Self.serialsLeftOut, desired: desired,
+            cluster, lineage: old?.lineage ?? bundle?.lineage ?? UUID().uuidString.lowercased(),
+            serial: max(bundle?.serial ?? 0, old?.serial ?? 0, survey.seen.appliedSerial ?? 0) + Self.serialsLeftOut, desired: desired,
             cloud: survey.seen)
         let remark = try await addLost(to: &rebuilt, infrastructure: infrastructure, secrets: &secrets, survey)
         if remark != nil, let strict = place.strict {
@@ -147,10 +147,10 @@ public struct RecoverCluster: Sendable {
         context.sayIfCreated(try await session.rebuild(state, secrets: secrets.encoded()))
         try await ClusterNotes.update(for: state, in: context.store) { $0.appliedSerial = survey.seen.appliedSerial ?? 0 }
         var text = "rebuilt the state of cluster \(name): \(rebuilt.state.machines.count) machines by their tags"
-        let taken = [isKitLater ? "the spec" : nil, stored?.versionID == secrets.versionID ? nil : "the secrets"].compactMap(\.self).joined(
+        let taken = [isBundleNewer ? "the spec" : nil, stored?.versionID == secrets.versionID ? nil : "the secrets"].compactMap(\.self).joined(
             separator: " and ")
         if !taken.isEmpty { text += ", \(taken) from its control plane" }
-        if !isKitLater { text += ", the spec as \(given == nil ? "it was stored" : "given")" }
+        if !isBundleNewer { text += ", the spec as \(given == nil ? "it was stored" : "given")" }
         if isSpecLost { text += "; a newer spec was applied and is lost, so check the next plan before you apply it" }
         if !rebuilt.lost.isEmpty { text += "; gone from the cloud, and to be replaced by update: \(rebuilt.lost.joined(separator: ", "))" }
         let rotation = secrets.rotation == nil ? nil : "a key rotation was under way: slipway rotate cluster \(name) --yes finishes it"
@@ -191,12 +191,12 @@ public struct RecoverCluster: Sendable {
     // MARK: The secrets
 
     /// Returns the most recently rotated secrets, out of the store's and those on the control plane nodes.
-    /// - Parameter prefersKits: whether bundles win if neither side was rotated later. Registry logins may still differ.
+    /// - Parameter prefersBundles: whether bundles win if neither side was rotated later. Registry logins may still differ.
     private func newestSecrets(
-        _ answers: [String: KitReading.ReadResult], _ stored: ClusterSecrets?, prefersKits: Bool
+        _ answers: [String: RecoveryBundleReader.ReadResult], _ stored: ClusterSecrets?, prefersBundles: Bool
     ) throws -> ClusterSecrets? {
-        let kept = try kits(answers).sorted { $0.serial > $1.serial }.map { try ClusterSecrets(decoding: $0.secrets) }
-        let all = prefersKits ? kept + [stored].compactMap(\.self) : [stored].compactMap(\.self) + kept
+        let kept = try bundles(answers).sorted { $0.serial > $1.serial }.map { try ClusterSecrets(decoding: $0.secrets) }
+        let all = prefersBundles ? kept + [stored].compactMap(\.self) : [stored].compactMap(\.self) + kept
         return all.dropFirst().reduce(all.first) { newest, next in newest.map { next.isNewer(than: $0) ? next : $0 } }
     }
 
@@ -213,7 +213,7 @@ public struct RecoverCluster: Sendable {
         if next.mark == later { return next }
         let silent = survey.seen.machines.filter { machine in
             guard machine.role == .controlPlane, machine.status != .terminated else { return false }
-            if case .kit? = survey.answers[machine.name] { return false }
+            if case .bundle? = survey.answers[machine.name] { return false }
             return true
         }.map(\.name).sorted()
         guard silent.isEmpty else {
@@ -250,11 +250,11 @@ public struct RecoverCluster: Sendable {
             throw Self.noKey(state.name, on: infrastructure.cloud, "the secrets are lost, and there is no SSH key that its machines accept")
         }
         let survey = try await surveyControlPlane(state.identity, infrastructure, identities: identities)
-        guard let kit = newest(survey.answers), let secrets = try newestSecrets(survey.answers, nil, prefersKits: true) else {
+        guard let bundle = newest(survey.answers), let secrets = try newestSecrets(survey.answers, nil, prefersBundles: true) else {
             try refuse(state.identity, survey, on: infrastructure.cloud, spec: nil, hasSecrets: false)
             return
         }
-        guard kit.lineage == state.lineage else {
+        guard bundle.lineage == state.lineage else {
             throw SlipwayError(
                 .refused, at: Address(.secrets, state.name), doing: "recovering the secrets",
                 cause: "the state's lineage differs from the one in its machines' recovery bundles",
@@ -298,7 +298,7 @@ public struct RecoverCluster: Sendable {
     private struct ControlPlaneSurvey {
         var cluster: ClusterIdentity
         var seen: CloudObservation
-        var answers: [String: KitReading.ReadResult]
+        var answers: [String: RecoveryBundleReader.ReadResult]
         /// Whether control plane nodes were just started, and need time to come up.
         var isWaking: Bool
     }
@@ -310,14 +310,14 @@ public struct RecoverCluster: Sendable {
         let isWaking = request.mayStart ? try await wake(cluster, seen, infrastructure.cloud) : false
         if isWaking { seen = try await infrastructure.cloud.observe(cluster) }
         let controlPlane = seen.machines.filter { $0.role == .controlPlane && $0.status == .running }
-        let reading = KitReading(
+        let reading = RecoveryBundleReader(
             cluster: cluster, hosts: infrastructure.hosts, identities: identities,
             hasOwnHostKeys: infrastructure.cloud.hostKeysAreSeeds || infrastructure.cloud.provider.traits.borrowsHosts,
             bastion: seen.machines.first { $0.role == .bastion && $0.status == .running })
-        var answers: [String: KitReading.ReadResult]?
+        var answers: [String: RecoveryBundleReader.ReadResult]?
         if isWaking {
             answers = try await context.run.poll(every: .seconds(2), for: Self.wakingPatience) {
-                () -> [String: KitReading.ReadResult]? in
+                () -> [String: RecoveryBundleReader.ReadResult]? in
                 let answers = await reading.answers(of: controlPlane)
                 let isSilent = answers.values.allSatisfy { if case .silent = $0 { true } else { false } }
                 return isSilent && !controlPlane.isEmpty ? nil : answers
@@ -344,11 +344,11 @@ public struct RecoverCluster: Sendable {
     }
 
     /// Returns the most recently written bundle.
-    private func newest(_ answers: [String: KitReading.ReadResult]) -> RecoveryKit? { kits(answers).max { $0.serial < $1.serial } }
+    private func newest(_ answers: [String: RecoveryBundleReader.ReadResult]) -> RecoveryBundle? { bundles(answers).max { $0.serial < $1.serial } }
 
-    private func kits(_ answers: [String: KitReading.ReadResult]) -> [RecoveryKit] {
-        answers.sorted { $0.key < $1.key }.compactMap { answer -> RecoveryKit? in
-            if case .kit(let kit) = answer.value { kit } else { nil }
+    private func bundles(_ answers: [String: RecoveryBundleReader.ReadResult]) -> [RecoveryBundle] {
+        answers.sorted { $0.key < $1.key }.compactMap { answer -> RecoveryBundle? in
+            if case .bundle(let bundle) = answer.value { bundle } else { nil }
         }
     }
 
@@ -364,7 +364,7 @@ public struct RecoverCluster: Sendable {
         let each = controlPlane.map { controlPlaneNode in
             let why =
                 switch answers[controlPlaneNode.name] {
-                case .kit: "it has one"
+                case .bundle: "it has one"
                 case .without(let why), .silent(let why), .locked(let why): why
                 case nil: "it is \(controlPlaneNode.status.rawValue)"
                 }

@@ -2,7 +2,7 @@ import ClusterModel
 
 extension Converge {
     /// Updates the recovery bundle on each control plane machine. No step waits for this, and it restarts nothing.
-    mutating func planRecoveryKits() {
+    mutating func planRecoveryBundles() {
         for machine in controlPlane where machine.facts?.recoveryKit != input.content.recoveryDigest {
             let host = Address(.host, machine.design.name)
             // Run as soon as the login works and the other content is delivered.

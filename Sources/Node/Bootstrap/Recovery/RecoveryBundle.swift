@@ -6,7 +6,7 @@ import Foundation
 /// authorized SSH key can rebuild the store from it.
 ///
 /// The bundle is excluded from content digests, because the spec includes machine counts, which must not affect what a machine runs.
-public struct RecoveryKit: Sendable, Equatable {
+public struct RecoveryBundle: Sendable, Equatable {
     public static let path = "\(NodePaths.slipway)/recovery.json"
     /// The file with the bundle's digest and the checksum of its file. It is written last.
     public static let checksumPath = "\(NodePaths.slipway)/recovery.sha256"
@@ -34,7 +34,7 @@ public struct RecoveryKit: Sendable, Equatable {
     /// lineage.
     public static func digest(cluster: ClusterIdentity, desired: Cluster, secretsVersion: String) -> String {
         struct Digested: Encodable {
-            var format = RecoveryKit.formatVersion
+            var format = RecoveryBundle.formatVersion
             var cluster: ClusterIdentity
             var desired: Cluster
             var secretsVersion: String

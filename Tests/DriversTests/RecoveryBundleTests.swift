@@ -7,7 +7,7 @@ import Testing
 
 @testable import Drivers
 
-@Suite struct RecoveryKitTests {
+@Suite struct RecoveryBundleTests {
     private let harness = StepHarness(Fixtures.state([Fixtures.machine(.controlPlane)]))
     private let hosts = FakeHosts()
 
@@ -20,28 +20,28 @@ import Testing
     }
 
     private func digest() throws -> String {
-        RecoveryKit.digest(
+        RecoveryBundle.digest(
             cluster: harness.state.identity, desired: harness.state.desired,
             secretsVersion: try Sample.secrets.get().versionID)
     }
 
     @Test func bundleIsSentOnlyOnStandardInput() async throws {
-        hosts.on(RecoveryKit.digestScript, says: "another\n")
-        hosts.on(RecoveryKit.checksumPath + ".new")
+        hosts.on(RecoveryBundle.digestScript, says: "another\n")
+        hosts.on(RecoveryBundle.checksumPath + ".new")
         #expect(try await run() == .changed)
         let call = try #require(hosts.calls.last)
-        let kit = try RecoveryKit(Secret(call.input))
+        let bundle = try RecoveryBundle(Secret(call.input))
         let secrets = try Sample.secrets.get()
-        #expect(kit.cluster == harness.state.identity && kit.desired == harness.state.desired && kit.serial == harness.state.serial)
-        #expect(kit.secrets == secrets.encoded())
-        #expect(call.script == kit.storeScript(digest: try digest()))
-        for secret in kit.secrets.values where secret.reveal().count > 32 {
+        #expect(bundle.cluster == harness.state.identity && bundle.desired == harness.state.desired && bundle.serial == harness.state.serial)
+        #expect(bundle.secrets == secrets.encoded())
+        #expect(call.script == bundle.storeScript(digest: try digest()))
+        for secret in bundle.secrets.values where secret.reveal().count > 32 {
             #expect(!call.script.contains(secret.revealText()))
         }
     }
 
     @Test func upToDateBundleIsLeftAlone() async throws {
-        hosts.on(RecoveryKit.digestScript, says: try digest() + "\n")
+        hosts.on(RecoveryBundle.digestScript, says: try digest() + "\n")
         #expect(try await run() == .unchanged)
         #expect(hosts.calls.count == 1)
     }

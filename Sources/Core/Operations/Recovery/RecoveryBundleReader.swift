@@ -5,7 +5,7 @@ import Foundation
 import PKI
 
 /// Reads the recovery bundles on control plane nodes. Each login verifies the host key in the machine's tag.
-struct KitReading: Sendable {
+struct RecoveryBundleReader: Sendable {
     let cluster: ClusterIdentity
     let hosts: any HostAccess
     /// The login keys, tried in order until a machine accepts one.
@@ -19,7 +19,7 @@ struct KitReading: Sendable {
 
     /// The result for one control plane node.
     enum ReadResult: Sendable {
-        case kit(RecoveryKit)
+        case bundle(RecoveryBundle)
         /// The login succeeded, but the machine has no intact bundle.
         case without(why: String)
         case silent(why: String)
@@ -54,12 +54,12 @@ struct KitReading: Sendable {
             host.via = [HostEndpoint(machine: bastion.name, address: bastion.loginAddress, hostKeyFingerprint: pin, identity: identity)]
         }
         do {
-            let result = try await hosts.run(RecoveryKit.readScript, on: host, timeout: timeout)
+            let result = try await hosts.run(RecoveryBundle.readScript, on: host, timeout: timeout)
             guard result.exitStatus == 0 else {
                 return .without(why: result.exitStatus == 3 ? "the machine has no recovery bundle" : "its recovery bundle is damaged")
             }
-            return try checked(RecoveryKit(Secret(result.output)), from: controlPlaneNode, pin: pin)
-        } catch let error as SlipwayError where error.doing == RecoveryKit.reading {
+            return try checked(RecoveryBundle(Secret(result.output)), from: controlPlaneNode, pin: pin)
+        } catch let error as SlipwayError where error.doing == RecoveryBundle.reading {
             return .without(why: error.cause)
         } catch let error as SlipwayError where error.code == .failed {
             return .locked(why: error.cause)
@@ -69,15 +69,15 @@ struct KitReading: Sendable {
     }
 
     /// Accepts a bundle only if it belongs to this cluster and, where host keys are derived, its secrets yield this machine's host key.
-    private func checked(_ kit: RecoveryKit, from controlPlaneNode: MachineRecord, pin: String) throws -> ReadResult {
-        guard kit.cluster == cluster else {
-            return .without(why: "its recovery bundle belongs to cluster \(kit.cluster.name) (\(kit.cluster.uid))")
+    private func checked(_ bundle: RecoveryBundle, from controlPlaneNode: MachineRecord, pin: String) throws -> ReadResult {
+        guard bundle.cluster == cluster else {
+            return .without(why: "its recovery bundle belongs to cluster \(bundle.cluster.name) (\(bundle.cluster.uid))")
         }
-        guard let secrets = try? ClusterSecrets(decoding: kit.secrets),
+        guard let secrets = try? ClusterSecrets(decoding: bundle.secrets),
             hasOwnHostKeys || secrets.hostKey(for: controlPlaneNode.name).fingerprint == pin
         else {
             return .without(why: "the secrets in its recovery bundle do not match its host key")
         }
-        return .kit(kit)
+        return .bundle(bundle)
     }
 }
