@@ -14,9 +14,9 @@ public final class AWSCloud: CloudWithDefaults, LoadBalancerService, VolumeServi
     let context: RunContext
     let say: @Sendable (String) -> Void
     /// A cache of resolved names and of IDs, which never change.
-    let known = Mutex(Known())
+    let known = Mutex(Cache())
 
-    struct Known {
+    struct Cache {
         var images: [AWSImages.Choice: AWSImages.Resolved] = [:]
         var architectures: [String: Architecture] = [:]
         /// Network IDs by cluster uid.
