@@ -11,7 +11,7 @@ import Testing
 /// Creation doesn't start if the cluster's binaries are unavailable.
 @Suite struct AssetTests {
     /// An asset source that throws `error` for one binary and serves all other files.
-    private struct Lacking: AssetSource {
+    private struct MissingBinarySource: AssetSource {
         let name = "/mirror"
         let good: any AssetSource
         let bad: KubernetesBinary
@@ -34,7 +34,7 @@ import Testing
         let error = SlipwayError(code, doing: "getting \(lacking.rawValue)", cause: "the file is missing or damaged")
         context.infrastructure = { [world = harness.world] _ in
             Infrastructure(
-                cloud: world, hosts: world, assets: { _, _ in Lacking(good: world.assets, bad: lacking, error: error) },
+                cloud: world, hosts: world, assets: { _, _ in MissingBinarySource(good: world.assets, bad: lacking, error: error) },
                 connect: { world.connect($0) })
         }
         return context
