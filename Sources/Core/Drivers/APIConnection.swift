@@ -8,7 +8,7 @@ import struct Foundation.Date
 public actor APIConnection {
     public static let certificateLifetime: Duration = .seconds(4 * 3600)
     /// The minimum certificate lifetime left on a connection that is handed out. A run can outlast its certificate.
-    private static let leastLeft: Duration = .seconds(3600)
+    private static let minimumRemainingLifetime: Duration = .seconds(3600)
 
     private struct Server: Equatable {
         var url: String
@@ -56,7 +56,7 @@ public actor APIConnection {
     }
 
     private func lasting(at servers: [Server]) -> (any ClusterAccess)? {
-        guard let current, current.servers == servers, current.until.timeIntervalSince(run.now()) > Self.leastLeft / .seconds(1) else {
+        guard let current, current.servers == servers, current.until.timeIntervalSince(run.now()) > Self.minimumRemainingLifetime / .seconds(1) else {
             return nil
         }
         return current.access

@@ -10,8 +10,8 @@ struct HostRules {
     /// The maximum clock offset in seconds. Certificates are issued by this machine's clock, backdated by five minutes.
     static let clockLimit = 60.0
     /// The minimum memory. A 2 GB host reports less than that, because the kernel reserves some.
-    static let leastMemoryMiB = 1700
-    static let leastDiskMiB = 10 << 10
+    static let minMemoryMiB = 1700
+    static let minDiskMiB = 10 << 10
     /// Packages that start services on installation, so the host's owner must install them.
     private static let servicePackages: Set<String> = ["containerd", "etcd-server"]
 
@@ -252,10 +252,10 @@ struct HostRules {
 
     private var size: [Finding] {
         lack("cpus", role == .controlPlane ? InstanceType.host.cpus : 1, "processors")
-            + lack("memory", Self.leastMemoryMiB, "MiB of memory")
+            + lack("memory", Self.minMemoryMiB, "MiB of memory")
     }
 
-    private var disk: [Finding] { lack("disk", Self.leastDiskMiB, "MiB free in /var/lib") }
+    private var disk: [Finding] { lack("disk", Self.minDiskMiB, "MiB free in /var/lib") }
 
     private func lack(_ key: Substring, _ least: Int, _ unit: String) -> [Finding] {
         guard let found = facts.lines.number(key), found < least else { return [] }

@@ -16,7 +16,7 @@ public final class Passphrase: Sendable {
         var fresh: Derivation?
     }
 
-    public static let leastLength = 12
+    public static let minimumLength = 12
 
     /// - Parameter read: Returns the passphrase, possibly by prompting. It is called at most once. `isNew` is true if the passphrase will
     ///   seal something for the first time.
@@ -52,10 +52,10 @@ public final class Passphrase: Sendable {
             let passphrase: Secret
             if let asked = known.passphrase { passphrase = asked } else { passphrase = try read(isNew) }
             known.passphrase = passphrase
-            if isNew, passphrase.revealText().count < Self.leastLength {
+            if isNew, passphrase.revealText().count < Self.minimumLength {
                 throw SlipwayError(
                     .usage, doing: "taking the passphrase from \(origin)",
-                    cause: "the passphrase has fewer than \(Self.leastLength) characters",
+                    cause: "the passphrase has fewer than \(Self.minimumLength) characters",
                     hint: "anyone with the store can make unlimited guesses: use several unrelated words")
             }
             guard let key = derivation.key(from: passphrase) else {
