@@ -13,7 +13,7 @@ import Testing
     }
 
     /// The files that a killed run leaves: a document, its backups, and a journal of later changes.
-    private struct Left {
+    private struct CrashedRun {
         var fixture: Fixture
         var journal: [UInt8]
         /// The state before the journal, and after each of its records.
@@ -26,7 +26,7 @@ import Testing
         func line(of place: Int) -> Int { (ends.firstIndex { place < $0 } ?? ends.count) }
     }
 
-    private func withLeft(_ body: (Left) async throws -> Void) async throws {
+    private func withLeft(_ body: (CrashedRun) async throws -> Void) async throws {
         try await Fixture.with { fixture in
             let session = try await fixture.lock()
             try await session.create(try Sample.state())
@@ -50,7 +50,7 @@ import Testing
             let ends = journal.indices.filter { journal[$0] == JournalRecord.newline }.map { $0 + 1 }
             try #require(ends.count == moments.count - 1)
             let first = try Journal(journal).records[0].sequence
-            try await body(Left(fixture: copy, journal: journal, moments: moments, first: first, ends: ends))
+            try await body(CrashedRun(fixture: copy, journal: journal, moments: moments, first: first, ends: ends))
         }
     }
 
