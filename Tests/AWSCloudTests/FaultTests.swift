@@ -20,13 +20,13 @@ struct FaultTests {
 
     /// The long tests fail every call. The regular tests fail a sample, which is largest for lost responses because only those can create
     /// duplicates.
-    @Test(arguments: Length.isLong ? Trial.all : Trial.daily)
+    @Test(arguments: TestDepth.isLong ? Trial.all : Trial.daily)
     func `Converges without duplicates or leaks`(_ trial: Trial) async throws {
         let account = try await Account()
         let before = try await account.listing()
         let spec = trial.topology == .private ? PrivateNetworkTests.spec(.one) : Sample.spec()
         var struck: [String] = []
-        let step = Length.isLong ? 1 : trial.kind == .lost ? 12 : 24
+        let step = TestDepth.isLong ? 1 : trial.kind == .lost ? 12 : 24
         for number in stride(from: 0, to: 1000, by: step) {
             let faults = Faults(trial.kind, at: number)
             try await life(account, spec, faults)

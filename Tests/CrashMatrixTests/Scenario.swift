@@ -22,7 +22,7 @@ struct Scenario: Sendable, CustomStringConvertible {
 
     /// The standard scenarios. Rolls are slow, and those of pools hardly depend on the size of the control plane, so the daily run skips
     /// them for three nodes.
-    static let tried = all(controlPlane: 1) + all(controlPlane: 3).filter { Length.isLong || $0.wish != .roll || $0.rollsControlPlane }
+    static let tried = all(controlPlane: 1) + all(controlPlane: 3).filter { TestDepth.isLong || $0.wish != .roll || $0.rollsControlPlane }
 
     /// Scenarios on a cloud that has its own API endpoint, and whose machines generate their own host keys.
     static let onCloud: [Scenario] = [
@@ -129,7 +129,7 @@ struct Scenario: Sendable, CustomStringConvertible {
 
     /// Returns how often to try something. The daily run tries less often than the long one, and rolls least of all.
     func times(_ number: Int, daily: Int? = nil, roll: Int) -> Int {
-        Length.isLong ? number : [.roll, .upgrade].contains(wish) ? roll : daily ?? number
+        TestDepth.isLong ? number : [.roll, .upgrade].contains(wish) ? roll : daily ?? number
     }
 
     /// Returns a cluster with this many control plane nodes and two pools.

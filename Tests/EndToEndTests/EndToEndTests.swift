@@ -1000,7 +1000,7 @@ struct EndToEndTests {
                 "--yes",
             ]
             try await Self.atOneMoment(stores) { (store: Store) async throws -> ProgramResult in
-                if Length.isLong { return try await store.run(harness.binary, create) }
+                if TestDepth.isLong { return try await store.run(harness.binary, create) }
                 // They only compete for the host until their machines run. `KubeconfigFileTests` covers concurrent kubeconfig writes.
                 let booted = Moment("when its machine has booted") { $0.kind == .stepDone && $0.action == .connect }
                 try await store.kill(at: booted, create)
@@ -1008,7 +1008,7 @@ struct EndToEndTests {
             }
             var (hosts, addresses): ([HostMachines], [String]) = ([], [])
             for store in stores {
-                if Length.isLong { try await store.expectHealthy(cluster, wait: "8m") }
+                if TestDepth.isLong { try await store.expectHealthy(cluster, wait: "8m") }
                 hosts.append(try await HostMachines(cluster, of: store))
                 addresses += try await store.machines(cluster).compactMap(\.address)
             }
@@ -1016,7 +1016,7 @@ struct EndToEndTests {
             let networks = Set(addresses.map { $0.split(separator: ".").prefix(3).joined(separator: ".") })
             try check(addresses.count == 2 && networks.count == 2, "the machines' addresses are \(addresses)")
             try check(hosts.allSatisfy { $0.leaders().count == 1 }, "these run: \(hosts.map { $0.leaders() })")
-            if Length.isLong {
+            if TestDepth.isLong {
                 // Both were written to one kubeconfig, and each context must reach its own cluster.
                 var reached: Set<String> = []
                 for context in try await Self.contexts(of: cluster, harness) {

@@ -143,7 +143,7 @@ struct HealthCheckTests {
         return store
     }
 
-    @Test(arguments: daily + (Length.isLong ? long : []))
+    @Test(arguments: daily + (TestDepth.isLong ? long : []))
     func validateReportsFault(_ fault: Fault) async throws {
         try await withHarness { harness in
             let store = try await cluster(harness)
@@ -192,7 +192,7 @@ struct HealthCheckTests {
             try check(output.contains("Services and DNS; a volume mounts"), "validate says: \(output)")
             let left = try await objects()
             try check(left.isEmpty, "validate left: \(left)")
-            guard Length.isLong else { return }
+            guard TestDepth.isLong else { return }
 
             try await deepCheck(endedBy: SIGINT).expect(75)
             _ = try await until("the objects are gone after Ctrl-C") { try await objects().isEmpty ? true : nil }

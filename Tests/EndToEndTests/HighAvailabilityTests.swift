@@ -116,7 +116,7 @@ struct HighAvailabilityTests {
                 ("stopped etcd", "systemctl stop etcd"),
             ]
             // Regular runs already stop API servers in the control plane roll.
-            for (what, damage) in damages.dropFirst(Length.isLong ? 0 : 1) {
+            for (what, damage) in damages.dropFirst(TestDepth.isLong ? 0 : 1) {
                 let holder = try await cluster.holder()
                 let probe = try await APIProbe.during(Self.name, on: cluster.harness) {
                     try await cluster.on(holder, damage)

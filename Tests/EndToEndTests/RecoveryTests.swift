@@ -39,7 +39,7 @@ struct RecoveryTests {
             try check(after == before, "the recovered cluster differs:\n\(after)\nwas\n\(before)")
             try await lost.store.expectHealthy(lost.name, wait: "8m")
             // Regular runs already grow a cluster that lost its whole store.
-            if Length.isLong { try await lost.grow() }
+            if TestDepth.isLong { try await lost.grow() }
         }
     }
 
@@ -76,7 +76,7 @@ struct RecoveryTests {
             let still = try await store.on(worker.name, of: lost.name, containers)
             try check(still == running, "the worker runs \(still), and ran \(running)")
 
-            if Length.isLong {
+            if TestDepth.isLong {
                 // Restore again, this time while everything is running.
                 try await store.slipway("restore", "cluster", lost.name, "--yes").expect(0)
                 try await store.expectHealthy(lost.name, wait: "8m")

@@ -54,7 +54,7 @@ struct RollingTroubleTests {
             }
             try await rough.store.slipway("set", "cluster", Rough.name, "spec.pools[nodes].instanceType=local.medium").expect(0)
             // `OperationsTests.RollTests` covers the removal in regular runs.
-            if Length.isLong {
+            if TestDepth.isLong {
                 try await expectStopped(try await roll("remove"))
                 try check(try await rough.workers() == old, "the new machine was not removed")
             }

@@ -100,7 +100,7 @@ import Testing
     @Test func killedSwitchCanBeResumedOrReverted() async throws {
         let all = Failpoints()
         _ = try await Self.made.copy { harness in try await switchOn(harness, through: all) }
-        let parts = Length.isLong ? 40 : 3
+        let parts = TestDepth.isLong ? 40 : 3
         for part in 1..<parts {
             try await Self.made.copy { harness in
                 let next = try await switchOn(harness, through: Failpoints(last: max(1, part * all.names.count / parts)))

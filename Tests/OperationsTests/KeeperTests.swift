@@ -306,7 +306,7 @@ import Testing
 
     /// In long mode, this kills the keeper at every failpoint.
     @Test(arguments: [false, true]) func nextKeeperFinishesKilledRepair(hangs: Bool) async throws {
-        var point = Length.isLong ? 1 : 14
+        var point = TestDepth.isLong ? 1 : 14
         while true {
             let failpoints = Failpoints(last: point)
             try await withCluster { harness throws in
@@ -325,7 +325,7 @@ import Testing
                 #expect(count == 4)
             }
             #expect(failpoints.isDead || point > 14, "nothing was killed")
-            guard Length.isLong, failpoints.isDead else { break }
+            guard TestDepth.isLong, failpoints.isDead else { break }
             point += 1
         }
     }
@@ -343,7 +343,7 @@ import Testing
         }
     }
 
-    @Test(.enabled(if: Length.isLong)) func thirtyDaysOfFaultsEndHealthy() async throws {
+    @Test(.enabled(if: TestDepth.isLong)) func thirtyDaysOfFaultsEndHealthy() async throws {
         try await withCluster { harness throws in
             var random = SeededGenerator(seed: 7)
             var keeper = harness.keeper()
@@ -366,7 +366,7 @@ import Testing
     }
 
     /// Process memory is meaningless while other tests run, so this counts the objects that rounds leave alive.
-    @Test(.enabled(if: Length.isLong)) func tenThousandRoundsLeakNothing() async throws {
+    @Test(.enabled(if: TestDepth.isLong)) func tenThousandRoundsLeakNothing() async throws {
         try await withCluster { harness throws in
             let census = InstanceCounter()
             let keeper = harness.keeper { context in

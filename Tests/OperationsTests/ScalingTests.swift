@@ -432,7 +432,7 @@ import Testing
 
     /// In long mode, this kills the keeper at every failpoint. The next keeper doesn't receive the scale request.
     @Test(arguments: [false, true], [false, true]) func nextKeeperFinishesKilledScaling(grows: Bool, onHosts: Bool) async throws {
-        var point = Length.isLong ? 1 : 14
+        var point = TestDepth.isLong ? 1 : 14
         while true {
             let failpoints = Failpoints(last: point)
             try await Self.cluster(onHosts: onHosts).copy { harness in
@@ -459,7 +459,7 @@ import Testing
                 #expect(count == left.count + 1)
             }
             #expect(failpoints.isDead || point > 14, "nothing was killed")
-            guard Length.isLong, failpoints.isDead else { break }
+            guard TestDepth.isLong, failpoints.isDead else { break }
             point += 1
         }
     }

@@ -169,7 +169,7 @@ import Testing
         #expect(phases(scene, after: 15) == ["waiting"])
     }
 
-    @Test(arguments: Array(UInt64(1)...(Length.isLong ? 20 : 1))) func limitsHoldOverThirtyDaysOfFaults(_ seed: UInt64) throws {
+    @Test(arguments: Array(UInt64(1)...(TestDepth.isLong ? 20 : 1))) func limitsHoldOverThirtyDaysOfFaults(_ seed: UInt64) throws {
         var random = SeededGenerator(seed: seed)
         var scene = Scene(workers: 5)
         var done: [(time: Date, repair: KeeperRepair)] = []

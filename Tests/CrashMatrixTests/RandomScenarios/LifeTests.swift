@@ -20,7 +20,7 @@ import Testing
         // The daily run uses fixed seeds, so that a failure points to a recent change. The long run uses new ones each time.
         var seeds = 1...40
         if let first = wanted?.first, let last = wanted?.last, first <= last { seeds = first...last }
-        if Length.isLong, wanted == nil {
+        if TestDepth.isLong, wanted == nil {
             let first = Int.random(in: 1000..<1_000_000_000)
             seeds = first...first + 99
         }
@@ -41,7 +41,7 @@ import Testing
                 if text.contains("WRONG: ") { Issue.record("\(text)") } else { print(text) }
             }
             seeds = seeds.upperBound + 1...seeds.upperBound + 100
-        } while Length.isLong && wanted == nil && ContinuousClock.now < end
+        } while TestDepth.isLong && wanted == nil && ContinuousClock.now < end
         #expect(lived > 0)
     }
 }

@@ -6,7 +6,7 @@ import TestSupport
 struct AWSCluster: Sendable {
     static let name = AWSClusterTests.name
     /// The size of the pool `nodes`. Two workers are replaced at a time.
-    private static let workers = Length.isLong ? 3 : 2
+    private static let workers = TestDepth.isLong ? 3 : 2
 
     let store: Store
     let world: AWSWorld
@@ -227,7 +227,7 @@ struct AWSCluster: Sendable {
     func expectReplaced() async throws {
         let all = try await store.machines(Self.name).filter { $0.status == "running" }
         var lost = [try unwrap(all.first { $0.name.contains("-nodes-") }, "no worker")]
-        if Length.isLong { lost.append(try all.control) }
+        if TestDepth.isLong { lost.append(try all.control) }
         let ids = lost.compactMap { $0.providerID?.split(separator: "/").last.map { "\"\($0)\"" } }.joined(separator: ", ")
         try await python("ec2.terminate_instances(InstanceIds=[\(ids)])")
         for machine in lost { try await store.expectProblem(Self.name, at: "machine/\(machine.name)") }

@@ -18,7 +18,7 @@ extension HACluster {
         try await expectTooLarge()
         let old = try await names(in: "nodes")
         let oldControlPlane = try await names(in: "control-plane")
-        let larger = try specFile(workers: 3, type: "local.medium", controlPlaneType: Length.isLong ? "local.medium" : "local.small")
+        let larger = try specFile(workers: 3, type: "local.medium", controlPlaneType: TestDepth.isLong ? "local.medium" : "local.small")
         try await store.slipway("replace", "-f", larger).expect(0)
         let updated = try await store.slipway("update", "cluster", Self.name, "--yes").expect(0)
         try check((updated.output + updated.errors).contains("slipway rolling-update cluster"), "update does not mention the roll")
@@ -37,8 +37,8 @@ extension HACluster {
                 let kills = "for pid in $(pidof traffic); do kill -9 $pid; done"
                 for machine in old { try await store.on(machine, of: Self.name, kills) }
             }.expect(0)
-            if !Length.isLong { replaced = [try await holder()] }
-            let chosen: [String] = Length.isLong ? ["--pool", "control-plane"] : ["--machine", replaced[0]]
+            if !TestDepth.isLong { replaced = [try await holder()] }
+            let chosen: [String] = TestDepth.isLong ? ["--pool", "control-plane"] : ["--machine", replaced[0]]
             var controlPlane: ProgramResult?
             let probe = try await APIProbe.during(Self.name, on: harness) {
                 controlPlane = try await store.slipway(

@@ -9,7 +9,7 @@ import Testing
 @testable import SlipwayCommands
 
 /// Opens `report.html` in Chromium, which only `make test-long` installs.
-@Suite(.enabled(if: Length.isLong), .serialized) struct ReportBrowserTests {
+@Suite(.enabled(if: TestDepth.isLong), .serialized) struct ReportBrowserTests {
     private static let spec = """
         apiVersion: slipway.dev/v1alpha1
         kind: Cluster

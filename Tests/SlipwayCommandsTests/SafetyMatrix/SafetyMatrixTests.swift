@@ -51,7 +51,7 @@ import Testing
             return all.filter { item in name.split(separator: ",").contains { item.description.hasPrefix($0) } }
         }
         var generator = SeededGenerator(seed: ProcessInfo.processInfo.environment["SLIPWAY_TEST_SEED"].flatMap { UInt64($0) } ?? 1)
-        return Length.isLong ? Array(all.shuffled(using: &generator).prefix(1500)) : daily
+        return TestDepth.isLong ? Array(all.shuffled(using: &generator).prefix(1500)) : daily
     }
 
     @Test func noCommandBreaksASafetyRule() async throws {
