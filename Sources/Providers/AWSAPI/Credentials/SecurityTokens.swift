@@ -38,7 +38,7 @@ struct SecurityTokens: Sendable {
 
     private func ask<Operation: AWSOperation>(
         _ operation: Operation, as credentials: AWSCredentials?, _ role: AssumedRole
-    ) async throws -> AWSCredentials where Operation.Output == Lent {
+    ) async throws -> AWSCredentials where Operation.Output == AssumeRoleResult {
         let endpoint = try AWSEndpoint(Self.service, region: region(for: role), settings: settings)
         let chain = credentials.map { CredentialChain([FixedCredentials(value: $0)], context: context) }
         let client = AWSClient(
@@ -70,7 +70,7 @@ struct SecurityTokens: Sendable {
         }
     }
 
-    struct Lent: AWSDecodableShape {
+    struct AssumeRoleResult: AWSDecodableShape {
         var credentials: AWSCredentials?
 
         private struct Keys: AWSDecodableShape {
@@ -96,7 +96,7 @@ struct SecurityTokens: Sendable {
     }
 
     private struct AssumeRole: AWSOperation {
-        typealias Output = Lent
+        typealias Output = AssumeRoleResult
         static var service: AWSService { SecurityTokens.service }
         static let name = "AssumeRole"
         static let isReadOnly = true
@@ -109,7 +109,7 @@ struct SecurityTokens: Sendable {
     }
 
     private struct AssumeRoleWithWebIdentity: AWSOperation {
-        typealias Output = Lent
+        typealias Output = AssumeRoleResult
         static var service: AWSService { SecurityTokens.service }
         static let name = "AssumeRoleWithWebIdentity"
         static let isReadOnly = true
