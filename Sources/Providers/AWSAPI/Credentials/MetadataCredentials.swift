@@ -37,7 +37,7 @@ struct ContainerCredentials: CredentialSource {
         guard answer.status == 200 else {
             throw CredentialChain.error("the container's credentials at \(address): status \(answer.status)", hint: nil)
         }
-        return try LentCredentials.read(answer.body, from: address)
+        return try TemporaryCredentials.read(answer.body, from: address)
     }
 
     private func token() throws -> String? {
@@ -85,6 +85,6 @@ struct InstanceCredentials: CredentialSource {
         guard answer.status == 200 else {
             throw CredentialChain.error("the credentials of role \(role) at \(server): status \(answer.status)", hint: nil)
         }
-        return try LentCredentials.read(answer.body, from: server)
+        return try TemporaryCredentials.read(answer.body, from: server)
     }
 }

@@ -24,7 +24,7 @@ enum ProcessCredentials {
                 "\(place) printed no credentials of version 1",
                 hint: "the command has to print JSON with Version, AccessKeyId and SecretAccessKey")
         }
-        return try LentCredentials.read(
+        return try TemporaryCredentials.read(
             Array(output.utf8), from: place, hint: "the command has to print JSON with Version, AccessKeyId and SecretAccessKey")
     }
 

@@ -2,7 +2,7 @@ import ClusterModel
 import Foundation
 
 /// Temporary credentials, in the JSON format of metadata services and credential processes.
-struct LentCredentials: Decodable {
+struct TemporaryCredentials: Decodable {
     private var accessKeyID: String
     private var secretAccessKey: String
     private var token: String?
