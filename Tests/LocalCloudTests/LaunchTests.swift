@@ -34,7 +34,7 @@ import Testing
     }
 
     /// The events that the machine recorded, and the launch script's exit status.
-    private struct Life {
+    private struct LaunchResult {
         var acts: [String]
         var end: TerminationStatus
     }
@@ -43,7 +43,7 @@ import Testing
     /// - Parameters:
     ///   - machine: The shell code of the systemd-nspawn stub. `says` records an event.
     ///   - act: The event after which the script gets SIGTERM.
-    private func life(_ machine: String, endingAfter act: String? = nil) async throws -> Life {
+    private func life(_ machine: String, endingAfter act: String? = nil) async throws -> LaunchResult {
         try await withFolder { folder in
             let acts = "\(folder)/acts"
             try disk.create(acts, [])
@@ -60,7 +60,7 @@ import Testing
                 _ = try await RunContext.live.poll(every: .milliseconds(5), for: .seconds(300)) { try noted().contains(act) ? true : nil }
                 kill(execution.processIdentifier.value, SIGTERM)
             }
-            return Life(acts: try noted(), end: result.terminationStatus)
+            return LaunchResult(acts: try noted(), end: result.terminationStatus)
         }
     }
 

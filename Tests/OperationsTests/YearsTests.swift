@@ -15,11 +15,11 @@ import Testing
     private static let kubeletClient = "/var/lib/kubelet/pki/kubelet-client"
 
     /// A cluster whose machines have their own clock, which advances together with the operator's.
-    private struct Life {
+    private struct AgingCluster {
         let harness: Harness
         let clock: TestClock
 
-        static func with(controlPlane: Int, _ body: (Life) async throws -> Void) async throws {
+        static func with(controlPlane: Int, _ body: (AgingCluster) async throws -> Void) async throws {
             let clock = TestClock()
             let world = SimulatedWorld(isIsolated: true, versions: [version], run: clock.context)
             try await Harness.with(world: world) { harness in
@@ -27,7 +27,7 @@ import Testing
                 cluster.spec.kubernetesVersion = version
                 cluster.spec.controlPlane.count = controlPlane
                 _ = try await harness.create(cluster)
-                try await body(Life(harness: harness, clock: clock))
+                try await body(AgingCluster(harness: harness, clock: clock))
             }
         }
 
@@ -98,7 +98,7 @@ import Testing
     }
 
     @Test func tenYearOldClusterIsHealthyAndAcceptsNewMachines() async throws {
-        try await Life.with(controlPlane: 3) { life in
+        try await AgingCluster.with(controlPlane: 3) { life in
             let start = life.harness.clock.now
             var done: [String] = []
             for look in 1...46 {
@@ -118,7 +118,7 @@ import Testing
     }
 
     @Test func clusterSurvivesTwoUnattendedYears() async throws {
-        try await Life.with(controlPlane: 1) { life in
+        try await AgingCluster.with(controlPlane: 1) { life in
             try await life.pass(days: 730)
             #expect(try life.ended() == [])
             #expect(try await life.remedies() == [])
@@ -128,7 +128,7 @@ import Testing
     }
 
     @Test(arguments: [1, 3]) func startRevivesClusterStoppedForTwoYears(controlPlane: Int) async throws {
-        try await Life.with(controlPlane: controlPlane) { life in
+        try await AgingCluster.with(controlPlane: controlPlane) { life in
             _ = try await StopCluster(life.harness.context)("demo", yes: true) { _ in }
             try await life.pass(days: 730)
             let remedies = try await life.remedies()
@@ -141,7 +141,7 @@ import Testing
 
     /// Earlier releases issued all certificates for one year. Once they expire, the etcd members reject each other.
     @Test(arguments: [1, 3]) func updateRevivesClusterWithExpiredCertificates(controlPlane: Int) async throws {
-        try await Life.with(controlPlane: controlPlane) { life in
+        try await AgingCluster.with(controlPlane: controlPlane) { life in
             let secrets = try ClusterSecrets(decoding: try #require(try await life.harness.store.readSecrets("demo")))
             let request = CertificateRequest(name: "old", authority: .etcd, commonName: "old", usages: [.client])
             let old = try secrets.issue(request, now: life.harness.clock.now)

@@ -40,7 +40,7 @@ extension SimulatedWorld.Contents {
     }
 }
 
-extension Life {
+extension RandomScenario {
     /// Causes a random failure between two commands.
     mutating func accident() async throws {
         switch Int.random(in: 0..<8, using: &dice) {

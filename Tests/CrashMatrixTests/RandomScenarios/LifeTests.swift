@@ -28,7 +28,7 @@ import Testing
         repeat {
             let failed = try await concurrently(seeds) { seed in
                 try await beginnings[seed % 3 / 2][seed % 2].stage { stage in
-                    var life = Life(seed: seed, on: stage)
+                    var life = RandomScenario(seed: seed, on: stage)
                     let wrongs = try await life.live(acts: Self.acts)
                     guard !wrongs.isEmpty || wanted?.count == 1 else { return "" }
                     return "seed \(seed):\n  \((life.diary + wrongs.map { "WRONG: \($0)" }).joined(separator: "\n  "))"

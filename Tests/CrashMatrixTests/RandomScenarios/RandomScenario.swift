@@ -10,7 +10,7 @@ import TestSupport
 @testable import SimulatedCloud
 
 /// A random sequence of commands on one cluster, mixed with failures of machines, processes and the store. A seed determines all of it.
-struct Life {
+struct RandomScenario {
     /// One line for each action and its result.
     var diary: [String] = []
     var stage: Stage
@@ -112,11 +112,11 @@ struct Life {
         second.store = MeetingStore(second.store, .second, meeting)
         let beside = Task { [other, second] in
             if other != nil { await meeting.wait(for: .firstHasLock) }
-            let end = await Life.end(other, nil, second)
+            let end = await RandomScenario.end(other, nil, second)
             meeting.reach(.secondWaits)
             return end
         }
-        let own = await Life.end(command, spec, context)
+        let own = await RandomScenario.end(command, spec, context)
         meeting.reach(.firstHasLock)
         let others = await beside.value
         there.withLock { $0 = nil }
@@ -124,7 +124,7 @@ struct Life {
             line += inWorld == nil ? ", the store full" : ", killed"
             line += " at \(killed.names.count), \(killed.names.last ?? "")"
         }
-        diary.append("\(line): \(Life.text(own.failure))" + (other.map { "; concurrently \($0): \(Life.text(others.failure))" } ?? ""))
+        diary.append("\(line): \(RandomScenario.text(own.failure))" + (other.map { "; concurrently \($0): \(RandomScenario.text(others.failure))" } ?? ""))
         stage = now.next()
         try await take(own.backups + others.backups, deletes: command.isDelete || other?.isDelete == true)
     }

@@ -4,7 +4,7 @@ import SimulatedCloud
 import StateStore
 import TestSupport
 
-extension Life {
+extension RandomScenario {
     /// Runs `update`, and any command that its errors suggest, until it succeeds. Returns the problems that remain.
     mutating func recover() async throws -> [String] {
         diary.append("the end")
@@ -15,8 +15,8 @@ extension Life {
             // A user waits a little before retrying.
             try await stage.clock.context.sleep(.seconds(10))
             let spec = command == .create ? Stage.lifelong(controlPlane: 1, on: stage.world.provider) : nil
-            let (failure, backups) = await Life.end(command, spec, stage.context())
-            diary.append("\(command): \(Life.text(failure))")
+            let (failure, backups) = await RandomScenario.end(command, spec, stage.context())
+            diary.append("\(command): \(RandomScenario.text(failure))")
             try await take(backups, deletes: command.isDelete)
             if failure == nil, case .update = command { return try await wrongs() }
             command = try await isGone ? .create : failure.flatMap { Command.advised(by: $0) } ?? .update()
