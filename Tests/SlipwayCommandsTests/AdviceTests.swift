@@ -102,7 +102,7 @@ import Testing
             // The backup includes the secrets that are needed to log in to the machines.
             await shell.expectDone("backup", "cluster", "demo")
             try shell.remove("state/demo")
-            return LifeTests.create + ["--yes"]
+            return LifecycleTests.create + ["--yes"]
         },
         Situation(
             testDescription: "a planned cluster hides one whose state is lost", sources: ["first forget the one that was only planned: "],
@@ -115,7 +115,7 @@ import Testing
             shell.world.with { $0 = SimulatedWorld.Contents() }
             await shell.expectDone("create", "cluster", "demo", "--cloud", "local", "--assets", "/mirror")
             shell.world.with { $0 = there }
-            return LifeTests.create + ["--yes"]
+            return LifecycleTests.create + ["--yes"]
         },
         Situation(
             testDescription: "the whole store is lost, and so is the key", sources: [],

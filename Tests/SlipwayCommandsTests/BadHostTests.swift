@@ -42,14 +42,14 @@ import Testing
             var sick = shell
             sick.hosts = Sick(
                 world: shell.world, service: service, machine: machine, log: "first words\nlisten tcp: address already in use\n")
-            let run = await sick.run(LifeTests.create + ["--yes"])
+            let run = await sick.run(LifecycleTests.create + ["--yes"])
             let said = run.messages.replacing(/\s+/, with: " ")
             #expect(run.code == 1, "\(run.messages)")
             #expect(said.contains("error: \(address): starting \(service.rawValue): the service was not healthy within"), "\(run.messages)")
             #expect(run.messages.contains("last lines of its log:\n    | first words\n    | listen tcp: address already in use"))
             #expect(said.contains("try: slipway ssh demo \(machine) -- journalctl -u \(service.rawValue)"))
             // Once the service is healthy, the same command resumes.
-            let again = await shell.run(LifeTests.create + ["--yes"])
+            let again = await shell.run(LifecycleTests.create + ["--yes"])
             #expect(again.code == 0, "\(again.messages)")
             #expect(await shell.run("validate", "cluster", "demo").code == 0)
         }

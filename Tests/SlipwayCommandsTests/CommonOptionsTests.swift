@@ -16,7 +16,7 @@ import Testing
             ("debug", ["  ok  ", "create-machine machine/demo-nodes-a-1: machine: local.small"], []),
         ] as [(String, [String], [String])] {
             try await Shell.with { shell in
-                let run = await shell.run(LifeTests.create + ["--yes", "--log-level", level])
+                let run = await shell.run(LifecycleTests.create + ["--yes", "--log-level", level])
                 #expect(run.code == 0)
                 for text in wanted { #expect(run.messages.contains(text), "\(level): \(text)") }
                 for text in unwanted { #expect(!run.messages.contains(text), "\(level): \(text)") }

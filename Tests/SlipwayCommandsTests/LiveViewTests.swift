@@ -128,7 +128,7 @@ import Testing
         try await Shell.with { shell in
             var shell = shell
             shell.height = 24
-            let run = await shell.run(LifeTests.create + ["--yes"])
+            let run = await shell.run(LifecycleTests.create + ["--yes"])
             #expect(run.code == 0)
             let hidden = run.messages.matches(of: /\u{1B}\[\?25l/).count
             let shown = run.messages.matches(of: /\u{1B}\[\?25h/).count
@@ -156,7 +156,7 @@ import Testing
 
     @Test func pipeGetsPlainLines() async throws {
         try await Shell.with { shell in
-            let run = await shell.run(LifeTests.create + ["--yes"])
+            let run = await shell.run(LifecycleTests.create + ["--yes"])
             #expect(!run.messages.contains("\u{1B}") && run.messages.contains("  ok      ensure-secrets secrets/demo"))
         }
     }

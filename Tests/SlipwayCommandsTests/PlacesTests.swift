@@ -11,7 +11,7 @@ import Testing
     @Test(arguments: ["~/clusters", "$SLIPWAY_STATE"]) func tildeIsExpandedWithoutAShell(_ written: String) async throws {
         try await Shell.with { shell in
             var shell = shell
-            var create = LifeTests.create
+            var create = LifecycleTests.create
             if written.hasPrefix("~") { create.append("--state=\(written)") } else { shell.environment["SLIPWAY_STATE"] = "~/clusters" }
             shell.environment["SLIPWAY_KEY_FILE"] = "~/keys/one"
             #expect(await shell.run(create).code == 0)
@@ -52,7 +52,7 @@ import Testing
             var shell = shell
             let file = try shell.write("a file", to: "file")
             shell.environment["KUBECONFIG"] = "\(file)/config"
-            let run = await shell.run(LifeTests.create + ["--yes"])
+            let run = await shell.run(LifecycleTests.create + ["--yes"])
             let words = run.messages.replacing(/\s+/, with: " ")
             #expect(run.code == 1, "\(words)")
             #expect(words.contains("cluster demo was created and is healthy, but its kubeconfig could not be written"), "\(words)")
@@ -67,7 +67,7 @@ import Testing
             shell.world.fail { change, _ in
                 change.contains("patch node") ? SlipwayError(.failed, doing: "changing the node", cause: "it is not taken") : nil
             }
-            let run = await shell.run(LifeTests.create + ["--yes"])
+            let run = await shell.run(LifecycleTests.create + ["--yes"])
             #expect(run.code == 1 && run.messages.contains("kubectl context demo in"), "\(run.messages)")
             #expect(shell.exists("kube/config"))
         }
@@ -75,7 +75,7 @@ import Testing
 
     @Test func suggestedCommandsCanBeCopied() async throws {
         try await Shell.with { shell in
-            #expect(await shell.run(LifeTests.create).code == 0)
+            #expect(await shell.run(LifecycleTests.create).code == 0)
             let file = "\(shell.folder)/it's my plan"
             let run = await shell.run("plan", "cluster", "demo", "--out", file)
             #expect(run.code == 0 && run.messages.contains("slipway apply '\(shell.folder)/it'\\''s my plan' --yes"), "\(run.messages)")

@@ -11,7 +11,7 @@ import Testing
 @Suite struct PlanFileTests {
     @Test func graphShowsEveryStepAndItsOrder() async throws {
         try await Shell.with { shell in
-            #expect(await shell.run(LifeTests.create).code == 0)
+            #expect(await shell.run(LifecycleTests.create).code == 0)
             let run = await shell.run("plan", "cluster", "demo", "--graph")
             #expect(run.code == 0, "\(run.messages)")
             try Golden.expect(run.output, equals: "plans/create.dot")
@@ -33,7 +33,7 @@ import Testing
 
     @Test func savedPlanIsAppliedAsShown() async throws {
         try await Shell.with { shell in
-            #expect(await shell.run(LifeTests.create).code == 0)
+            #expect(await shell.run(LifecycleTests.create).code == 0)
             let file = "\(shell.folder)/demo.plan"
             let planned = await shell.run("plan", "cluster", "demo", "--out", file)
             #expect(
@@ -131,12 +131,12 @@ import Testing
 
     @Test func planIsRefusedForARecreatedCluster() async throws {
         try await Shell.with { shell in
-            #expect(await shell.run(LifeTests.create).code == 0)
+            #expect(await shell.run(LifecycleTests.create).code == 0)
             let file = "\(shell.folder)/demo.plan"
             #expect(await shell.run("plan", "cluster", "demo", "--out", file).code == 0)
             #expect(await shell.run("delete", "cluster", "demo", "--yes").code == 0)
             #expect(await shell.run("apply", file, "--yes").code == 66)
-            #expect(await shell.run(LifeTests.create).code == 0)
+            #expect(await shell.run(LifecycleTests.create).code == 0)
             let run = await shell.run("apply", file, "--yes")
             #expect(run.code == 77 && run.messages.replacing(/\s+/, with: " ").contains("another cluster of that name"))
             #expect(shell.world.isEmpty)
@@ -145,7 +145,7 @@ import Testing
 
     @Test func invalidPlanFileIsRejected() async throws {
         try await Shell.with { shell in
-            #expect(await shell.run(LifeTests.create).code == 0)
+            #expect(await shell.run(LifecycleTests.create).code == 0)
             let file = "\(shell.folder)/demo.plan"
             #expect(await shell.run("plan", "cluster", "demo", "--out", file).code == 0)
             let text = try String(contentsOfFile: file, encoding: .utf8)

@@ -27,7 +27,7 @@ import Testing
                 let lost = await shell.run(command)
                 #expect(lost.code == 66 && lost.messages.replacing("\n", with: " ").contains("--recover"), "\(lost.messages)")
             }
-            let create = await shell.run(LifeTests.create + ["--yes"])
+            let create = await shell.run(LifecycleTests.create + ["--yes"])
             #expect(create.code == 77 && create.messages.contains("--recover"), "\(create.messages)")
             let back = await shell.run("validate", "cluster", "demo", "--recover")
             #expect(back.code == 0, "\(back.messages)")

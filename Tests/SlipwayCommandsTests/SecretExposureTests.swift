@@ -36,7 +36,7 @@ import Testing
                     }
                 }
             }
-            try await run(LifeTests.create + ["--yes"])
+            try await run(LifecycleTests.create + ["--yes"])
             let plan = "\(shell.folder)/demo.plan"
             for words in [
                 "update cluster demo --yes", "set cluster demo pools.nodes.count=2", "plan cluster demo --out \(plan) -o json",

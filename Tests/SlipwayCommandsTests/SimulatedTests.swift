@@ -80,7 +80,7 @@ import Testing
         try await Shell.with { shell in
             var shell = shell
             shell.environment["SLIPWAY_SIMULATED_KILL"] = "1000"
-            let run = await shell.run(LifeTests.create + ["--yes"])
+            let run = await shell.run(LifecycleTests.create + ["--yes"])
             #expect(run.code == 64 && run.messages.contains("$SLIPWAY_SIMULATED_KILL"), "\(run.messages)")
             #expect(shell.world.isEmpty)
             shell.environment["SLIPWAY_SIMULATED_KILL"] = "soon"

@@ -172,7 +172,7 @@ import Testing
         try await Shell.withCluster { shell in
             await shell.expectDone("backup", "cluster", "demo")
             await shell.expectDone("delete", "cluster", "demo", "--yes")
-            if isNameReused { #expect(await shell.run(LifeTests.create + ["--yes"]).code == 0) }
+            if isNameReused { #expect(await shell.run(LifecycleTests.create + ["--yes"]).code == 0) }
             let run = await shell.run(["state", "rotate-key"] + names + ["--new-key-file", "\(shell.folder)/next"])
             #expect(run.code == 0 && run.messages.contains("the backups of the deleted cluster demo"), "\(run.messages)")
             try FileManager.default.removeItem(atPath: "\(shell.folder)/key")
@@ -187,7 +187,7 @@ import Testing
             await shell.expectDone("backup", "cluster", "demo")
             await shell.expectDone("delete", "cluster", "demo", "--yes")
             try FileManager.default.removeItem(atPath: "\(shell.folder)/key")
-            #expect(await shell.run(LifeTests.create + ["--yes"]).code == 0)
+            #expect(await shell.run(LifecycleTests.create + ["--yes"]).code == 0)
             let run = await shell.run("state", "rotate-key")
             #expect(run.code == 0 && run.messages.contains("keeps its old key"), "\(run.messages)")
             #expect(await shell.run("state", "rotate-key", "unknown").code == 66)
@@ -261,7 +261,7 @@ import Testing
                 let isSaid = says.map { said.contains($0) } ?? true
                 #expect(run.code == code && isSaid, "\(words): \(run.code): \(run.messages)", sourceLocation: sourceLocation)
             }
-            let created = await shell.run(LifeTests.create + ["--yes", "--kms-key", "alias/slipway"])
+            let created = await shell.run(LifecycleTests.create + ["--yes", "--kms-key", "alias/slipway"])
             #expect(created.code == 0 && !created.messages.contains("created the key"), "\(created.messages)")
             #expect(!shell.exists("key"), "no key file is created")
             await run("get", "machines", "demo")
@@ -291,12 +291,12 @@ import Testing
         try await Shell.with { original in
             var shell = original
             shell.environment["SLIPWAY_PASSPHRASE"] = "correct horse battery"
-            let run = await shell.run(LifeTests.create + ["--yes"])
+            let run = await shell.run(LifecycleTests.create + ["--yes"])
             #expect(run.code == 0, "\(run.messages)")
             #expect(!shell.exists("key") && !run.messages.contains("created the key"))
             #expect(await shell.run("delete", "cluster", "demo", "--yes").code == 0)
             shell.environment["SLIPWAY_PASSPHRASE"] = "too short"
-            let short = await shell.run(LifeTests.create + ["--yes"])
+            let short = await shell.run(LifecycleTests.create + ["--yes"])
             #expect(short.code != 0 && short.messages.contains("fewer than 12 characters") && shell.world.isEmpty, "\(short.messages)")
         }
     }

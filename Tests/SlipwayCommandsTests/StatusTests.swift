@@ -40,7 +40,7 @@ import Testing
 
     @Test func clusterThatWasNeverBuilt() async throws {
         try await Shell.with { shell in
-            _ = await shell.run(LifeTests.create)
+            _ = await shell.run(LifecycleTests.create)
             try await expectStatus(shell, "not-built")
         }
     }

@@ -47,7 +47,7 @@ struct Shell: Sendable {
             Shell(folder: folder, world: SimulatedWorld(copying: world, run: clock.context, monitor: monitor), clock: clock))
     }
 
-    /// Runs `body` with the cluster demo, of one control plane node and one worker. `LifeTests.create` creates it once, and each test gets
+    /// Runs `body` with the cluster demo, of one control plane node and one worker. `LifecycleTests.create` creates it once, and each test gets
     /// a copy.
     static func withCluster<Result>(_ body: (Shell) async throws -> Result) async throws -> Result {
         let created = try await created.value
@@ -59,7 +59,7 @@ struct Shell: Sendable {
 
     private static let created = Task {
         try await with { shell in
-            let run = await shell.run(LifeTests.create + ["--yes"])
+            let run = await shell.run(LifecycleTests.create + ["--yes"])
             try #require(run.code == 0, "\(run.messages)")
             return (world: SimulatedWorld(copying: shell.world), files: try FolderCopy(of: shell.folder))
         }

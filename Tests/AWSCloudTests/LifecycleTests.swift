@@ -8,7 +8,7 @@ import Testing
 @testable import AWSCloud
 
 @Suite("A cluster on AWS, over HTTP", .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
-struct LifeTests {
+struct LifecycleTests {
     @Test func `A network is created completely and idempotently, and deleted without leaks`() async throws {
         let account = try await Account()
         let before = try await account.listing()

@@ -8,29 +8,29 @@ import Testing
 @testable import SlipwayCommands
 
 /// Runs complete command lines against an in-memory simulator, from the first preview to a delete that finds nothing.
-@Suite struct LifeTests {
+@Suite struct LifecycleTests {
     static let create = ["create", "cluster", "demo", "--cloud", "local", "--assets", "/mirror"]
 
     @Test func previewCreateAndDelete() async throws {
         try await Shell.with { shell in
-            let preview = await shell.run(LifeTests.create)
+            let preview = await shell.run(LifecycleTests.create)
             #expect(preview.code == 0)
             #expect(preview.messages.contains("no network-policy-enforcer: it needs Kubernetes 1.33\n"))
             #expect(preview.messages.hasSuffix("This was a preview. To apply it, run the same command with --yes\n"))
             #expect(shell.world.isEmpty && !shell.exists("kube/config"))
 
-            let made = await shell.run(LifeTests.create + ["--yes"])
+            let made = await shell.run(LifecycleTests.create + ["--yes"])
             #expect(made.code == 0, "\(made.messages)")
             #expect(made.output.isEmpty, "progress goes to stderr")
             #expect(made.messages.contains("Plan to create cluster demo"))
             #expect(made.messages.contains("created the key \(shell.folder)/key"))
             #expect(made.messages.contains("kubectl context demo in \(shell.folder)/kube/config, valid for 18h"))
 
-            let again = await shell.run(LifeTests.create + ["--yes"])
+            let again = await shell.run(LifecycleTests.create + ["--yes"])
             #expect(again.code == 0)
             #expect(again.messages.contains("no changes: cluster demo matches its spec"))
 
-            let other = await shell.run(LifeTests.create + ["--node-count", "3", "--yes"])
+            let other = await shell.run(LifecycleTests.create + ["--node-count", "3", "--yes"])
             #expect(other.code == 73)
             #expect(other.messages.contains("spec.pools[nodes].count: 1 -> 3"))
 
@@ -46,7 +46,7 @@ import Testing
 
     @Test func createTakesTheNameFromTheFile() async throws {
         try await Shell.with { shell in
-            let spec = await shell.run(LifeTests.create + ["--dry-run", "-o", "yaml"])
+            let spec = await shell.run(LifecycleTests.create + ["--dry-run", "-o", "yaml"])
             try Data(spec.output.utf8).write(to: URL(filePath: "\(shell.folder)/demo.yaml"))
             let made = await shell.run("create", "cluster", "-f", "\(shell.folder)/demo.yaml", "--yes")
             #expect(made.code == 0, "\(made.messages)")
@@ -64,7 +64,7 @@ import Testing
                 what == "createMachine demo-nodes-a-1"
                     ? SlipwayError(.failed, doing: "creating the machine", cause: "no space left", hint: "free up space") : nil
             }
-            let failed = await shell.run(LifeTests.create + ["--yes"])
+            let failed = await shell.run(LifecycleTests.create + ["--yes"])
             #expect(failed.code == 1)
             #expect(failed.messages.contains("failed  create-machine machine/demo-nodes-a-1: no space left\n"))
             #expect(
@@ -72,7 +72,7 @@ import Testing
                     && failed.messages.contains("steps were skipped"), "\(failed.messages)")
             #expect(shell.exists("kube/config"), "the API is up")
             shell.world.fail(nil)
-            #expect(await shell.run(LifeTests.create + ["--yes"]).code == 0)
+            #expect(await shell.run(LifecycleTests.create + ["--yes"]).code == 0)
             #expect(await shell.run("validate", "cluster", "demo").code == 0)
         }
     }
@@ -82,7 +82,7 @@ import Testing
             shell.world.fail { what, _ in
                 what.contains("slipway-addon-dns") ? SlipwayError(.failed, doing: "installing it", cause: "no pod is ready") : nil
             }
-            let failed = await shell.run(LifeTests.create + ["--yes"])
+            let failed = await shell.run(LifecycleTests.create + ["--yes"])
             #expect(failed.code == 1 && failed.messages.contains("no pod is ready"), "\(failed.messages)")
             #expect(shell.exists("kube/config"))
         }
@@ -105,7 +105,7 @@ import Testing
 
     @Test func stdoutHasOnlyThePlanInJSONMode() async throws {
         try await Shell.with { shell in
-            let made = await shell.run(LifeTests.create + ["--yes", "-o", "json"])
+            let made = await shell.run(LifecycleTests.create + ["--yes", "-o", "json"])
             #expect(made.code == 0)
             #expect(throws: Never.self) { try JSONDecoder().decode(Plan.self, from: Data(made.output.utf8)) }
             let lines = made.messages.split(separator: "\n").filter { $0.hasPrefix("{") }
@@ -136,12 +136,12 @@ import Testing
                 what == "createMachine demo-nodes-a-1"
                     ? SlipwayError(.failed, doing: "creating the machine", cause: "no \u{1B}[31mspace", hint: "free up space") : nil
             }
-            let failed = try objects(await shell.run(LifeTests.create + json))
+            let failed = try objects(await shell.run(LifecycleTests.create + json))
             let error = try #require(failed.first { $0["kind"] as? String == "error" })
             #expect(error["address"] as? String == "machine/demo-nodes-a-1" && error["exitCode"] as? Int == 1)
             #expect(error["cause"] as? String == "no \u{1B}[31mspace" && error["hint"] as? String == "free up space", "nothing is lost")
             shell.world.fail(nil)
-            let made = try objects(await shell.run(LifeTests.create + json))
+            let made = try objects(await shell.run(LifecycleTests.create + json))
             #expect(made.contains { ($0["message"] as? String)?.hasPrefix("kubectl context demo in ") == true })
             for verb in ["reconcile", "stop", "start", "delete"] {
                 let run = await shell.run([verb, "cluster", "demo"] + json)
@@ -153,7 +153,7 @@ import Testing
     @Test func tablesMatchGoldenFile() async throws {
         try await Shell.with { shell in
             #expect(await shell.run("get", "clusters").output == "no clusters\n")
-            _ = await shell.run(LifeTests.create)
+            _ = await shell.run(LifecycleTests.create)
             var text = ""
             func add(_ arguments: String...) async {
                 let run = await shell.run(arguments)
@@ -232,7 +232,7 @@ import Testing
 
     @Test func exportIssuesAFreshCertificate() async throws {
         try await Shell.with { shell in
-            _ = await shell.run(LifeTests.create)
+            _ = await shell.run(LifecycleTests.create)
             let early = await shell.run("export", "kubeconfig", "demo")
             #expect(early.code == 1 && early.messages.replacing(/\s+/, with: " ").contains("not been created yet"))
         }

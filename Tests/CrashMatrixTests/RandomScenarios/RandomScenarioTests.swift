@@ -7,7 +7,7 @@ import Testing
 
 /// Runs random sequences of commands and failures. Afterwards an update, with the remedies that its errors suggest, must recover the
 /// cluster and the objects that users wrote to it.
-@Suite(.serialized) struct LifeTests {
+@Suite(.serialized) struct RandomScenarioTests {
     private static let acts = 8
 
     /// `$SLIPWAY_TEST_LIFE=SEED` replays one scenario and prints its log. `FIRST-LAST` runs a range of seeds.
