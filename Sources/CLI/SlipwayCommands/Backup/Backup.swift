@@ -18,7 +18,7 @@ struct BackupClusterCommand: AsyncParsableCommand {
             commands.
             """)
 
-    @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
+    @Argument(help: "The cluster's name.", completion: NameCompletion.clusters) var name: String
     @Option(help: ArgumentHelp("Keep only the cluster's newest n backups in the state store.", valueName: "n")) var keep: Int?
     @Option(name: .shortAndLong, help: "table, json or yaml.") var output: OutputFormat = .table
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions

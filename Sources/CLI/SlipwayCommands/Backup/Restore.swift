@@ -21,9 +21,9 @@ struct RestoreClusterCommand: AsyncParsableCommand {
             With --from, a new cluster is created from the spec and objects of another cluster, which keeps running.
             """)
 
-    @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
+    @Argument(help: "The cluster's name.", completion: NameCompletion.clusters) var name: String
     @Option(
-        help: ArgumentHelp("Create a copy of this cluster from its backup.", valueName: "cluster"), completion: LiveNames.clusters)
+        help: ArgumentHelp("Create a copy of this cluster from its backup.", valueName: "cluster"), completion: NameCompletion.clusters)
     var from: String?
     @Option(
         help: ArgumentHelp(

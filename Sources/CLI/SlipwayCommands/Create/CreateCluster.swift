@@ -32,10 +32,10 @@ struct CreateClusterCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("The cloud provider: \(CloudProvider.offeredText). Default: local.")) var cloud: String?
     @Option(help: ArgumentHelp("Comma-separated zones for the control plane and the workers.", valueName: "a,b,c")) var zones: String?
     @Option(help: ArgumentHelp("Control plane machines; must be odd.", valueName: "n")) var controlPlaneCount: Int?
-    @Option(help: ArgumentHelp("Instance type of the control plane.", valueName: "type"), completion: LiveNames.instanceTypes)
+    @Option(help: ArgumentHelp("Instance type of the control plane.", valueName: "type"), completion: NameCompletion.instanceTypes)
     var controlPlaneSize: String?
     @Option(help: ArgumentHelp("Number of workers.", valueName: "n")) var nodeCount: Int?
-    @Option(help: ArgumentHelp("Instance type of the workers.", valueName: "type"), completion: LiveNames.instanceTypes)
+    @Option(help: ArgumentHelp("Instance type of the workers.", valueName: "type"), completion: NameCompletion.instanceTypes)
     var nodeSize: String?
     @Option(help: ArgumentHelp("For example 1.36.3. Default: the newest release available.", valueName: "version")) var kubernetesVersion:
         String?

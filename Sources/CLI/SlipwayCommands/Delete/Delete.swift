@@ -18,7 +18,7 @@ struct DeleteClusterCommand: AsyncParsableCommand {
             Persistent volumes and backups are kept by default.
             """)
 
-    @Argument(help: "The cluster's name. Optional with -f.", completion: LiveNames.clusters) var name: String?
+    @Argument(help: "The cluster's name. Optional with -f.", completion: NameCompletion.clusters) var name: String?
     @Option(help: ArgumentHelp("The cloud to search if the state was lost: \(CloudProvider.offeredText). Default: local."))
     var cloud: String?
     @Option(

@@ -27,7 +27,7 @@ struct ExportKubeconfig: AsyncParsableCommand {
             With --oidc it holds no secret and can be shared: users log in with their identity provider.
             """)
 
-    @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
+    @Argument(help: "The cluster's name.", completion: NameCompletion.clusters) var name: String
     @Option(help: ArgumentHelp("How long the client certificate is valid, for example 8h.", valueName: "duration"))
     var adminTTL: Seconds = Seconds(18 * 3600)
     @Option(name: .customLong("as"), help: ArgumentHelp("Export for a user in spec.access.people.", valueName: "person"))

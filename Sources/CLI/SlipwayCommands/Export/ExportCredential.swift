@@ -13,7 +13,7 @@ struct ExportCredential: AsyncParsableCommand {
 
     private static let lifetime: Duration = .seconds(3600)
 
-    @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
+    @Argument(help: "The cluster's name.", completion: NameCompletion.clusters) var name: String
     @Option(name: .customLong("as"), help: ArgumentHelp("Export for a user in spec.access.people.", valueName: "person"))
     var person: String?
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions

@@ -13,7 +13,7 @@ struct ExportIssuer: AsyncParsableCommand {
             They change twice when the service account key is rotated, and rotate then stops until you serve the new ones.
             """)
 
-    @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
+    @Argument(help: "The cluster's name.", completion: NameCompletion.clusters) var name: String
     @Option(help: ArgumentHelp("The folder that you serve at issuerURL.", valueName: "folder"), completion: .directory) var out: String
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 

@@ -14,7 +14,7 @@ struct ExportTrustPolicy: AsyncParsableCommand {
                 --assume-role-policy-document file://trust.json
             """)
 
-    @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
+    @Argument(help: "The cluster's name.", completion: NameCompletion.clusters) var name: String
     @Argument(help: ArgumentHelp("The service account, with its namespace.", valueName: "namespace/account")) var account: String
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 

@@ -58,7 +58,7 @@ struct GetCluster: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cluster", abstract: "Show one cluster.",
         usage: "slipway get cluster <name> [-o <output>] [options]")
-    @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
+    @Argument(help: "The cluster's name.", completion: NameCompletion.clusters) var name: String
     @OptionGroup var options: GetOptions
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
@@ -83,7 +83,7 @@ struct GetMachines: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "machines", abstract: "List a cluster's machines and their nodes.",
         usage: "slipway get machines <name> [-o <output>] [options]")
-    @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
+    @Argument(help: "The cluster's name.", completion: NameCompletion.clusters) var name: String
     @OptionGroup var options: WideOptions
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
@@ -100,7 +100,7 @@ struct GetPools: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "pools", abstract: "List a cluster's pools.",
         usage: "slipway get pools <name> [-o <output>] [options]")
-    @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
+    @Argument(help: "The cluster's name.", completion: NameCompletion.clusters) var name: String
     @OptionGroup var options: WideOptions
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
@@ -116,7 +116,7 @@ struct GetSpec: AsyncParsableCommand {
         commandName: "spec", abstract: "Print a cluster's stored spec, including defaults.",
         usage: "slipway get spec <name> [-o <output>] [options]",
         discussion: "The output, in YAML or JSON, can be passed to other commands with -f.")
-    @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
+    @Argument(help: "The cluster's name.", completion: NameCompletion.clusters) var name: String
     @Option(name: .shortAndLong, help: "yaml or json.") var output: OutputFormat = .yaml
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
@@ -131,7 +131,7 @@ struct GetRuns: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "runs", abstract: "List a cluster's runs, or the events of one.",
         usage: "slipway get runs <name> [<run>] [-o <output>] [options]")
-    @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
+    @Argument(help: "The cluster's name.", completion: NameCompletion.clusters) var name: String
     @Argument(help: "Print the events of this run.") var run: String?
     @OptionGroup var options: GetOptions
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions

@@ -6,7 +6,7 @@ struct GetAddons: AsyncParsableCommand {
         commandName: "addons", abstract: "List a cluster's available and installed add-ons.",
         usage: "slipway get addons <name> [-o <output>] [options]",
         discussion: "To install one, add it to spec.addons and update the cluster.")
-    @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
+    @Argument(help: "The cluster's name.", completion: NameCompletion.clusters) var name: String
     @OptionGroup var options: GetOptions
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 

@@ -7,7 +7,7 @@ struct GetBackups: AsyncParsableCommand {
         commandName: "backups", abstract: "List a cluster's backups and etcd snapshots, and where they are.",
         usage: "slipway get backups <name> [-o <output>] [options]",
         discussion: "Each control plane machine takes etcd snapshots automatically; slipway backup cluster puts one in the state store.")
-    @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
+    @Argument(help: "The cluster's name.", completion: NameCompletion.clusters) var name: String
     @OptionGroup var options: GetOptions
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 

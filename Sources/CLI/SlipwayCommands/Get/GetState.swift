@@ -13,7 +13,7 @@ struct GetStateHistory: AsyncParsableCommand {
         commandName: "history", abstract: "List the stored versions of a cluster's state.",
         usage: "slipway get state history <name> [-o <output>] [options]",
         discussion: "Versions are listed oldest first, with their changes. slipway state pull NAME --serial N prints one.")
-    @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
+    @Argument(help: "The cluster's name.", completion: NameCompletion.clusters) var name: String
     @OptionGroup var options: GetOptions
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 

@@ -27,7 +27,7 @@ struct LoadImageCommand: AsyncParsableCommand {
               slipway load image demo web.tar --yes
             """)
 
-    @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
+    @Argument(help: "The cluster's name.", completion: NameCompletion.clusters) var name: String
     @Argument(
         help: ArgumentHelp("A file created by docker save, or an image in this host's docker or podman.", valueName: "archive|image"),
         completion: .file())

@@ -25,7 +25,7 @@ struct LoginRegistry: AsyncParsableCommand {
               slipway login registry demo docker.io --remove --yes
             """)
 
-    @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
+    @Argument(help: "The cluster's name.", completion: NameCompletion.clusters) var name: String
     @Argument(help: "The registry as it appears in image names, for example docker.io or registry.example.com:5000.") var registry: String
     @Option(name: .shortAndLong, help: ArgumentHelp("The user name.", valueName: "user")) var username: String?
     @Option(help: ArgumentHelp("A file with the password on one line.", valueName: "file"), completion: .file()) var passwordFile: String?

@@ -16,7 +16,7 @@ struct StartClusterCommand: AsyncParsableCommand {
             local cluster back after a reboot.
             """)
 
-    @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
+    @Argument(help: "The cluster's name.", completion: NameCompletion.clusters) var name: String
     @OptionGroup var run: RunOptions
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 

@@ -17,7 +17,7 @@ struct ReportCommand: AsyncParsableCommand {
               slipway report demo --out demo.tar.gz --max-journals 50
             """)
 
-    @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
+    @Argument(help: "The cluster's name.", completion: NameCompletion.clusters) var name: String
     @Option(
         help: ArgumentHelp("The file to create. Default: slipway-report-NAME-TIME.tar.gz", valueName: "file"), completion: .file())
     var out: String?

@@ -28,7 +28,7 @@ struct ServeRun: AsyncParsableCommand {
         usage: "slipway serve [<names> ...] [--yes] [--sockets <folder>] [options]",
         discussion: "On Ctrl-C or SIGTERM it finishes running steps and exits with 0. It never prompts for a passphrase or password.")
 
-    @Argument(help: "The clusters. Default: all, including future ones.", completion: LiveNames.clusters) var names: [String] = []
+    @Argument(help: "The clusters. Default: all, including future ones.", completion: NameCompletion.clusters) var names: [String] = []
     @Flag(name: .long, help: "Make repairs instead of only logging them.") var yes = false
     @Option(name: .long, help: "Serve /healthz and /metrics on this port of 127.0.0.1; 0 picks a free one.") var port: Int?
     @Option(name: .long, help: ArgumentHelp("Serve cluster-autoscaler at NAME.sock in this folder.", valueName: "folder"))
@@ -103,7 +103,7 @@ struct ServePause: AsyncParsableCommand {
         usage: "slipway serve pause <name> --for <duration> [options]",
         discussion: "A repair in progress is interrupted, and resumes after the pause.")
 
-    @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
+    @Argument(help: "The cluster's name.", completion: NameCompletion.clusters) var name: String
     @Option(name: .customLong("for"), help: ArgumentHelp("How long, for example 2h or 3d.", valueName: "duration")) var time: Seconds
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
@@ -122,7 +122,7 @@ struct ServeResume: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "resume", abstract: "End a pause.", usage: "slipway serve resume <name> [options]")
 
-    @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
+    @Argument(help: "The cluster's name.", completion: NameCompletion.clusters) var name: String
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func run() async throws {

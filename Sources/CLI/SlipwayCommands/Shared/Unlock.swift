@@ -20,7 +20,7 @@ struct Unlock: AsyncParsableCommand {
             machine twice. Unlock only if you know that the holder is dead.
             """)
 
-    @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
+    @Argument(help: "The cluster's name.", completion: NameCompletion.clusters) var name: String
     @Argument(help: "The lock's id, exactly as it was printed.") var id: String
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 

@@ -14,7 +14,7 @@ struct StateMove: AsyncParsableCommand {
             the state is ever lost, so the command needs access to the cloud.
             """)
 
-    @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
+    @Argument(help: "The cluster's name.", completion: NameCompletion.clusters) var name: String
     @Option(help: ArgumentHelp("The destination store, in the same form as --state.", valueName: "url")) var to: String
     @Option(name: .long, help: .lockTimeout) var lockTimeout = Seconds(0)
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions

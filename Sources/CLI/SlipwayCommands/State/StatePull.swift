@@ -11,7 +11,7 @@ struct StatePull: AsyncParsableCommand {
             back: only cluster operations change it.
             """)
 
-    @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
+    @Argument(help: "The cluster's name.", completion: NameCompletion.clusters) var name: String
     @Option(help: ArgumentHelp("Print an earlier version, as listed by get state history.", valueName: "n")) var serial: Int?
     @Option(name: .shortAndLong, help: "json or yaml.") var output: OutputFormat = .json
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions

@@ -16,7 +16,7 @@ struct StateRotateKey: AsyncParsableCommand {
             This only changes the key to the store. Anyone who has the old key and a copy of the store can still read its secrets.
             """)
 
-    @Argument(help: "The clusters.", completion: LiveNames.clusters) var names: [String] = []
+    @Argument(help: "The clusters.", completion: NameCompletion.clusters) var names: [String] = []
     @Option(help: ArgumentHelp("Encrypt with the key in this file; created if missing.", valueName: "file"), completion: .file())
     var newKeyFile: String?
     @Option(

@@ -16,7 +16,7 @@ struct StatusCommand: AsyncParsableCommand {
               slipway status demo -o json
             """)
 
-    @Argument(help: "The cluster's name. Default: the only one in the store.", completion: LiveNames.clusters) var name: String?
+    @Argument(help: "The cluster's name. Default: the only one in the store.", completion: NameCompletion.clusters) var name: String?
     @Flag(name: .shortAndLong, help: "Keep the status up to date until you press Ctrl-C.") var watch = false
     @Option(help: ArgumentHelp("With --watch, the pause between two checks. Default: 5s.", valueName: "duration")) var interval: Seconds?
     @Option(name: .shortAndLong, help: "table, json or yaml.") var output: OutputFormat = .table

@@ -19,7 +19,7 @@ struct EditClusterCommand: AsyncParsableCommand {
             edits are lost. No machines are changed: slipway update cluster NAME previews the effect.
             """)
 
-    @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
+    @Argument(help: "The cluster's name.", completion: NameCompletion.clusters) var name: String
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func run() async throws {

@@ -30,7 +30,7 @@ struct PlanClusterCommand: AsyncParsableCommand {
               slipway plan cluster demo -f demo.yaml --target terraform --out network
             """)
 
-    @Argument(help: "The cluster's name. Optional with -f.", completion: LiveNames.clusters) var name: String?
+    @Argument(help: "The cluster's name. Optional with -f.", completion: NameCompletion.clusters) var name: String?
     @Option(name: .shortAndLong, help: ArgumentHelp("Plan for this spec.", valueName: "file"), completion: .file()) var file: String?
     @Flag(help: "Print the plan as a Graphviz graph.") var graph = false
     @Option(help: ArgumentHelp("Write the plan to this file, for slipway apply.", valueName: "file"), completion: .file()) var out: String?

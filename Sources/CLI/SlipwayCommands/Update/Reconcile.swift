@@ -18,7 +18,7 @@ struct ReconcileClusterCommand: AsyncParsableCommand {
             with every machine that the command would drain, stop or delete.
             """)
 
-    @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
+    @Argument(help: "The cluster's name.", completion: NameCompletion.clusters) var name: String
     @Option(name: .long, help: "If the roll fails, keep or remove new machines that never joined.")
     var onFailure: OnFailure = .keep
     @Flag(help: "Install a new release even if clients use APIs that it has removed.") var breakClients = false

@@ -35,11 +35,11 @@ struct RollingUpdateCluster: AsyncParsableCommand {
               slipway rolling-update cluster demo --machine demo-nodes-a-1 --yes
             """)
 
-    @Argument(help: "The cluster's name. Optional with -f.", completion: LiveNames.clusters) var name: String?
+    @Argument(help: "The cluster's name. Optional with -f.", completion: NameCompletion.clusters) var name: String?
     @Option(name: .shortAndLong, help: ArgumentHelp("A new spec, stored with --yes.", valueName: "file")) var file: String?
     @Flag(help: "Let the file open the API or SSH to everyone.") var openToWorld = false
-    @Option(name: .long, help: "Roll only this pool, or control-plane.", completion: LiveNames.pools) var pool: String?
-    @Option(name: .long, help: "Roll this machine, even if up to date.", completion: LiveNames.machines) var machine: String?
+    @Option(name: .long, help: "Roll only this pool, or control-plane.", completion: NameCompletion.pools) var pool: String?
+    @Option(name: .long, help: "Roll this machine, even if up to date.", completion: NameCompletion.machines) var machine: String?
     @Flag(name: .long, help: "Roll every machine, even if up to date.") var all = false
     @Option(name: .long, help: "If the roll fails, keep or remove new machines that never joined.")
     var onFailure: OnFailure = .keep

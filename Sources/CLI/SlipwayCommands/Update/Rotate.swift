@@ -24,7 +24,7 @@ struct RotateClusterCommand: AsyncParsableCommand {
             machines Slipway created: copy the store again.
             """)
 
-    @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
+    @Argument(help: "The cluster's name.", completion: NameCompletion.clusters) var name: String
     @Flag(help: "The certificate authorities of Kubernetes, of etcd, and of aggregated APIs.") var authorities = false
     @Flag(help: "The key that signs service account tokens.") var serviceAccountKey = false
     @Flag(help: "The key that encrypts Secrets in etcd.") var encryptionKey = false

@@ -26,7 +26,7 @@ struct SetClusterCommand: AsyncParsableCommand {
                 'manifests=[{name: contour}, {name: shop, files: [shop.yaml]}]'
             """)
 
-    @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
+    @Argument(help: "The cluster's name.", completion: NameCompletion.clusters) var name: String
     @Argument(help: ArgumentHelp("What to set, for example spec.pools[nodes].count=3.", valueName: "path=value")) var assignments: [String]
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 

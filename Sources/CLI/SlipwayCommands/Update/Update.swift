@@ -23,7 +23,7 @@ struct UpdateClusterCommand: AsyncParsableCommand {
               slipway update cluster demo --recover            # the store lost its state
             """)
 
-    @Argument(help: "The cluster's name. Optional with -f.", completion: LiveNames.clusters) var name: String?
+    @Argument(help: "The cluster's name. Optional with -f.", completion: NameCompletion.clusters) var name: String?
     @Option(name: .shortAndLong, help: ArgumentHelp("A new spec, stored with --yes.", valueName: "file"), completion: .file()) var file:
         String?
     @Flag(help: "Let the file open the API or SSH to everyone.") var openToWorld = false

@@ -22,7 +22,7 @@ struct UpgradeClusterCommand: AsyncParsableCommand {
             If interrupted or killed, run the same command again to resume. The only way to roll back is to restore the backup.
             """)
 
-    @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
+    @Argument(help: "The cluster's name.", completion: NameCompletion.clusters) var name: String
     @Option(help: ArgumentHelp("The release, for example \(SupportedVersions.example).", valueName: "version")) var to: KubernetesVersion?
     @Option(help: ArgumentHelp("Where to get the binaries. Default: the spec's source.", valueName: "source")) var assets: String?
     @Flag(help: "Continue even if clients use APIs that the release has removed.") var breakClients = false

@@ -18,7 +18,7 @@ struct ValidateClusterCommand: AsyncParsableCommand {
             "Exits with 0 if the cluster is healthy, and 2 if it is unhealthy or unreachable. Warnings don't change the exit code."
     )
 
-    @Argument(help: "The cluster's name. Optional with -f.", completion: LiveNames.clusters) var name: String?
+    @Argument(help: "The cluster's name. Optional with -f.", completion: NameCompletion.clusters) var name: String?
     @Option(help: ArgumentHelp("Wait this long for it to become healthy, for example 10m.", valueName: "duration")) var wait: Seconds?
     @Option(help: ArgumentHelp("Require this many healthy rounds in a row.", valueName: "number")) var count = 1
     @Option(help: ArgumentHelp("The pause between the rounds of --count.", valueName: "duration")) var interval = Seconds(10)

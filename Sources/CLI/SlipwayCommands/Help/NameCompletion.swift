@@ -3,7 +3,7 @@ import ClusterModel
 import StateStore
 
 /// Shell completion for the names of existing resources. Reads only the state store and ignores all errors.
-enum LiveNames {
+enum NameCompletion {
     static let clusters = CompletionKind.custom { words, _, prefix async in
         let names = (try? await store(words)?.clusters()) ?? []
         return names.filter { $0.hasPrefix(prefix) }.sorted()
