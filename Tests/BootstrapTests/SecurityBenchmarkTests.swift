@@ -33,8 +33,8 @@ import Testing
     @Test(arguments: MachineRole.ofNodes, Facts.minors) func renderedNodesPass(role: MachineRole, minor: Int) throws {
         let node = try node(role, minor: minor)
         #expect(Benchmark.checks.flatMap { $0.problems(on: node) } == [])
-        let looked = Benchmark.checks.filter { $0.concerns(node) }.count
-        #expect(looked > (role == .controlPlane ? 85 : 24), "\(looked) of \(Benchmark.checks.count)")
+        let applicable = Benchmark.checks.filter { $0.concerns(node) }.count
+        #expect(applicable > (role == .controlPlane ? 85 : 24), "\(applicable) of \(Benchmark.checks.count)")
     }
 
     @Test func everyCheckIsListedOnce() {

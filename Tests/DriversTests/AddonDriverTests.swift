@@ -211,15 +211,15 @@ import Testing
     /// The nodes are updated one by one, each within the progress deadline.
     @Test(arguments: [(12, true), (5, false)]) func rolloutHasNoTimeoutWhileItProgresses(updates: Int, isDone: Bool) async throws {
         let start = TestClock().now
-        let looks = Mutex(0)
+        let polls = Mutex(0)
         store.watch { store, title in
             guard title == "DaemonSet shop/agent" else { return }
             // Polls are half a second apart.
-            let look = looks.withLock { looks in
-                looks += 1
-                return looks
+            let pollCount = polls.withLock { polls in
+                polls += 1
+                return polls
             }
-            let updated = min(updates, look / 300)
+            let updated = min(updates, pollCount / 300)
             store.setStatus(title, ["desiredNumberScheduled": 12, "updatedNumberScheduled": .int(updated), "numberAvailable": 12])
         }
         let text = object("DaemonSet", "agent", apiVersion: "apps/v1")
@@ -283,14 +283,14 @@ import Testing
     @Test(arguments: [("2147483647", 600.0, false), ("60", 150, true), ("60", 200, false)])
     func deploymentDeadlineIsClamped(deadline: String, seconds: Double, isDone: Bool) async throws {
         putPod("app-1", phase: "Running", controller: "ReplicaSet")
-        let looks = Mutex(0.0)
+        let polls = Mutex(0.0)
         store.watch { store, title in
             guard title == "Deployment shop/app" else { return }
-            let look = looks.withLock { looks in
-                looks += 1
-                return looks
+            let pollCount = polls.withLock { polls in
+                polls += 1
+                return polls
             }
-            let isReady = isDone && look / 2 > seconds
+            let isReady = isDone && pollCount / 2 > seconds
             store.setStatus(title, isReady ? Self.serving : ["updatedReplicas": 1, "availableReplicas": 0, "replicas": 1])
         }
         let app = deployment("app", ", progressDeadlineSeconds: \(deadline)")
@@ -308,15 +308,15 @@ import Testing
 
     /// After each failure the pod is re-created and pulls its image again.
     @Test func podAlternatingBetweenPullAndFailureTimesOut() async throws {
-        let looks = Mutex(0)
+        let polls = Mutex(0)
         store.watch { [self] store, title in
-            let look = looks.withLock { looks in
-                looks += 1
-                return looks
+            let pollCount = polls.withLock { polls in
+                polls += 1
+                return polls
             }
-            putPod("app-1", phase: look / 360 % 2 == 0 ? "Pending" : "Running", controller: "ReplicaSet")
+            putPod("app-1", phase: pollCount / 360 % 2 == 0 ? "Pending" : "Running", controller: "ReplicaSet")
             // Polls are half a second apart, so this is two hours.
-            if look > 14_400 { store.setStatus(title, Self.serving) }
+            if pollCount > 14_400 { store.setStatus(title, Self.serving) }
         }
         let error = try await expectError(.failed) { _ = try await bring([("app", deployment("app"))]) }
         #expect(error.cause.hasPrefix("no progress for"))
@@ -376,15 +376,15 @@ import Testing
     ])
     func slowHookIsAwaitedUnlessItCannotRun(phase: String, waiting: String?, isDone: Bool) async throws {
         putPod("migrate-1", phase: phase, controller: "Job", waiting: waiting)
-        let looks = Mutex(0)
+        let polls = Mutex(0)
         store.watch { store, title in
             guard title.hasPrefix("Job") else { return store.setStatus(title, Self.serving) }
-            let look = looks.withLock { looks in
-                looks += 1
-                return looks
+            let pollCount = polls.withLock { polls in
+                polls += 1
+                return polls
             }
             // Polls are half a second apart.
-            if look > 1000 { store.setStatus(title, ["conditions": [["type": "Complete", "status": "True"]]]) }
+            if pollCount > 1000 { store.setStatus(title, ["conditions": [["type": "Complete", "status": "True"]]]) }
         }
         let chart = deployment("app") + hook("migrate", "pre-install")
         guard !isDone else {

@@ -76,7 +76,7 @@ import Testing
     }
 
     /// Volumes of other nodes are ignored, and a volume that never detaches doesn't block the drain forever.
-    @Test(arguments: [3, 1000]) func drainWaitsForVolumesToDetach(looks: Int) async throws {
+    @Test(arguments: [3, 1000]) func drainWaitsForVolumesToDetach(polls: Int) async throws {
         let pods = Pods([Self.pod("db-0")])
         let queries = Mutex(0)
         let start = harness.clock.now
@@ -86,7 +86,7 @@ import Testing
                     #expect(pods.all.isEmpty && path.hasSuffix("/volumeattachments/own"))
                     return queries.withLock { count in
                         count += 1
-                        return count < looks ? [:] : nil
+                        return count < polls ? [:] : nil
                     }
                 }
                 func attachment(_ name: String, _ node: String) -> JSONValue {
@@ -96,7 +96,7 @@ import Testing
             }
         }
         let time = harness.clock.now.timeIntervalSince(start)
-        #expect(looks == 3 ? queries.withLock { $0 } == 3 : (120...130).contains(time), "\(time)")
+        #expect(polls == 3 ? queries.withLock { $0 } == 3 : (120...130).contains(time), "\(time)")
     }
 
     /// - Parameter ready: The number of ready pods after the drain.

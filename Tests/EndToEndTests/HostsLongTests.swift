@@ -31,7 +31,7 @@ struct HostsLongTests {
 
                 let old = try await cluster.machine(on: .w1)
                 try await world.cause(.reinstall, .w1)
-                try await found.lookAgain(at: .w1)
+                try await found.retake(at: .w1)
                 try await cluster.update().expect(77).expectErrors(contain: try world.fingerprint(.w1))
                 try await found.expectUnchanged([.w1])
                 try await expectJoinsAsNew(cluster, after: old)

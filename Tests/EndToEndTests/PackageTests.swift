@@ -29,17 +29,17 @@ struct PackageTests {
             try await SystemdHost.booted(harness, root: root) { host in
                 try await host.run("sh", "-c", "command -v swift").expect(127)
                 // The host has no image, cache or mounts yet.
-                let before = try await look(host)
+                let before = try await snapshot(host)
                 try await host.run("slipway", "create", "cluster", Self.name, "--assets", harness.mirror, "--yes").expect(0)
                 try await host.run("slipway", "validate", "cluster", Self.name, "--wait", "8m").expect(0)
                 try await host.run("slipway", "delete", "cluster", Self.name, "--yes").expect(0)
-                let differences = try await look(host).differences(from: before)
+                let differences = try await snapshot(host).differences(from: before)
                 try check(differences.isEmpty, "the host has changed: \(differences.joined(separator: "\n"))")
             }
         }
     }
 
-    private func look(_ host: SystemdHost) async throws -> HostSnapshot {
+    private func snapshot(_ host: SystemdHost) async throws -> HostSnapshot {
         HostSnapshot(lines: try await host.run("bash", "-c", HostSnapshot.script()).expect(0).output)
     }
 }

@@ -28,14 +28,14 @@ struct RecoveryTests {
         try await withHarness { harness in
             let lost = try await Lost(harness, name: "found")
             try await lost.create()
-            let before = try await lost.looks()
+            let before = try await lost.describe()
             for file in ["state.json", "journal.jsonl", "backups"] {
                 try FileManager.default.removeItem(atPath: "\(lost.store.folder(of: lost.name))/\(file)")
             }
             try await lost.store.slipway("update", "cluster", lost.name, "--yes").expect(66).expectErrors(contain: "--recover")
             let recovered = try await lost.store.slipway("update", "cluster", lost.name, "--recover", "--yes").expect(0)
             try recovered.expectErrors(contain: "rebuilt the state of cluster found: 2 machines by their tags", "no changes")
-            let after = try await lost.looks()
+            let after = try await lost.describe()
             try check(after == before, "the recovered cluster differs:\n\(after)\nwas\n\(before)")
             try await lost.store.expectHealthy(lost.name, wait: "8m")
             // Regular runs already grow a cluster that lost its whole store.
@@ -97,7 +97,7 @@ struct RecoveryTests {
             let lost = try await Lost(harness, name: "found")
             try await lost.create()
             try await lost.letIn()
-            let before = try await lost.looks()
+            let before = try await lost.describe()
             let host = try await HostMachines(lost.name, of: lost.store)
             try lost.loseStore()
             // With etcd's only member off, Slipway must not start a new cluster, either beside it or in its place.
@@ -114,7 +114,7 @@ struct RecoveryTests {
             try await lost.store.slipway("update", "cluster", lost.name, "--recover", "--yes").expect(77).expectErrors(contain: "--ssh-key")
             let recovered = try await lost.recover("--yes").expect(0)
             try recovered.expectErrors(contain: "the spec and the secrets from its control plane", "created the key")
-            let after = try await lost.looks()
+            let after = try await lost.describe()
             try check(after == before, "the recovered cluster differs:\n\(after)\nwas\n\(before)")
             try await lost.grow()
             try await lost.store.slipway("delete", "cluster", lost.name, "--yes").expect(0)
@@ -206,7 +206,7 @@ private struct Lost: Sendable {
     }
 
     /// Returns everything that `slipway get` prints about the cluster.
-    func looks() async throws -> String {
+    func describe() async throws -> String {
         var all = ""
         for words in [["cluster", name], ["machines", name], ["pools", name], ["spec", name]] {
             all += try await harness.run(harness.binary, ["get"] + words + ["-o", "json"], environment: store.environment).expect(0).output

@@ -28,8 +28,8 @@ import Testing
 
     @Test func specFileForAnotherCloudIsIgnored() {
         let place = RecoveryPlace(old, given: Fixtures.cluster())
-        for look in [place.first, place.widened(by: old.desired), place.strict] as [CloudLocation?] {
-            #expect(hosts(look) == ["192.0.2.1"])
+        for candidate in [place.first, place.widened(by: old.desired), place.strict] as [CloudLocation?] {
+            #expect(hosts(candidate) == ["192.0.2.1"])
         }
     }
 

@@ -101,16 +101,16 @@ import Testing
         try await AgingCluster.with(controlPlane: 3) { life in
             let start = life.harness.clock.now
             var done: [String] = []
-            for look in 1...46 {
+            for checkNumber in 1...46 {
                 try await life.pass(days: 80)
-                #expect(try life.ended() == [], "at check \(look)")
+                #expect(try life.ended() == [], "at check \(checkNumber)")
                 while done.count < 9, let remedy = try await life.remedies().min() {
                     done.append(remedy)
                     try await life.run(remedy)
                 }
-                guard look % 11 == 0 || look > 44 else { continue }
+                guard checkNumber % 11 == 0 || checkNumber > 44 else { continue }
                 try await life.replaceWorker()
-                #expect(try await life.harness.validate() == [:], "at check \(look)")
+                #expect(try await life.harness.validate() == [:], "at check \(checkNumber)")
             }
             #expect(life.harness.clock.now.timeIntervalSince(start) > 3653 * 86_400)
             #expect(done == ["run: slipway rotate cluster demo --authorities --yes"])

@@ -8,40 +8,40 @@ import Testing
 @Suite struct KeeperRulesTests {
     @Test func machinesBeingScaledDownCountTowardMassFailure() {
         var scene = Scene(workers: 10)
-        scene.look.maxima["nodes"] = 12
+        scene.observation.maxima["nodes"] = 12
         scene.set(.hung, "w1", "w2", "w3", "w4")
-        scene.look.wishes = [KeeperRepair(kind: .shrink, pool: "nodes", machines: ["w1", "w2", "w3", "w4"])]
+        scene.observation.wishes = [KeeperRepair(kind: .shrink, pool: "nodes", machines: ["w1", "w2", "w3", "w4"])]
         #expect(scene.phase(after: 1200) == "held")
     }
 
     /// The keeper's rules and their inputs, without running any operation.
     private struct Scene {
-        var look: KeeperLook
+        var observation: KeeperObservation
         var watch = FaultTracker()
         var history = KeeperHistory()
         var now = Date(timeIntervalSince1970: 1_800_000_000)
         var ordinal: Int
 
         init(workers: Int) {
-            let control = KeeperLook.Machine(name: "c", pool: MachineRole.controlPlanePool, role: .controlPlane)
-            let nodes: [KeeperLook.Machine] = (1...workers).map { KeeperLook.Machine(name: "w\($0)", pool: "nodes") }
-            look = KeeperLook(cluster: "demo", machines: [control] + nodes, counts: ["nodes": workers])
+            let control = KeeperObservation.Machine(name: "c", pool: MachineRole.controlPlanePool, role: .controlPlane)
+            let nodes: [KeeperObservation.Machine] = (1...workers).map { KeeperObservation.Machine(name: "w\($0)", pool: "nodes") }
+            observation = KeeperObservation(cluster: "demo", machines: [control] + nodes, counts: ["nodes": workers])
             ordinal = workers
         }
 
-        mutating func set(_ condition: KeeperLook.Condition, _ names: String...) {
-            for index in look.machines.indices where names.contains(look.machines[index].name) {
-                look.machines[index].condition = condition
+        mutating func set(_ condition: KeeperObservation.Condition, _ names: String...) {
+            for index in observation.machines.indices where names.contains(observation.machines[index].name) {
+                observation.machines[index].condition = condition
             }
         }
 
         /// Observes now and again after `seconds`, then returns the verdict.
         mutating func after(_ seconds: TimeInterval) -> KeeperVerdict {
-            watch.note(look, at: now)
+            watch.note(observation, at: now)
             now += seconds
-            watch.note(look, at: now)
-            history = history.settled(by: look)
-            return KeeperRules.verdict(on: look, watch: watch, history: history, now: now)
+            watch.note(observation, at: now)
+            history = history.settled(by: observation)
+            return KeeperRules.verdict(on: observation, watch: watch, history: history, now: now)
         }
 
         mutating func phase(after seconds: TimeInterval) -> String {
@@ -59,11 +59,11 @@ import Testing
             history.begin(repair, at: now)
             history.apply(repair, at: now)
             history.finish(repair)
-            for index in look.machines.indices where repair.machines.contains(look.machines[index].name) {
-                look.machines[index].condition = .healthy
+            for index in observation.machines.indices where repair.machines.contains(observation.machines[index].name) {
+                observation.machines[index].condition = .healthy
                 guard repair.kind != .stopped else { continue }
                 ordinal += 1
-                look.machines[index].name = "w\(ordinal)"
+                observation.machines[index].name = "w\(ordinal)"
             }
         }
 
@@ -97,10 +97,10 @@ import Testing
         var scene = Scene(workers: 3)
         scene.set(.hung, "w1")
         _ = scene.after(590)
-        scene.look.blindness = "cut off"
+        scene.observation.blindness = "cut off"
         let blind = scene.after(600)
         #expect(blind == .held("cut off"))
-        scene.look.blindness = nil
+        scene.observation.blindness = nil
         #expect(phases(scene, after: 599, 1) == ["waiting", "replace w1 (hung)"])
     }
 
@@ -118,7 +118,7 @@ import Testing
 
     @Test func reclaimedSpotMachinesAreNotAMassFailure() {
         var scene = Scene(workers: 3)
-        for index in 1...3 { scene.look.machines[index].isSpot = true }
+        for index in 1...3 { scene.observation.machines[index].isSpot = true }
         scene.set(.gone, "w1", "w2", "w3")
         #expect(phases(scene, after: 15) == ["replace w1, w2, w3 (gone)"])
         scene.set(.hung, "w1", "w2", "w3")
@@ -127,14 +127,14 @@ import Testing
 
     @Test func otherProblemsNeedAnOperator() {
         let changes: [(inout Scene) -> Void] = [
-            { $0.look.begun = "an upgrade" }, { $0.look.isSpecApplied = false }, { $0.look.counts["nodes"] = 4 },
-            { $0.look.machines[3].isNew = true }, { $0.look.makesMachines = false }, { $0.set(.stopped, "c") },
+            { $0.observation.begun = "an upgrade" }, { $0.observation.isSpecApplied = false }, { $0.observation.counts["nodes"] = 4 },
+            { $0.observation.machines[3].isNew = true }, { $0.observation.makesMachines = false }, { $0.set(.stopped, "c") },
         ]
         for change in changes {
             var scene = Scene(workers: 3)
             scene.set(.gone, "w1")
             change(&scene)
-            #expect(phases(scene, after: 600) == ["operator"], "\(scene.look)")
+            #expect(phases(scene, after: 600) == ["operator"], "\(scene.observation)")
         }
     }
 
@@ -175,21 +175,21 @@ import Testing
         var done: [(time: Date, repair: KeeperRepair)] = []
         var kinds: Set<KeeperRepair.Kind> = []
         var holds = 0
-        let faults: [KeeperLook.Condition] = [.gone, .gone, .stopped, .hung, .hung]
+        let faults: [KeeperObservation.Condition] = [.gone, .gone, .stopped, .hung, .hung]
         let end = scene.now.addingTimeInterval(30 * 86400)
         while scene.now < end {
             // Faults come in bursts, with quiet hours in between.
             for _ in 0..<40 {
                 let index = Int.random(in: 1...5, using: &random)
-                let isHealthy = scene.look.machines[index].condition == .healthy
-                if random.chance(isHealthy ? 50 : 15) { scene.look.machines[index].condition = isHealthy ? random.pick(faults) : .healthy }
-                scene.look.blindness = random.chance(3) ? "cut off" : nil
+                let isHealthy = scene.observation.machines[index].condition == .healthy
+                if random.chance(isHealthy ? 50 : 15) { scene.observation.machines[index].condition = isHealthy ? random.pick(faults) : .healthy }
+                scene.observation.blindness = random.chance(3) ? "cut off" : nil
                 let verdict = scene.after(random.chance(70) ? 15 : 600)
                 if case .held = verdict { holds += 1 }
                 guard case .repair(let repair) = verdict else { continue }
-                let faulty = scene.look.machines.filter { $0.condition != .healthy }
+                let faulty = scene.observation.machines.filter { $0.condition != .healthy }
                 let down = faulty.filter { $0.condition != .gone }
-                try #require(scene.look.blindness == nil && faulty.count <= 2 && down.count <= 1, "seed \(seed)")
+                try #require(scene.observation.blindness == nil && faulty.count <= 2 && down.count <= 1, "seed \(seed)")
                 if random.chance(10) {
                     scene.fail(repair)
                     continue
@@ -208,8 +208,8 @@ import Testing
                 scene.watch = FaultTracker()
                 scene.history = try JSONDecoder().decode(KeeperHistory.self, from: JSONEncoder().encode(scene.history))
             }
-            for index in 1...5 { scene.look.machines[index].condition = .healthy }
-            scene.look.blindness = nil
+            for index in 1...5 { scene.observation.machines[index].condition = .healthy }
+            scene.observation.blindness = nil
             let verdict = scene.after(3 * 3600)
             try #require(verdict == .calm && scene.history.tries.isEmpty && scene.history.acts.count < 50, "seed \(seed)")
         }
@@ -218,10 +218,10 @@ import Testing
 
     @Test(arguments: [KeeperRepair.Kind.gone, .stopped, .hung]) func repairLimitResetsAfterAnHour(_ kind: KeeperRepair.Kind) throws {
         var scene = Scene(workers: 3)
-        let condition = try #require(KeeperLook.Condition(rawValue: kind.rawValue))
+        let condition = try #require(KeeperObservation.Condition(rawValue: kind.rawValue))
         var repairs = 0
         for _ in 1...4 {
-            scene.look.machines[1].condition = condition
+            scene.observation.machines[1].condition = condition
             guard case .repair(let repair) = scene.after(600) else { break }
             scene.succeed(repair)
             repairs += 1

@@ -129,18 +129,18 @@ extension ClusterDriver {
         var lastPods: LastPods?
         while true {
             do {
-                let look = try await RunContext.waiting { () -> Look? in
+                let snapshot = try await RunContext.waiting { () -> NodeSnapshot? in
                     guard let node = try await find(name, cluster) else { return nil }
                     let pods = try await cluster.pods(onNode: name)
-                    return Look(isReady: node.isReady, pods: pods, orphans: try await orphans(among: pods, cluster: cluster))
+                    return NodeSnapshot(isReady: node.isReady, pods: pods, orphans: try await orphans(among: pods, cluster: cluster))
                 }
-                guard let look else { return .changed }
+                guard let snapshot else { return .changed }
                 lastAnswer = context.run.now()
-                switch drain.next(pods: look.pods, orphans: look.orphans, nodeIsReady: look.isReady, now: context.run.now()) {
+                switch drain.next(pods: snapshot.pods, orphans: snapshot.orphans, nodeIsReady: snapshot.isReady, now: context.run.now()) {
                 case .done: return .changed
                 case .wait: break
                 case .evict(let due):
-                    lastPods = lastPods ?? LastPods(moved: moving, pods: look.pods, drainTimeout: options.timeout, start: lastAnswer)
+                    lastPods = lastPods ?? LastPods(moved: moving, pods: snapshot.pods, drainTimeout: options.timeout, start: lastAnswer)
                     let due = try await lastPods?.evictable(among: due, cluster: cluster, now: lastAnswer) ?? due
                     for (pod, answer) in try await evict(due, cluster: cluster) { drain.answered(pod, answer, now: context.run.now()) }
                 case .delete(let pods):
@@ -162,7 +162,7 @@ extension ClusterDriver {
                         cause: refused.map { "the pod \($0.pod.title): \($0.why)" }.joined(separator: "; "),
                         hint: "move them, or allow it: " + Set(refused.map(\.flag)).sorted().joined(separator: " "))
                 }
-                lines.say(drain.progress(look.pods))
+                lines.say(drain.progress(snapshot.pods))
             } catch let error as SlipwayError where error.retry == .transient {
                 // Tolerate an API server restart.
                 guard context.run.now().timeIntervalSince(lastAnswer) < Self.silencePatience else { throw error }
@@ -181,7 +181,7 @@ extension ClusterDriver {
     }
 
     /// A snapshot of a node that is being drained.
-    private struct Look: Sendable {
+    private struct NodeSnapshot: Sendable {
         var isReady: Bool
         var pods: [PodObservation]
         /// The UIDs of pods whose DaemonSet was deleted.

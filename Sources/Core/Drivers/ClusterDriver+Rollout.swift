@@ -10,7 +10,7 @@ extension ClusterDriver {
     /// The timeout for pods that are pulling images, which allows for a slow connection.
     static let pullPatience: Duration = .seconds(900)
     /// The number of DaemonSet polls for each listing of nodes and pods, which is expensive.
-    private static let looksForEachList = 10
+    private static let pollsPerListing = 10
 
     /// Waits for a workload's rollout to finish, as long as it keeps making progress.
     func waitUntilServing(_ object: JSONValue, state: ClusterState, cluster: any ClusterAccess, context: StepContext) async throws {
@@ -24,7 +24,7 @@ extension ClusterDriver {
         let deadline = max(Self.podPatience, .seconds(given < Int32.max ? given : Self.progressDeadline))
         let record = Mutex(RolloutRecord())
         let isSet = reference.kind == "DaemonSet"
-        let looks = Mutex(0)
+        let polls = Mutex(0)
         var standstill: Duration = .zero
         var pods: [PodObservation] = []
         var mayStand = deadline
@@ -36,11 +36,11 @@ extension ClusterDriver {
                 guard let there = try await cluster.get(object) else { return nil }
                 let rollout = Rollout(there)
                 if rollout.isDone { return true }
-                let look: Int = looks.withLock { looks in
-                    looks += 1
-                    return looks
+                let pollCount: Int = polls.withLock { polls in
+                    polls += 1
+                    return polls
                 }
-                if isSet, look % Self.looksForEachList == 0, try await passSilentNodes(there, in: namespace, cluster, lines) { return true }
+                if isSet, pollCount % Self.pollsPerListing == 0, try await passSilentNodes(there, in: namespace, cluster, lines) { return true }
                 lines.say(rollout.progress)
                 return record.withLock { $0.note(rollout) } ? false : nil
             }

@@ -12,7 +12,7 @@ struct GuardedCloud: Cloud {
     /// The time allowed for a machine to start or stop.
     fileprivate static let machine = Duration.seconds(300)
 
-    fileprivate func looking<Value: Sendable>(_ look: @Sendable () async throws -> Value) async throws -> Value {
+    fileprivate func interruptibleRead<Value: Sendable>(_ look: @Sendable () async throws -> Value) async throws -> Value {
         guard Plan.running == nil else { return try await look() }
         return try await RunContext.waiting(look)
     }
@@ -27,30 +27,30 @@ struct GuardedCloud: Cloud {
 
     func preflight(_ spec: Cluster) async throws {
         guard !provider.traits.buildsImageInPreflight else { return try await base.preflight(spec) }
-        try await looking { try await base.preflight(spec) }
+        try await interruptibleRead { try await base.preflight(spec) }
     }
     func preflight(_ machines: [DesiredMachine], of spec: Cluster) async throws {
-        try await looking { try await base.preflight(machines, of: spec) }
+        try await interruptibleRead { try await base.preflight(machines, of: spec) }
     }
     func checkRights(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String] {
-        try await looking { try await base.checkRights(toCreate: spec, as: cluster) }
+        try await interruptibleRead { try await base.checkRights(toCreate: spec, as: cluster) }
     }
-    func remarks(on spec: Cluster) async throws -> [String] { try await looking { try await base.remarks(on: spec) } }
+    func remarks(on spec: Cluster) async throws -> [String] { try await interruptibleRead { try await base.remarks(on: spec) } }
     func remarks(onDeleting cluster: ClusterIdentity) async throws -> [String] {
-        try await looking { try await base.remarks(onDeleting: cluster) }
+        try await interruptibleRead { try await base.remarks(onDeleting: cluster) }
     }
-    func instanceTypes() async throws -> [InstanceOffer] { try await looking { try await base.instanceTypes() } }
+    func instanceTypes() async throws -> [InstanceOffer] { try await interruptibleRead { try await base.instanceTypes() } }
     func architecture(of instanceType: String) async throws -> Architecture {
-        try await looking { try await base.architecture(of: instanceType) }
+        try await interruptibleRead { try await base.architecture(of: instanceType) }
     }
-    func observe(_ cluster: ClusterIdentity) async throws -> CloudObservation { try await looking { try await base.observe(cluster) } }
+    func observe(_ cluster: ClusterIdentity) async throws -> CloudObservation { try await interruptibleRead { try await base.observe(cluster) } }
     func observe(_ cluster: ClusterIdentity, only machines: Set<String>) async throws -> CloudObservation {
-        try await looking { try await base.observe(cluster, only: machines) }
+        try await interruptibleRead { try await base.observe(cluster, only: machines) }
     }
     func tags(_ cluster: ClusterIdentity, machine: String?) async throws -> [String: String]? {
-        try await looking { try await base.tags(cluster, machine: machine) }
+        try await interruptibleRead { try await base.tags(cluster, machine: machine) }
     }
-    func clusters() async throws -> [ClusterFootprint] { try await looking { try await base.clusters() } }
+    func clusters() async throws -> [ClusterFootprint] { try await interruptibleRead { try await base.clusters() } }
 
     // MARK: Pass-through
 
@@ -126,7 +126,7 @@ private struct GuardedVolumes: VolumeService {
     let base: any VolumeService
     let cloud: GuardedCloud
 
-    func volumes(_ cluster: ClusterIdentity) async throws -> [VolumeRecord] { try await cloud.looking { try await base.volumes(cluster) } }
+    func volumes(_ cluster: ClusterIdentity) async throws -> [VolumeRecord] { try await cloud.interruptibleRead { try await base.volumes(cluster) } }
     func deleteVolume(_ cluster: ClusterIdentity, id: String) async throws {
         try await cloud.acting(for: GuardedCloud.machine) { try await base.deleteVolume(cluster, id: id) }
     }
@@ -137,7 +137,7 @@ private struct GuardedIssuers: IssuerService {
     let cloud: GuardedCloud
 
     func lack(ofIssuer request: IssuerRequest) async throws -> String? {
-        try await cloud.looking { try await base.lack(ofIssuer: request) }
+        try await cloud.interruptibleRead { try await base.lack(ofIssuer: request) }
     }
     func publishIssuer(_ request: IssuerRequest) async throws {
         try await cloud.acting(for: GuardedCloud.request) { try await base.publishIssuer(request) }

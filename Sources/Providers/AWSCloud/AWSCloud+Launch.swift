@@ -14,7 +14,7 @@ extension AWSCloud {
 
     func launch(_ request: MachineRequest) async throws -> EC2.Instance {
         var refusal: AWSError?
-        var hasLooked = false
+        var hasWaited = false
         for number in 1...Self.mostLaunches {
             let token = Self.clientToken(request.token, launch: number, type: request.market == .spot ? request.instanceType : nil)
             do {
@@ -25,9 +25,9 @@ extension AWSCloud {
                 refusal = error
             } catch let error as AWSError where error.code == "IdempotentParameterMismatch" {
                 refusal = error
-                guard !hasLooked else { continue }
+                guard !hasWaited else { continue }
                 // The token was used with other parameters, and that instance may not be listed yet. Waiting once covers all tokens.
-                hasLooked = true
+                hasWaited = true
                 let there = try await context.poll(every: .seconds(2), for: Self.consistency, ridingOut: { _ in }) {
                     try await self.living(request)
                 }

@@ -31,14 +31,14 @@ enum RolePermissions {
         return switch addon {
         case "load-balancer":
             [
-                allow(looking + making),
+                allow(describeActions + making),
                 // Allow tagging only when a group is created, so that existing resources can't be tagged as the cluster's.
                 allow(["ec2:CreateTags"], where: ["StringEquals": ["ec2:CreateAction": "CreateSecurityGroup"]]),
                 allow(changing, where: own),
             ]
         case "storage":
             [
-                allow(lookingAtVolumes),
+                allow(describeVolumeActions),
                 allow(["ec2:CreateVolume"], where: made),
                 allow(["ec2:CreateTags"], where: ["StringEquals": ["ec2:CreateAction": "CreateVolume"]]),
                 allow(["ec2:AttachVolume", "ec2:DeleteVolume", "ec2:DetachVolume", "ec2:ModifyVolume"], where: own),
@@ -48,7 +48,7 @@ enum RolePermissions {
         case "snapshots":
             // AWS authorizes the volume and the snapshot separately.
             [
-                allow(lookingAtVolumes), allow(["ec2:CreateSnapshot"], on: "\(arn):ec2:*:*:volume/*", where: own),
+                allow(describeVolumeActions), allow(["ec2:CreateSnapshot"], on: "\(arn):ec2:*:*:volume/*", where: own),
                 allow(["ec2:CreateSnapshot"], on: "\(arn):ec2:*:*:snapshot/*", where: made),
                 allow(["ec2:CreateTags"], where: ["StringEquals": ["ec2:CreateAction": "CreateSnapshot"]]),
                 allow(["ec2:CreateVolume", "ec2:DeleteSnapshot"], on: "\(arn):ec2:*:*:snapshot/*", where: own),
@@ -86,11 +86,11 @@ enum RolePermissions {
         return .object(statement)
     }
 
-    private static let looking = [
+    private static let describeActions = [
         "ec2:DescribeAvailabilityZones", "ec2:DescribeInstances", "ec2:DescribeRegions", "ec2:DescribeRouteTables",
         "ec2:DescribeSecurityGroups", "ec2:DescribeSubnets", "ec2:DescribeVpcs", "elasticloadbalancing:Describe*",
     ]
-    private static let lookingAtVolumes = [
+    private static let describeVolumeActions = [
         "AvailabilityZones", "Instances", "InstanceTypes", "Snapshots", "Tags", "Volumes", "VolumesModifications", "VolumeStatus",
     ].map { "ec2:Describe\($0)" }
     private static let making =

@@ -142,12 +142,12 @@ public final class SimulatedWorld: Sendable {
     var moment: Moment { Moment(now: run.now(), conditions: conditions, dice: dice) }
 
     /// Performs a read-only call.
-    func read<Result: Sendable>(_ work: SimulatedWork, _ subject: String, _ look: (inout Contents) throws -> Result) async throws -> Result
+    func read<Result: Sendable>(_ work: SimulatedWork, _ subject: String, _ query: (inout Contents) throws -> Result) async throws -> Result
     {
         try failpoints?.checkAlive()
         if let fault = try await travel(work, subject) { throw fault.error(subject) }
         reads.add(String(subject.prefix(80)))
-        return try transaction(look)
+        return try transaction(query)
     }
 
     /// Performs and records a mutating call, unless a test hook, a fault or a failpoint interrupts it.

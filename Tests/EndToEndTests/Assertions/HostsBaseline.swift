@@ -28,12 +28,12 @@ struct HostsBaseline: Sendable {
 
     init(_ world: HostsWorld) async throws {
         self.world = world
-        for host in world.hosts { facts[host] = try await Self.look(at: host, in: world) }
+        for host in world.hosts { facts[host] = try await Self.snapshot(at: host, in: world) }
     }
 
     /// Takes a new snapshot of a host that its owner has changed.
-    mutating func lookAgain(at host: HostsWorld.Host) async throws {
-        facts[host] = try await Self.look(at: host, in: world)
+    mutating func retake(at host: HostsWorld.Host) async throws {
+        facts[host] = try await Self.snapshot(at: host, in: world)
     }
 
     func expectUnchanged(_ hosts: [HostsWorld.Host]) async throws {
@@ -43,7 +43,7 @@ struct HostsBaseline: Sendable {
             // The kernel removes resources asynchronously.
             _ = try await until(within: .seconds(15), "\(host.rawValue) is unchanged:\n\(differences.joined(separator: "\n"))") {
                 () async throws -> Bool? in
-                let now = try await Self.look(at: host, in: world)
+                let now = try await Self.snapshot(at: host, in: world)
                 let gone = before.subtracting(now).sorted().map { "- \($0)" }
                 let new = now.subtracting(before).sorted().map { "+ \($0)" }
                 differences = gone + new
@@ -52,7 +52,7 @@ struct HostsBaseline: Sendable {
         }
     }
 
-    private static func look(at host: HostsWorld.Host, in world: HostsWorld) async throws -> Set<String> {
+    private static func snapshot(at host: HostsWorld.Host, in world: HostsWorld) async throws -> Set<String> {
         Set(try await world.on(host, script).split(separator: "\n").map(String.init))
     }
 }

@@ -103,7 +103,7 @@ final class KeptCluster: Sendable {
         let isOwn = last?.keeper.id == keeper.identity.id
         if let last, !isOwn, last.phase != .ended, !isSilent(last), !last.keeper.isOfDeadProcess {
             // A keeper that can't reach the cluster yields to one that can.
-            guard last.phase == .held, last.isBlind == true, let look = try? await context.look(at: state), look.blindness == nil else {
+            guard last.phase == .held, last.isBlind == true, let observation = try? await context.observation(at: state), observation.blindness == nil else {
                 return last
             }
         }
@@ -136,15 +136,15 @@ final class KeptCluster: Sendable {
         await scaler.learnTypes(of: state, by: context)
         scaler.note(state, history: stored)
         memory.withLock { $0.status.isBlind = true }
-        let look = try await context.look(at: state, wishes: scaler.wishes)
-        memory.withLock { $0.status.isBlind = look.blindness != nil }
+        let observation = try await context.observation(at: state, wishes: scaler.wishes)
+        memory.withLock { $0.status.isBlind = observation.blindness != nil }
         let time = now
         let watch = memory.withLock { memory -> FaultTracker in
-            memory.watch.note(look, at: time)
+            memory.watch.note(observation, at: time)
             return memory.watch
         }
-        let history = stored.settled(by: look)
-        return (KeeperRules.verdict(on: look, watch: watch, history: history, now: time), history, history == stored)
+        let history = stored.settled(by: observation)
+        return (KeeperRules.verdict(on: observation, watch: watch, history: history, now: time), history, history == stored)
     }
 
     // MARK: Under the lock

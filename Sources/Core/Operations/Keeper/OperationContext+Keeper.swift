@@ -9,24 +9,24 @@ import StateStore
 /// A keeper's access to a cluster, apart from running plans.
 extension OperationContext {
     /// Observes machines and nodes. Logs in only if there is a problem, and then only to the control plane and the unhealthy machines.
-    func look(at state: ClusterState, wishes: [KeeperRepair] = []) async throws -> KeeperLook {
+    func observation(at state: ClusterState, wishes: [KeeperRepair] = []) async throws -> KeeperObservation {
         let clients = try await keepersClients(state)
-        return try await clients.closing { () async throws -> KeeperLook in
+        return try await clients.closing { () async throws -> KeeperObservation in
             let secrets = try await clients.secretsCache.existing()
             let digest = RecoveryBundle.digest(cluster: state.identity, desired: state.desired, secretsVersion: secrets?.versionID ?? "")
             let isRotating = secrets?.rotation != nil
             var seen = try await RunContext.waiting { try await clients.machinesAndNodes(state) }
-            var look = KeeperLook(state, seen: seen, isRotating: isRotating, recoveryDigest: digest, wishes: wishes)
-            if !look.isWhole, look.blindness == nil, look.begun == nil {
-                let concerned = look.machines.filter { $0.role == .controlPlane || $0.condition != .healthy }.map(\.name)
+            var observation = KeeperObservation(state, seen: seen, isRotating: isRotating, recoveryDigest: digest, wishes: wishes)
+            if !observation.isWhole, observation.blindness == nil, observation.begun == nil {
+                let concerned = observation.machines.filter { $0.role == .controlPlane || $0.condition != .healthy }.map(\.name)
                 seen.hosts = try await clients.observe(state, only: Set(concerned)).hosts
-                look = KeeperLook(state, seen: seen, isRotating: isRotating, recoveryDigest: digest, wishes: wishes)
+                observation = KeeperObservation(state, seen: seen, isRotating: isRotating, recoveryDigest: digest, wishes: wishes)
             }
             // A stop that was interrupted looks like machines that have crashed.
-            if look.machines.contains(where: { $0.condition == .stopped }) {
-                look.wasStopped = try await store.runs(state.name).last?.hasSuffix("-stop") == true
+            if observation.machines.contains(where: { $0.condition == .stopped }) {
+                observation.wasStopped = try await store.runs(state.name).last?.hasSuffix("-stop") == true
             }
-            return look
+            return observation
         }
     }
 

@@ -71,11 +71,11 @@ public struct KeeperHistory: Codable, Sendable, Equatable {
 
     /// Returns a copy without repairs that resolved themselves or that an operator finished, so that a later failure isn't mistaken for one
     /// of them.
-    public func settled(by look: KeeperLook) -> KeeperHistory {
-        guard look.blindness == nil else { return self }
+    public func settled(by observation: KeeperObservation) -> KeeperHistory {
+        guard observation.blindness == nil else { return self }
         var history = self
-        history.unfinished.removeAll { !look.isOpen($0) }
-        history.tries.removeAll { look.isWhole($0.pool) }
+        history.unfinished.removeAll { !observation.isOpen($0) }
+        history.tries.removeAll { observation.isWhole($0.pool) }
         return history
     }
 
@@ -138,7 +138,7 @@ public struct KeeperHistory: Codable, Sendable, Equatable {
 /// was watching.
 public struct FaultTracker: Sendable, Equatable {
     private struct Fault: Sendable, Equatable {
-        var condition: KeeperLook.Condition
+        var condition: KeeperObservation.Condition
         var since: Date
     }
 
@@ -146,18 +146,18 @@ public struct FaultTracker: Sendable, Equatable {
 
     public init() {}
 
-    public mutating func note(_ look: KeeperLook, at now: Date) {
+    public mutating func note(_ observation: KeeperObservation, at now: Date) {
         let before = faults
         faults = [:]
-        guard look.blindness == nil else { return }
-        for machine in look.machines where machine.condition != .healthy {
+        guard observation.blindness == nil else { return }
+        for machine in observation.machines where machine.condition != .healthy {
             let known = before[machine.name].flatMap { $0.condition == machine.condition ? $0 : nil }
             faults[machine.name] = known ?? Fault(condition: machine.condition, since: now)
         }
     }
 
     /// Returns how many seconds the machine has been in its current condition.
-    func age(of machine: KeeperLook.Machine, at now: Date) -> TimeInterval {
+    func age(of machine: KeeperObservation.Machine, at now: Date) -> TimeInterval {
         guard let fault = faults[machine.name], fault.condition == machine.condition else { return 0 }
         return now.timeIntervalSince(fault.since)
     }

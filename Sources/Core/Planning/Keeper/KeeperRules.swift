@@ -36,46 +36,46 @@ public struct KeeperRules: Sendable {
     /// The number of failed passes after which an operator is needed.
     static let mostTries = 3
 
-    private let look: KeeperLook
+    private let observation: KeeperObservation
     private let watch: FaultTracker
     private let history: KeeperHistory
     private let now: Date
 
-    public static func verdict(on look: KeeperLook, watch: FaultTracker, history: KeeperHistory, now: Date) -> KeeperVerdict {
-        let rules = KeeperRules(look: look, watch: watch, history: history.settled(by: look), now: now)
+    public static func verdict(on observation: KeeperObservation, watch: FaultTracker, history: KeeperHistory, now: Date) -> KeeperVerdict {
+        let rules = KeeperRules(observation: observation, watch: watch, history: history.settled(by: observation), now: now)
         if let verdict = rules.ofCluster ?? rules.ofPersons { return verdict }
-        return look.makesMachines ? rules.ofStorm ?? rules.ofWorkers : rules.ofHosts
+        return observation.makesMachines ? rules.ofStorm ?? rules.ofWorkers : rules.ofHosts
     }
 
-    private var update: String { "slipway update cluster \(look.cluster)" }
-    private var validate: String { "slipway validate cluster \(look.cluster)" }
+    private var update: String { "slipway update cluster \(observation.cluster)" }
+    private var validate: String { "slipway validate cluster \(observation.cluster)" }
 
     /// The verdict for the cluster as a whole, or nil if its workers can and need to be evaluated.
     private var ofCluster: KeeperVerdict? {
-        if let begun = look.begun {
+        if let begun = observation.begun {
             return .needsPerson("\(begun) was started and has not finished; if it is no longer running, run it again")
         }
-        if look.machines.contains(where: { $0.condition == .stopped }) {
-            if look.wasStopped || look.machines.allSatisfy({ $0.condition == .stopped || $0.condition == .gone }) { return .stopped }
+        if observation.machines.contains(where: { $0.condition == .stopped }) {
+            if observation.wasStopped || observation.machines.allSatisfy({ $0.condition == .stopped || $0.condition == .gone }) { return .stopped }
         }
-        let unknown = look.machines.filter { $0.condition == .unknown }
+        let unknown = observation.machines.filter { $0.condition == .unknown }
         if !unknown.isEmpty { return .held(text(unknown)) }
-        let others = look.machines.filter { $0.role != .worker && $0.condition != .healthy }
+        let others = observation.machines.filter { $0.role != .worker && $0.condition != .healthy }
         // Without the API, only the cloud's status is reliable.
-        let known = others.filter { look.blindness == nil || $0.condition == .gone || $0.condition == .stopped }
+        let known = others.filter { observation.blindness == nil || $0.condition == .gone || $0.condition == .stopped }
         if !known.isEmpty { return .needsPerson("\(text(known)), and the keeper repairs only workers; see: \(validate)") }
-        if let blindness = look.blindness { return .held(blindness) }
-        return look.isWhole ? .calm : nil
+        if let blindness = observation.blindness { return .held(blindness) }
+        return observation.isWhole ? .calm : nil
     }
 
     /// The verdict if a repair would take over or disturb an operator's work.
     private var ofPersons: KeeperVerdict? {
-        guard look.isSpecApplied else { return .needsPerson("the stored spec was not applied; see: \(update)") }
-        for pool in look.pools {
+        guard observation.isSpecApplied else { return .needsPerson("the stored spec was not applied; see: \(update)") }
+        for pool in observation.pools {
             let own = history.unfinished.filter { $0.pool == pool }
             let made: [String] = own.flatMap(\.made)
-            let hasOthers = look.members(of: pool).contains { $0.isNew && !made.contains($0.name) }
-            if (hasOthers && !look.scales(pool)) || abs(look.surplus(of: pool)) > own.flatMap(\.machines).count {
+            let hasOthers = observation.members(of: pool).contains { $0.isNew && !made.contains($0.name) }
+            if (hasOthers && !observation.scales(pool)) || abs(observation.surplus(of: pool)) > own.flatMap(\.machines).count {
                 return .needsPerson("a command has not finished its work on pool \(pool); see: \(update)")
             }
         }
@@ -83,9 +83,9 @@ public struct KeeperRules: Sendable {
     }
 
     /// The workers that were once in service and are now unhealthy.
-    private var faulty: [KeeperLook.Machine] {
-        let leaving = look.leaving
-        return look.machines.filter { $0.role == .worker && $0.condition != .healthy && !$0.isNew && !leaving.contains($0.name) }
+    private var faulty: [KeeperObservation.Machine] {
+        let leaving = observation.leaving
+        return observation.machines.filter { $0.role == .worker && $0.condition != .healthy && !$0.isNew && !leaving.contains($0.name) }
     }
 
     /// The verdict for a mass failure, which has a common cause that would affect new machines too.
@@ -93,17 +93,17 @@ public struct KeeperRules: Sendable {
         // Clouds reclaim spot machines in bulk, which doesn't mean that new ones would fail. Machines that the autoscaler wants removed
         // count until their removal starts, or it could hide a mass failure by deleting them.
         let begun = Set(history.unfinished.filter { $0.kind == .shrink }.flatMap(\.machines))
-        let faulty = look.machines.filter { machine in
+        let faulty = observation.machines.filter { machine in
             machine.role == .worker && machine.condition != .healthy && !machine.isNew && !begun.contains(machine.name)
-                && (machine.condition != .gone || !(machine.isSpot || look.leaving.contains(machine.name)))
+                && (machine.condition != .gone || !(machine.isSpot || observation.leaving.contains(machine.name)))
         }
-        if faulty.count >= 2, faulty.count * 2 > look.counts.values.reduce(0, +) {
+        if faulty.count >= 2, faulty.count * 2 > observation.counts.values.reduce(0, +) {
             return .held("more than half of the workers fail at once: \(text(faulty)); see: \(validate)")
         }
-        for pool in look.pools {
+        for pool in observation.pools {
             // Nothing is lost with a machine that is gone.
             let down = faulty.filter { $0.pool == pool && $0.condition != .gone }
-            if down.count >= 2, down.count * 5 > look.counts[pool, default: 0] {
+            if down.count >= 2, down.count * 5 > observation.counts[pool, default: 0] {
                 return .held("more than a fifth of pool \(pool) fails at once: \(text(down)); see: \(validate)")
             }
         }
@@ -114,14 +114,14 @@ public struct KeeperRules: Sendable {
     private var ofWorkers: KeeperVerdict {
         // Unfinished removals are covered by the scale requests.
         let replacements = history.unfinished.filter { $0.kind != .shrink }
-        let free = look.pools.filter { pool in !replacements.contains { $0.pool == pool } }
+        let free = observation.pools.filter { pool in !replacements.contains { $0.pool == pool } }
         let faulty = self.faulty.filter { free.contains($0.pool) }
         var verdicts: [KeeperVerdict] = replacements.map { afterBackOff($0) }
         for pool in free {
             let gone = faulty.filter { $0.pool == pool && $0.condition == .gone }
             if !gone.isEmpty { verdicts.append(ofGone(gone, in: pool)) }
         }
-        verdicts += free.flatMap { look.scaling(of: $0) }.map { afterBackOff($0) }
+        verdicts += free.flatMap { observation.scaling(of: $0) }.map { afterBackOff($0) }
         verdicts += faulty.filter { $0.condition == .stopped }.map { ofStopped($0) }
         verdicts += faulty.filter { $0.condition == .hung }.map { ofHung($0) }
         verdicts += faulty.filter { $0.condition == .notReady }.map { ofNotReady($0) }
@@ -131,10 +131,10 @@ public struct KeeperRules: Sendable {
     /// The verdict for existing hosts, which only their owner repairs. Pools still scale, because a failed host's pods may need a spare.
     private var ofHosts: KeeperVerdict {
         var verdicts: [KeeperVerdict] = []
-        let leaving = look.leaving
-        let failing: [KeeperLook.Machine] = faulty + look.machines.filter { leaving.contains($0.name) && look.isSilentHost($0) }
+        let leaving = observation.leaving
+        let failing: [KeeperObservation.Machine] = faulty + observation.machines.filter { leaving.contains($0.name) && observation.isSilentHost($0) }
         if !failing.isEmpty { verdicts.append(.needsPerson("\(text(failing)), and the keeper does not repair hosts; see: \(validate)")) }
-        if ofStorm == nil { verdicts += look.pools.flatMap { look.scaling(of: $0) }.map { afterBackOff($0) } }
+        if ofStorm == nil { verdicts += observation.pools.flatMap { observation.scaling(of: $0) }.map { afterBackOff($0) } }
         return Self.highest(of: verdicts)
     }
 
@@ -142,23 +142,23 @@ public struct KeeperRules: Sendable {
         verdicts.reduce(KeeperVerdict.calm) { $1.rank > $0.rank ? $1 : $0 }
     }
 
-    private func ofGone(_ machines: [KeeperLook.Machine], in pool: String) -> KeeperVerdict {
+    private func ofGone(_ machines: [KeeperObservation.Machine], in pool: String) -> KeeperVerdict {
         guard machines.allSatisfy({ watch.age(of: $0, at: now) >= Self.interval }) else { return .waiting(text(machines)) }
-        let count = look.maxima[pool] ?? look.counts[pool, default: 0]
+        let count = observation.maxima[pool] ?? observation.counts[pool, default: 0]
         guard replaced(.gone, in: pool) + machines.count <= count else {
             return .held("\(text(machines)), and pool \(pool) gets no more than \(count) new machines an hour")
         }
         return afterBackOff(KeeperRepair(kind: .gone, pool: pool, machines: machines.map(\.name)))
     }
 
-    private func ofStopped(_ machine: KeeperLook.Machine) -> KeeperVerdict {
+    private func ofStopped(_ machine: KeeperObservation.Machine) -> KeeperVerdict {
         guard watch.age(of: machine, at: now) >= Self.interval else { return .waiting(text([machine])) }
         let starts = history.recent(.stopped, at: now).filter { $0.machine == machine.name }
         guard starts.count < Self.mostAnHour else { return .held("\(text([machine])), after \(starts.count) starts within an hour") }
         return afterBackOff(KeeperRepair(kind: .stopped, pool: machine.pool, machines: [machine.name]))
     }
 
-    private func ofHung(_ machine: KeeperLook.Machine) -> KeeperVerdict {
+    private func ofHung(_ machine: KeeperObservation.Machine) -> KeeperVerdict {
         guard watch.age(of: machine, at: now) >= Self.patience, !history.unfinished.contains(where: { $0.kind == .hung }) else {
             return .waiting("\(text([machine])); it is replaced after ten minutes, one at a time")
         }
@@ -169,7 +169,7 @@ public struct KeeperRules: Sendable {
     }
 
     /// Leaves a machine that accepts logins to an operator, who can diagnose it and may already be working on it.
-    private func ofNotReady(_ machine: KeeperLook.Machine) -> KeeperVerdict {
+    private func ofNotReady(_ machine: KeeperObservation.Machine) -> KeeperVerdict {
         guard watch.age(of: machine, at: now) >= Self.patience else { return .waiting(text([machine])) }
         return .needsPerson("\(text([machine])), but answers logins; see: \(validate)")
     }
@@ -177,7 +177,7 @@ public struct KeeperRules: Sendable {
     /// Counts the machines replaced in the last hour. A machine that still exists doesn't count, however many attempts were made.
     private func replaced(_ kind: KeeperRepair.Kind, in pool: String?) -> Int {
         let names = history.recent(kind, at: now).filter { pool == nil || $0.pool == pool }.map(\.machine)
-        return Set(names).subtracting(look.machines.map(\.name)).count
+        return Set(names).subtracting(observation.machines.map(\.name)).count
     }
 
     /// Applies a backoff of one minute after the first failure, doubling up to an hour.
@@ -190,7 +190,7 @@ public struct KeeperRules: Sendable {
         return tries.wasRefused || tries.count >= Self.mostTries ? .needsPerson(text) : .waiting(text)
     }
 
-    private func text(_ machines: [KeeperLook.Machine]) -> String {
+    private func text(_ machines: [KeeperObservation.Machine]) -> String {
         let named = machines.prefix(5).map { "\($0.name) is \($0.condition.rawValue)" }.joined(separator: ", ")
         return machines.count > 5 ? "\(named), and \(machines.count - 5) more" : named
     }

@@ -1,6 +1,6 @@
 import ClusterModel
 
-extension KeeperLook {
+extension KeeperObservation {
     /// Returns whether the machine is an unreachable host. It can't be released, and only its owner may declare it gone, although the
     /// autoscaler asks to remove it after a while.
     func isSilentHost(_ machine: Machine) -> Bool { !makesMachines && machine.condition == .hung && !machine.isNew }

@@ -36,7 +36,7 @@ struct TokenCache: Sendable {
 
         func token(of cache: TokenCache) async throws -> JSONValue {
             if let lookup = running[cache.path] { return try await lookup.value }
-            let lookup = Task { try await cache.look() }
+            let lookup = Task { try await cache.load() }
             running[cache.path] = lookup
             defer { running[cache.path] = nil }
             return try await lookup.value
@@ -47,7 +47,7 @@ struct TokenCache: Sendable {
     /// - Throws: `SignOnProblem` if there is no token, or it has expired and can't be renewed.
     func token() async throws -> JSONValue { try await Lookups.shared.token(of: self) }
 
-    private func look() async throws -> JSONValue {
+    private func load() async throws -> JSONValue {
         guard let found = read() else { throw SignOnProblem(cause: "you are not signed in") }
         guard found.end.timeIntervalSince(context.now()) < margin else { return found.token }
         do {

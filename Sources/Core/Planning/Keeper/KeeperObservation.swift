@@ -1,7 +1,7 @@
 public import ClusterModel
 
 /// The observed cluster state that a keeper bases its decisions on.
-public struct KeeperLook: Sendable, Equatable {
+public struct KeeperObservation: Sendable, Equatable {
     public enum Condition: String, Sendable {
         case healthy, gone, stopped
         /// The machine is running, but its node is not ready and logins fail.
@@ -63,7 +63,7 @@ public struct KeeperLook: Sendable, Equatable {
     }
 }
 
-extension KeeperLook {
+extension KeeperObservation {
     /// - Parameters:
     ///   - seen: The machines and nodes, and the facts of the machines that were logged in to.
     ///   - recoveryDigest: The digest of the stored spec and secrets. Only commands that apply a spec update the control plane's
