@@ -10,7 +10,7 @@ struct RecoveryTests {
     @Test("a new SSH key in the spec reaches existing machines, and restarts nothing")
     func newSSHKeyReachesExistingMachines() async throws {
         try await withHarness { harness in
-            let lost = try await Lost(harness, name: "found")
+            let lost = try await RecoveryCluster(harness, name: "found")
             try await lost.create()
             let before = try await lost.starts()
             try await lost.letIn()
@@ -26,7 +26,7 @@ struct RecoveryTests {
     @Test("a lost state is rebuilt unchanged from tags and control plane nodes")
     func lostStateIsRebuilt() async throws {
         try await withHarness { harness in
-            let lost = try await Lost(harness, name: "found")
+            let lost = try await RecoveryCluster(harness, name: "found")
             try await lost.create()
             let before = try await lost.describe()
             for file in ["state.json", "journal.jsonl", "backups"] {
@@ -46,7 +46,7 @@ struct RecoveryTests {
     @Test("a cluster that lost its only control plane node is restored from a backup, without restarting its pods")
     func lostControlPlaneIsRestored() async throws {
         try await withHarness { harness in
-            let lost = try await Lost(harness, name: "found")
+            let lost = try await RecoveryCluster(harness, name: "found")
             try await lost.create()
             let store = lost.store
             _ = try await store.kubectl(lost.name, "create", "configmap", "before")
@@ -94,7 +94,7 @@ struct RecoveryTests {
     )
     func lostStoreIsRebuilt() async throws {
         try await withHarness { harness in
-            let lost = try await Lost(harness, name: "found")
+            let lost = try await RecoveryCluster(harness, name: "found")
             try await lost.create()
             try await lost.letIn()
             let before = try await lost.describe()
@@ -125,7 +125,7 @@ struct RecoveryTests {
     @Test("without secrets or an SSH key, the cluster can only be deleted by its tags")
     func clusterWithoutSecretsOrKeyCanOnlyBeDeleted() async throws {
         try await withHarness { harness in
-            let lost = try await Lost(harness, name: "gone")
+            let lost = try await RecoveryCluster(harness, name: "gone")
             // Without a key there is no way to log in, so Kubernetes doesn't need to be running.
             let booted = Moment("when its machine has booted") { $0.kind == .stepDone && $0.action == .connect }
             try await lost.store.kill(at: booted, lost.createArguments(workers: 0) + ["--yes"])
@@ -143,7 +143,7 @@ struct RecoveryTests {
 }
 
 /// A cluster with one control plane node and some workers, and the operator's own SSH key.
-private struct Lost: Sendable {
+private struct RecoveryCluster: Sendable {
     let store: Store
     let name: String
     private let key: String
