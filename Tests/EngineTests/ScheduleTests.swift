@@ -166,7 +166,7 @@ import Testing
     @Test(arguments: 0..<20) func popsInAscendingOrder(seed: UInt64) {
         var generator = SeededGenerator(seed: seed)
         let numbers = (0..<Int.random(in: 0...60, using: &generator)).map { _ in Int.random(in: 0..<40, using: &generator) }
-        var queue = LowestFirst()
+        var queue = MinHeap()
         for number in numbers { queue.insert(number) }
         var given: [Int] = []
         while let number = queue.popFirst() { given.append(number) }

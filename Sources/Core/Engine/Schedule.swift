@@ -20,10 +20,10 @@ public struct Schedule: Sendable {
     private var openDependencies: [Int]
     private var statuses: [Status]
     /// Steps whose dependencies are done, grouped by kind so that a kind at its limit can be skipped as a whole.
-    private var ready: [Action.Kind: LowestFirst] = [:]
+    private var ready: [Action.Kind: MinHeap] = [:]
     /// Steps whose dependencies are done, keyed by a token they are waiting for. A rolling update has one such step per machine, so they
     /// are only checked again when their token is released.
-    private var parked: [Token: LowestFirst] = [:]
+    private var parked: [Token: MinHeap] = [:]
     private var runningByKind: [Action.Kind: Int] = [:]
     private var freeTokens: [Token: Int]
     private var interrupted = false
@@ -57,7 +57,7 @@ public struct Schedule: Sendable {
         openDependencies = steps.map(\.after.count)
         statuses = Array(repeating: .waiting, count: steps.count)
         freeTokens = granted
-        for (index, step) in steps.enumerated() where step.after.isEmpty { ready[step.action.kind, default: LowestFirst()].insert(index) }
+        for (index, step) in steps.enumerated() where step.after.isEmpty { ready[step.action.kind, default: MinHeap()].insert(index) }
     }
 
     public var isFinished: Bool { statuses.allSatisfy { $0 != .waiting && $0 != .running } }
@@ -76,7 +76,7 @@ public struct Schedule: Sendable {
             let step = steps[index]
             let tokens = step.tokens + (step.takes ?? [])
             if let missing = tokens.first(where: { (freeTokens[$0] ?? 0) < 1 }) {
-                parked[missing, default: LowestFirst()].insert(index)
+                parked[missing, default: MinHeap()].insert(index)
                 continue
             }
             for token in tokens { freeTokens[token, default: 0] -= 1 }
@@ -89,7 +89,7 @@ public struct Schedule: Sendable {
 
     private mutating func makeReady(_ index: Int) {
         guard statuses[index] == .waiting else { return }
-        ready[steps[index].action.kind, default: LowestFirst()].insert(index)
+        ready[steps[index].action.kind, default: MinHeap()].insert(index)
     }
 
     /// Removes and returns the first ready step, in plan order, whose kind is below its limit. Ignores steps that were skipped since.

@@ -1,5 +1,5 @@
 /// A binary min-heap of integers.
-struct LowestFirst: Sendable {
+struct MinHeap: Sendable {
     private var heap: [Int] = []
 
     var first: Int? { heap.first }
