@@ -162,7 +162,7 @@ import Testing
     }
 }
 
-@Suite struct LowestFirstTests {
+@Suite struct MinHeapTests {
     @Test(arguments: 0..<20) func popsInAscendingOrder(seed: UInt64) {
         var generator = SeededGenerator(seed: seed)
         let numbers = (0..<Int.random(in: 0...60, using: &generator)).map { _ in Int.random(in: 0..<40, using: &generator) }
