@@ -277,7 +277,7 @@ import Testing
     @Test func imageChangeReplacesMachinesAndIsTagged() async throws {
         try await withCluster { harness in
             let before = try await harness.state().machines
-            #expect(before.values.allSatisfy { $0.make == MachineMake(image: nil, volumeSize: SpecDefaults.volumeSize) })
+            #expect(before.values.allSatisfy { $0.make == MachineTemplate(image: nil, volumeSize: SpecDefaults.volumeSize) })
             var cluster = try await harness.state().desired
             cluster.spec.cloud.aws?.image = AWSImage("136693071363/debian-12-amd64-*")
             cluster.spec.cloud.aws?.volumeSize = 40
@@ -285,7 +285,7 @@ import Testing
             _ = try await RollCluster(harness.context)("demo", yes: true) { _ in }
             let after = try await harness.state().machines
             #expect(after.count == before.count && Set(after.keys).isDisjoint(with: before.keys))
-            let make = MachineMake(image: "136693071363/debian-12-amd64-*", volumeSize: 40)
+            let make = MachineTemplate(image: "136693071363/debian-12-amd64-*", volumeSize: 40)
             for (name, entry) in after {
                 #expect(entry.make == make)
                 #expect(harness.world.with { $0.machines[name]?.record.tags }?.filter { make.tags[$0.key] != nil } == make.tags)
@@ -296,10 +296,10 @@ import Testing
 
     /// A run that was killed between creating and recording a machine may have used a different spec.
     @Test func machineTemplateRoundTripsThroughTags() throws {
-        let make = MachineMake(image: "ssm:/aws/service/debian", volumeSize: 30)
-        #expect(MachineMake(tags: make.tags) == make)
-        #expect(MachineMake(tags: MachineMake(image: nil, volumeSize: 8).tags) == MachineMake(image: nil, volumeSize: 8))
-        #expect(MachineMake(tags: [:]) == nil)
+        let make = MachineTemplate(image: "ssm:/aws/service/debian", volumeSize: 30)
+        #expect(MachineTemplate(tags: make.tags) == make)
+        #expect(MachineTemplate(tags: MachineTemplate(image: nil, volumeSize: 8).tags) == MachineTemplate(image: nil, volumeSize: 8))
+        #expect(MachineTemplate(tags: [:]) == nil)
     }
 
     @Test func lostSecretsAreRecoveredFromNodesWithOwnHostKeys() async throws {

@@ -172,10 +172,10 @@ public struct CloudDriver: Driver {
     /// Returns the spec's machine configuration, unless an earlier run created the machine with a different one and failed to record it.
     private func make(
         _ name: String, _ spec: ClusterSpec, cluster: ClusterIdentity, context: StepContext
-    ) async throws -> MachineMake? {
+    ) async throws -> MachineTemplate? {
         let wanted = spec.cloud.settings.make
         guard let intended = await context.state().machines[name]?.make, intended != wanted else { return wanted }
-        return try await cloud.tags(cluster, machine: name).flatMap { MachineMake(tags: $0) } ?? wanted
+        return try await cloud.tags(cluster, machine: name).flatMap { MachineTemplate(tags: $0) } ?? wanted
     }
 
     private func binaries(
@@ -191,7 +191,7 @@ public struct CloudDriver: Driver {
         return (files, [NodePaths.binariesVersion: binaries.note])
     }
 
-    private func entry(_ design: DesiredMachine, _ make: MachineMake?, cluster: ClusterIdentity, hostKey: String) -> MachineEntry {
+    private func entry(_ design: DesiredMachine, _ make: MachineTemplate?, cluster: ClusterIdentity, hostKey: String) -> MachineEntry {
         var entry = MachineEntry(
             design, make: make, token: cluster.token(of: design.name), hostKeyFingerprint: design.host == nil ? hostKey : nil)
         if design.role.isOfNodes { entry.isNew = true }

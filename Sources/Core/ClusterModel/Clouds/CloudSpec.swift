@@ -24,7 +24,7 @@ public struct CloudSpec: Codable, Sendable, Equatable {
     }
 
     /// Returns a copy with this image and volume size.
-    public func making(_ make: MachineMake?) -> CloudSpec {
+    public func making(_ make: MachineTemplate?) -> CloudSpec {
         guard let make else { return self }
         var copy = self
         switch provider {
@@ -61,7 +61,7 @@ public protocol CloudSettings: Sendable {
     /// A custom DNS name for the API, in addition to the endpoint's own name.
     var dnsName: String? { get }
     /// The image and volume size of machines, or nil if the cloud offers no choice.
-    var make: MachineMake? { get }
+    var make: MachineTemplate? { get }
     /// The MTU of pods, if the path between machines needs a smaller one than their links have.
     var podMTU: Int? { get }
     /// Custom tags for every cloud resource.
@@ -90,7 +90,7 @@ extension CloudSettings {
     public var isPrivate: Bool { false }
     public var bastionType: String? { nil }
     public var dnsName: String? { nil }
-    public var make: MachineMake? { nil }
+    public var make: MachineTemplate? { nil }
     public var podMTU: Int? { nil }
     public var tags: [String: String]? { nil }
     public var volumeKey: String? { nil }

@@ -129,7 +129,7 @@ public enum Tag {
     public static let role = "slipway.dev/role"
     public static let token = "slipway.dev/token"
     public static let podCIDR = "slipway.dev/pod-cidr"
-    /// The machine's image and volume size (see `MachineMake`).
+    /// The machine's image and volume size (see `MachineTemplate`).
     public static let image = "slipway.dev/image"
     public static let volumeSize = "slipway.dev/volume-size"
     /// Fingerprint of the machine's SSH host key.

@@ -8,7 +8,7 @@ public struct MachineEntry: Sendable, Equatable {
     /// The details that become known once the machine is requested from the cloud.
     public struct Instance: Codable, Sendable, Equatable {
         /// The image and volume size. Nil if the cloud offers no choice, or if they weren't recorded.
-        public var make: MachineMake?
+        public var make: MachineTemplate?
         /// The idempotency token. A machine with this token in the cloud was created for this entry.
         public var token: String
         /// The `SHA256:...` fingerprint of the trusted host key: the initial key, or the machine's own once that is verified.
@@ -27,7 +27,7 @@ public struct MachineEntry: Sendable, Equatable {
     }
 
     public init(
-        _ design: DesiredMachine, make: MachineMake? = nil, token: String, hostKeyFingerprint: String? = nil, providerID: String? = nil,
+        _ design: DesiredMachine, make: MachineTemplate? = nil, token: String, hostKeyFingerprint: String? = nil, providerID: String? = nil,
         address: IPv4Address? = nil, accessAddress: IPv4Address? = nil
     ) {
         self.design = design

@@ -49,7 +49,7 @@ public struct StateRebuild: Sendable {
         return MachineEntry(
             DesiredMachine(
                 name: record.name, pool: pool, zone: record.zone, role: record.role, ordinal: ordinal, instanceType: record.instanceType,
-                market: record.market, podCIDR: podCIDR), make: MachineMake(tags: record.tags),
+                market: record.market, podCIDR: podCIDR), make: MachineTemplate(tags: record.tags),
             token: record.tags[Tag.token] ?? "\(cluster.uid)-\(record.name)", hostKeyFingerprint: record.tags[Tag.hostKey],
             providerID: record.providerID, address: record.address, accessAddress: record.accessAddress)
     }

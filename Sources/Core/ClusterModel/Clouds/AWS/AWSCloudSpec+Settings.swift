@@ -1,9 +1,9 @@
 extension AWSCloudSpec: CloudSettings {
     public var placeRegion: String? { region }
     public var machineRange: IPv4CIDR? { vpcCIDR }
-    public var make: MachineMake? { MachineMake(image: image.map { "\($0)" }, volumeSize: volumeSize) }
+    public var make: MachineTemplate? { MachineTemplate(image: image.map { "\($0)" }, volumeSize: volumeSize) }
 
-    func making(_ make: MachineMake) -> AWSCloudSpec {
+    func making(_ make: MachineTemplate) -> AWSCloudSpec {
         var copy = self
         copy.image = make.image.flatMap { AWSImage($0) }
         copy.volumeSize = make.volumeSize

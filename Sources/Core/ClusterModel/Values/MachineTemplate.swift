@@ -1,5 +1,5 @@
 /// A machine's image and volume size. They can't be changed in place, so a machine that differs from the spec has to be replaced.
-public struct MachineMake: Codable, Sendable, Equatable {
+public struct MachineTemplate: Codable, Sendable, Equatable {
     /// The image as the spec had it when the machine was created, or nil for the default. For a pattern, only the pattern is compared, so a
     /// newer matching image doesn't replace any machine.
     public var image: String?
@@ -12,7 +12,7 @@ public struct MachineMake: Codable, Sendable, Equatable {
     }
 
     /// Returns the first field that differs from `wanted`, or nil if they are equal.
-    public func difference(from wanted: MachineMake) -> Reason? {
+    public func difference(from wanted: MachineTemplate) -> Reason? {
         if image != wanted.image { return Reason("image", old: image ?? Self.defaultImage, new: wanted.image ?? Self.defaultImage) }
         if volumeSize != wanted.volumeSize { return Reason("volumeSize", old: "\(volumeSize) GiB", new: "\(wanted.volumeSize) GiB") }
         return nil
@@ -21,7 +21,7 @@ public struct MachineMake: Codable, Sendable, Equatable {
     private static let defaultImage = "the default"
 }
 
-extension MachineMake {
+extension MachineTemplate {
     /// The values as machine tags, from which a lost state is rebuilt.
     public var tags: [String: String] { [Tag.image: image ?? "", Tag.volumeSize: "\(volumeSize)"] }
 
