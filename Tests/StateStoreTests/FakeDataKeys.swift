@@ -8,18 +8,18 @@ final class FakeDataKeys: DataKeys {
     static let one = "arn:aws:kms:eu-west-1:111122223333:key/11111111-1111-4111-8111-111111111111"
     static let two = "arn:aws:kms:eu-west-1:111122223333:key/22222222-2222-4222-8222-222222222222"
 
-    private struct Made {
+    private struct IssuedKey {
         var key: DataKey
         var context: [String: String]
     }
 
     let calls = Shared<[String]>([])
-    private let made: Shared<[Made]>
+    private let made: Shared<[IssuedKey]>
 
     init() { made = Shared([]) }
 
     /// Creates a KMS that already holds a data key for the cluster.
-    init(holding key: DataKey, of cluster: String) { made = Shared([Made(key: key, context: ["slipway:cluster": cluster])]) }
+    init(holding key: DataKey, of cluster: String) { made = Shared([IssuedKey(key: key, context: ["slipway:cluster": cluster])]) }
 
     var plaintexts: [[UInt8]] { made.value.map { $0.key.plaintext.reveal() } }
 
@@ -29,7 +29,7 @@ final class FakeDataKeys: DataKeys {
             var generator = SystemRandomNumberGenerator()
             let bytes = (0..<32).map { _ in UInt8.random(in: .min ... .max, using: &generator) }
             let key = DataKey(plaintext: Secret(bytes), encrypted: [1, UInt8(made.count)], arn: key)
-            made.append(Made(key: key, context: context))
+            made.append(IssuedKey(key: key, context: context))
             return key
         }
     }
