@@ -6,11 +6,11 @@ import Testing
 @testable import Addons
 
 /// An add-on with a unique description. Add-ons of different clouds can share a name.
-struct MadeAddon: CustomStringConvertible, Sendable {
+struct AddonCase: CustomStringConvertible, Sendable {
     let addon: Addon
     var description: String { addon.usesCloud ? "aws-\(addon.name)" : addon.name }
 
-    static let all = Addon.all.map { MadeAddon(addon: $0) }
+    static let all = Addon.all.map { AddonCase(addon: $0) }
 }
 
 @Suite struct AddonTests {
@@ -30,7 +30,7 @@ struct MadeAddon: CustomStringConvertible, Sendable {
         return try objects.map { String(decoding: try encoder.encode($0), as: UTF8.self) + "\n" }.joined()
     }
 
-    @Test(arguments: MadeAddon.all, ["1.20.2", "1.36.3"]) func objectsMatchGoldenFiles(_ name: MadeAddon, _ version: String) throws {
+    @Test(arguments: AddonCase.all, ["1.20.2", "1.36.3"]) func objectsMatchGoldenFiles(_ name: AddonCase, _ version: String) throws {
         guard try #require(KubernetesVersion(version)).minor >= name.addon.oldestMinor else { return }
         let objects = try name.addon.objects(try input(version, resolvesOutside: true))
         let rendered = try text(objects)
@@ -47,7 +47,7 @@ struct MadeAddon: CustomStringConvertible, Sendable {
     }
 
     /// Applying the objects in this order never starts a pod without its service account, permissions and configuration.
-    @Test(arguments: MadeAddon.all) func podsComeLast(_ name: MadeAddon) throws {
+    @Test(arguments: AddonCase.all) func podsComeLast(_ name: AddonCase) throws {
         let kinds = try name.addon.objects(input("1.36.3")).compactMap { $0["kind"]?.text }
         let pods = try #require(kinds.firstIndex { ["Deployment", "DaemonSet"].contains($0) })
         for kind in ["ServiceAccount", "ClusterRole", "ClusterRoleBinding", "ConfigMap", "Service"] where kinds.contains(kind) {
@@ -55,14 +55,14 @@ struct MadeAddon: CustomStringConvertible, Sendable {
         }
     }
 
-    @Test(arguments: MadeAddon.all) func everyObjectHasAddonLabel(_ name: MadeAddon) throws {
+    @Test(arguments: AddonCase.all) func everyObjectHasAddonLabel(_ name: AddonCase) throws {
         for object in try name.addon.objects(input("1.36.3")) {
             #expect(object["metadata"]?["labels"]?[Addon.label]?.text == name.addon.name)
         }
     }
 
     /// The declared images are copied to nodes, so the list must include every container's image and no unused ones.
-    @Test(arguments: MadeAddon.all, ["1.20.2", "1.36.3"]) func declaredImagesMatchUsedImages(_ name: MadeAddon, _ version: String) throws {
+    @Test(arguments: AddonCase.all, ["1.20.2", "1.36.3"]) func declaredImagesMatchUsedImages(_ name: AddonCase, _ version: String) throws {
         let addon = name.addon
         let input = try input(version)
         guard input.version.minor >= addon.oldestMinor else { return }
@@ -75,7 +75,7 @@ struct MadeAddon: CustomStringConvertible, Sendable {
     }
 
     /// A drain needs confirmation before it evicts a pod with local data.
-    @Test(arguments: MadeAddon.all) func podsDoNotBlockDrain(_ name: MadeAddon) throws {
+    @Test(arguments: AddonCase.all) func podsDoNotBlockDrain(_ name: AddonCase) throws {
         // A drain doesn't evict DaemonSet pods.
         let rendered = try text(name.addon.objects(try input("1.36.3")).filter { $0["kind"] != "DaemonSet" })
         #expect(!rendered.contains("emptyDir"))
