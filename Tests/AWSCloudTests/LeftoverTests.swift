@@ -14,7 +14,7 @@ struct LeftoverTests {
     private static let named = ["kubernetes.io/cluster/demo": "owned"]
 
     /// Creates resources in a VPC the way controllers do.
-    private struct Maker {
+    private struct LeftoverFactory {
         let aws: AWSAccount
         let vpc: String
         let subnet: String
@@ -55,10 +55,10 @@ struct LeftoverTests {
         }
     }
 
-    /// Creates the cluster's own VPC and returns a `Maker` for it.
-    private func ownNetwork(_ account: Account) async throws -> Maker {
+    /// Creates the cluster's own VPC and returns a `LeftoverFactory` for it.
+    private func ownNetwork(_ account: Account) async throws -> LeftoverFactory {
         let record = try await account.cloud().ensureNetwork(Sample.network())
-        return Maker(aws: try account.owner(), vpc: record.id, subnet: record.ids?["subnet us-east-1a"] ?? "")
+        return LeftoverFactory(aws: try account.owner(), vpc: record.id, subnet: record.ids?["subnet us-east-1a"] ?? "")
     }
 
     @Test func `Resources of a same-named cluster in the VPC and of GuardDuty are kept while foreign instances run`() async throws {
@@ -136,7 +136,7 @@ struct LeftoverTests {
         let cloud = try account.cloud()
         let record = try await cloud.ensureNetwork(Sample.network())
         let ids = record.ids ?? [:]
-        let maker = Maker(aws: try account.owner(), vpc: record.id, subnet: ids["subnet us-east-1a"] ?? "")
+        let maker = LeftoverFactory(aws: try account.owner(), vpc: record.id, subnet: ids["subnet us-east-1a"] ?? "")
         try await maker.classic("web", before: ids["security group nodes"] ?? "")
         _ = try await maker.group("k8s-traffic", ["elbv2.k8s.aws/cluster": "demo"])
         let endpoint = try await maker.guardDuty()
@@ -161,7 +161,7 @@ struct LeftoverTests {
     {
         let account = try await Account()
         let foreign = try await SharedSubnetsTests.ExistingNetwork(account)
-        let maker = Maker(aws: try account.owner(), vpc: foreign.vpc, subnet: foreign.edge["us-east-1a"] ?? "")
+        let maker = LeftoverFactory(aws: try account.owner(), vpc: foreign.vpc, subnet: foreign.edge["us-east-1a"] ?? "")
         let theirs = try await maker.group("nodes.demo", Self.named)
         try await maker.classic("their-classic", before: theirs)
         try await maker.network("their-network", before: theirs)

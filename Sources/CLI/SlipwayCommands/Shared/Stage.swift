@@ -15,7 +15,7 @@ public struct Stage: Sendable {
     }
 
     /// A factory that receives the command's store and a lookup for non-empty environment variables.
-    public typealias Maker = @Sendable (_ store: any StateStore, _ variable: (String) -> String?) throws -> Stage
+    public typealias Factory = @Sendable (_ store: any StateStore, _ variable: (String) -> String?) throws -> Stage
 
-    static let real: Maker = { store, _ in Stage(store: store) { _ in nil } }
+    static let real: Factory = { store, _ in Stage(store: store) { _ in nil } }
 }
