@@ -106,7 +106,7 @@ struct RandomScenario {
         // This serializes steps of one kind. Different kinds still run concurrently, so a kill at the same number may hit a different step.
         context.parallelism = 1
         context.lockTimeout = .seconds(3600)
-        let meeting = Meeting()
+        let meeting = LockRace()
         var second = context
         context.store = MeetingStore(context.store, .first, meeting)
         second.store = MeetingStore(second.store, .second, meeting)

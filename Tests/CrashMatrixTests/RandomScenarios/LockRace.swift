@@ -4,7 +4,7 @@ import Synchronization
 
 /// Makes a race for the lock deterministic: the first run takes the lock, the second starts waiting for it, and only then does the first
 /// continue.
-final class Meeting: Sendable {
+final class LockRace: Sendable {
     enum Moment: Sendable { case firstHasLock, secondWaits }
 
     private struct State {
@@ -39,9 +39,9 @@ struct MeetingStore: StateStore {
 
     private let base: any StateStore
     private let turn: Turn
-    private let meeting: Meeting
+    private let meeting: LockRace
 
-    init(_ base: any StateStore, _ turn: Turn, _ meeting: Meeting) {
+    init(_ base: any StateStore, _ turn: Turn, _ meeting: LockRace) {
         self.base = base
         self.turn = turn
         self.meeting = meeting
