@@ -34,7 +34,7 @@ final class LockRace: Sendable {
 }
 
 /// The store as one of the two racing runs uses it.
-struct MeetingStore: StateStore {
+struct LockRaceStore: StateStore {
     enum Turn: Sendable { case first, second }
 
     private let base: any StateStore

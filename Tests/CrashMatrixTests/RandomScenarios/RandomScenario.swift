@@ -108,8 +108,8 @@ struct RandomScenario {
         context.lockTimeout = .seconds(3600)
         let meeting = LockRace()
         var second = context
-        context.store = MeetingStore(context.store, .first, meeting)
-        second.store = MeetingStore(second.store, .second, meeting)
+        context.store = LockRaceStore(context.store, .first, meeting)
+        second.store = LockRaceStore(second.store, .second, meeting)
         let beside = Task { [other, second] in
             if other != nil { await meeting.wait(for: .firstHasLock) }
             let end = await RandomScenario.end(other, nil, second)
