@@ -7,7 +7,7 @@ import Testing
 /// Corrupts a real store's files, with many kinds of record. Loading must either return an earlier state, or fail with an error that names
 /// the damage and the last good backup.
 @Suite struct TornWriteTests {
-    private struct Moment: Equatable {
+    private struct ExpectedState: Equatable {
         var state: ClusterState
         var unfinished: [String]
     }
@@ -17,7 +17,7 @@ import Testing
         var fixture: Fixture
         var journal: [UInt8]
         /// The state before the journal, and after each of its records.
-        var moments: [Moment]
+        var moments: [ExpectedState]
         /// The sequence number of the journal's first record.
         var first: Int
         /// The end offset of each line, including its newline.
@@ -34,8 +34,8 @@ import Testing
                 try await session.record(.machineIntended(try Sample.machine(ordinal)))
                 try await session.checkpoint()
             }
-            func moment() async throws -> Moment {
-                Moment(state: try #require(await session.state), unfinished: await session.unfinishedSteps)
+            func moment() async throws -> ExpectedState {
+                ExpectedState(state: try #require(await session.state), unfinished: await session.unfinishedSteps)
             }
             var moments = [try await moment()]
             for (change, mark) in try Sample.entries() {
