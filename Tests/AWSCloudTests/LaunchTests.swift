@@ -81,7 +81,7 @@ struct LaunchTests {
 
     @Test func `Client tokens are unique and fit the length limit`() {
         let token = "0011aabb-\(String(repeating: "n", count: 63))"
-        let tokens = (1...AWSCloud.mostLaunches).map { AWSCloud.clientToken(token, launch: $0) }
+        let tokens = (1...AWSCloud.maxLaunches).map { AWSCloud.clientToken(token, launch: $0) }
         #expect(Set(tokens).count == tokens.count && tokens.allSatisfy { $0.count == 64 })
         // The first token must match the one that earlier releases used, so that their instances are found.
         #expect(tokens[0] == String(token.suffix(64)))

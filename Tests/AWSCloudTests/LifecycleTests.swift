@@ -118,7 +118,7 @@ struct LifecycleTests {
     @Test func `More pools than the network's tag limit allows are rejected`() async throws {
         let cloud = try await Account().cloud()
         var spec = Sample.spec()
-        spec.pools = (0...AWSCloud.mostPools).map { PoolSpec(name: "p\($0)", zones: ["us-east-1a"], count: 0, instanceType: "t3.medium") }
+        spec.pools = (0...AWSCloud.maxPools).map { PoolSpec(name: "p\($0)", zones: ["us-east-1a"], count: 0, instanceType: "t3.medium") }
         let refused = await #expect(throws: SlipwayError.self) { try await cloud.preflight(Cluster(name: "demo", spec: spec)) }
         #expect(refused?.code == .refused && refused?.cause.contains("each has a tag on the network") == true)
         spec.pools.removeLast()

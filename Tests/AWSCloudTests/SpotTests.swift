@@ -59,7 +59,7 @@ struct SpotLifeTests {
             #expect(refused?.cause.contains(cause) == true)
         }
         let running = AWSCloud.InstanceKind(type: "t3.medium", isSpot: true)
-        let most = try await cloud.mostMachines(of: spec, having: [running: 1])
+        let most = try await cloud.worstCaseMachines(of: spec, having: [running: 1])
         #expect(most[running] == 1 && most[AWSCloud.InstanceKind(type: "m5.24xlarge", isSpot: true)] == 1)
     }
 

@@ -14,12 +14,12 @@ public struct EngineLimits: Sendable, Equatable {
     public static let standard = EngineLimits(parallelism: standardParallelism)
     public static let standardParallelism = 16
     /// The upper limit for a parallelism that is derived from the plan.
-    private static let mostParallelism = 256
+    private static let maxParallelism = 256
 
     /// - Parameter parallelism: nil to use the default, raised to the number of machines that the plan's pools may work on at once.
     public init(parallelism: Int?, plan: Plan) {
         let wanted = plan.tokens.map(\.count).reduce(0, +)
-        self.init(parallelism: parallelism ?? min(max(wanted, Self.standardParallelism), Self.mostParallelism))
+        self.init(parallelism: parallelism ?? min(max(wanted, Self.standardParallelism), Self.maxParallelism))
     }
 
     /// Returns the limit for `kind`, which is at least 1.

@@ -10,12 +10,12 @@ import Foundation
 /// up. A run that resumes after a kill reaches the same token and finds the live instance.
 extension AWSCloud {
     /// The maximum number of launches of one machine within a day.
-    static let mostLaunches = 200
+    static let maxLaunches = 200
 
     func launch(_ request: MachineRequest) async throws -> EC2.Instance {
         var refusal: AWSError?
         var hasWaited = false
-        for number in 1...Self.mostLaunches {
+        for number in 1...Self.maxLaunches {
             let token = Self.clientToken(request.token, launch: number, type: request.market == .spot ? request.instanceType : nil)
             do {
                 let instance = try await once(
@@ -36,7 +36,7 @@ extension AWSCloud {
         }
         throw SlipwayError(
             .failed, doing: "launching the machine",
-            cause: "\(Self.mostLaunches) instances have terminated since yesterday" + (refusal.map { ": \($0)" } ?? ""),
+            cause: "\(Self.maxLaunches) instances have terminated since yesterday" + (refusal.map { ": \($0)" } ?? ""),
             hint: "find out why from the console output or EC2's state reason, and try again tomorrow")
     }
 

@@ -10,7 +10,7 @@ extension AWSCloud {
     }
 
     /// Returns the largest number of inbound rules in any group. A prefix list counts as its maximum number of entries.
-    func mostInboundRules(_ desired: DesiredAWSNetwork, listSizes sizes: [String: Int]) -> Int {
+    func maxInboundRules(_ desired: DesiredAWSNetwork, listSizes sizes: [String: Int]) -> Int {
         var counts: [MachineRole: Int] = [:]
         for rule in desired.rules where rule.direction == .ingress {
             let size: Int? = rule.prefixList.flatMap { sizes[$0] }

@@ -18,15 +18,15 @@ extension AWSCloud {
             problems += try await typeProblems(uses, types, usable: usable)
             problems += try await sharedVPCProblems(spec)
             problems += try await ownGroupProblems(spec)
-            if spec.spec.pools.count > Self.mostPools {
+            if spec.spec.pools.count > Self.maxPools {
                 problems.append(
                     "the cluster has \(spec.spec.pools.count) pools: each has a tag on the network, "
-                        + "and AWS allows only \(AWSTags.mostTags)"
-                        + " (at most \(Self.mostPools) pools)")
+                        + "and AWS allows only \(AWSTags.maxTags)"
+                        + " (at most \(Self.maxPools) pools)")
             }
-            if Self.routes(of: spec.spec) > Self.mostRoutes {
+            if Self.routes(of: spec.spec) > Self.maxRoutes {
                 problems.append(
-                    "each node needs a route, and AWS allows \(Self.mostRoutes) per route table (at most \(Self.mostRoutes - 2) nodes)")
+                    "each node needs a route, and AWS allows \(Self.maxRoutes) per route table (at most \(Self.maxRoutes - 2) nodes)")
             }
             try await noteArchitectures(of: types)
             problems += mixedPoolProblems(spec.spec)
@@ -48,7 +48,7 @@ extension AWSCloud {
         }
     }
 
-    static let mostPools = AWSCloudSpec.spareTags
+    static let maxPools = AWSCloudSpec.spareTags
 
     /// An instance type and the zones that must offer it.
     private typealias InstanceUse = (type: String, zones: [String])

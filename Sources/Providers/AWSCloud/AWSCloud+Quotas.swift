@@ -49,7 +49,7 @@ extension AWSCloud {
         async let addresses = aws.send(EC2.DescribeAddressesRequest()).addresses
         async let loadBalancers = aws.pages(ELBv2.DescribeLoadBalancersRequest()).flatMap(\.loadBalancers)
         let ownVPCs = Set(try await vpcs.filter { isOwn($0.tags) }.compactMap(\.vpcId))
-        let inbound = mostInboundRules(desired, listSizes: listSizes)
+        let inbound = maxInboundRules(desired, listSizes: listSizes)
         let ofNetwork: [Quota: Int] = [
             .addresses: desired.natZones.count, .networks: desired.sharedVPC == nil ? 1 : 0, .loadBalancers: desired.loadBalancers.count,
             .routes: Self.routes(of: cluster.spec), .rules: inbound,
@@ -71,7 +71,7 @@ extension AWSCloud {
     private func listQuotaProblems(_ spec: ClusterSpec, _ listSizes: [String: Int]) async throws -> [String] {
         let desired = try DesiredAWSNetwork(spec)
         guard desired.rules.contains(where: { $0.prefixList != nil }) else { return [] }
-        let inbound = mostInboundRules(desired, listSizes: listSizes)
+        let inbound = maxInboundRules(desired, listSizes: listSizes)
         guard let found = await problem(needing: inbound, of: .rules, beside: 0) else { return [] }
         return [found]
     }
@@ -141,7 +141,7 @@ extension AWSCloud {
             }
         }
         let own = machines { isOwn($0.tags) }
-        let wanted = try await mostMachines(of: cluster.spec, having: own)
+        let wanted = try await worstCaseMachines(of: cluster.spec, having: own)
         guard wanted.contains(where: { $0.value > own[$0.key] ?? 0 }) else { return nil }
         let others = machines { !isOwn($0.tags) }
         let processors = try await self.processors(of: Set(wanted.keys.map(\.type) + others.keys.map(\.type)))
@@ -156,7 +156,7 @@ extension AWSCloud {
     }
 
     /// The hard limit on routes per table, which no quota increase lifts.
-    static let mostRoutes = 1000
+    static let maxRoutes = 1000
 
     /// Returns the number of routes needed: one for each node's pods, plus the table's own two.
     static func routes(of spec: ClusterSpec) -> Int { spec.controlPlane.count + spec.pools.map(\.count).reduce(0, +) + 2 }

@@ -33,7 +33,7 @@ extension AWSCloud {
 
     /// Returns the cluster's worst-case machine counts, assuming that each missing machine of a multi-type pool gets the largest type.
     /// - Parameter own: the cluster's running machines.
-    func mostMachines(of spec: ClusterSpec, having own: [InstanceKind: Int]) async throws -> [InstanceKind: Int] {
+    func worstCaseMachines(of spec: ClusterSpec, having own: [InstanceKind: Int]) async throws -> [InstanceKind: Int] {
         var plain = spec
         plain.pools.removeAll { $0.instanceTypes.count > 1 }
         var machines = Self.machines(of: plain)

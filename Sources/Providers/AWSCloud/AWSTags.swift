@@ -30,7 +30,7 @@ enum AWSTags {
     /// The maximum length of a value, in code points.
     static let limit = 256
     /// The maximum number of tags per resource.
-    static let mostTags = 50
+    static let maxTags = 50
 
     /// Returns the tag key that Kubernetes components use to mark a cluster's resources.
     static func ofKubernetes(_ cluster: String) -> String { "kubernetes.io/cluster/\(cluster)" }

@@ -48,7 +48,7 @@ struct DiscoveredLoadBalancer: Sendable {
     /// Reads tags in batches. AWS rejects a whole batch if one load balancer has since been deleted, so it is then retried one by one.
     private static func readTags(of names: [String], _ ask: ([String]) async throws -> TagsByName) async throws -> TagsByName {
         var all: TagsByName = [:]
-        var batches = names.batches(of: mostAtOnce)
+        var batches = names.batches(of: maxBatchSize)
         while let batch = batches.popLast() {
             do {
                 for (name, tags) in try await ask(batch) { all[name] = tags }
@@ -60,5 +60,5 @@ struct DiscoveredLoadBalancer: Sendable {
     }
 
     /// The maximum number of load balancers per DescribeTags request.
-    private static let mostAtOnce = 20
+    private static let maxBatchSize = 20
 }

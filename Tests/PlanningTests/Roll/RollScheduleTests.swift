@@ -12,7 +12,7 @@ import Testing
     private struct Replay {
         var world: World
         let pool: PoolSpec
-        let mostMachines: Int
+        let maxMachines: Int
         let fewestServing: Int
         var broken: Set<String> = []
         var generator: SeededGenerator
@@ -21,7 +21,7 @@ import Testing
             self.world = world
             pool = world.desired.spec.pools[0]
             let budget = try RollBudget(pool.update, count: pool.count, unhealthy: 0, pool: pool.name, cluster: "demo")
-            mostMachines = pool.count + budget.surge
+            maxMachines = pool.count + budget.surge
             fewestServing = pool.count - budget.allowed
             generator = SeededGenerator(seed: seed)
         }
@@ -55,7 +55,7 @@ import Testing
                 creating += started.count { $0.action.name == .createMachine }
                 running += started
                 let machines = world.state.machines.values.count { $0.design.pool == pool.name }
-                #expect(machines + creating <= mostMachines, "surge")
+                #expect(machines + creating <= maxMachines, "surge")
                 guard !running.isEmpty else { break }
                 let step = running.remove(at: Int.random(in: running.indices, using: &generator))
                 if step.action.name == .createMachine { creating -= 1 }

@@ -4,14 +4,14 @@ import Foundation
 /// Converts access rules, credentials and the API's DNS name.
 extension Conversion {
     /// The maximum number of API and SSH ranges that fit in a security group together.
-    private static let mostRanges = 48
+    private static let maxRanges = 48
 
     mutating func convertAccess() {
-        let forSSH = min(max(old["sshAccess"].children.count, 1), Self.mostRanges / 2)
+        let forSSH = min(max(old["sshAccess"].children.count, 1), Self.maxRanges / 2)
         aws.apiPrefixLists = convertPrefixLists(of: "kubernetesApiAccess", to: "aws.apiPrefixLists")
         aws.sshPrefixLists = convertPrefixLists(of: "sshAccess", to: "aws.sshPrefixLists")
-        let api = convertSources(of: "kubernetesApiAccess", to: "access.api", limit: Self.mostRanges - forSSH, beside: aws.apiPrefixLists)
-        let ssh = convertSources(of: "sshAccess", to: "access.ssh", limit: Self.mostRanges - api.count, beside: aws.sshPrefixLists)
+        let api = convertSources(of: "kubernetesApiAccess", to: "access.api", limit: Self.maxRanges - forSSH, beside: aws.apiPrefixLists)
+        let ssh = convertSources(of: "sshAccess", to: "access.ssh", limit: Self.maxRanges - api.count, beside: aws.sshPrefixLists)
         cluster.spec.access = AccessSpec(api: api, ssh: ssh)
         if (api + ssh).contains(IPv4CIDR.everywhere) {
             notes.append("access allows 0.0.0.0/0, as the old cluster did: list your own ranges, or run create with --open-to-world")

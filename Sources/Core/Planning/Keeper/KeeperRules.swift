@@ -32,9 +32,9 @@ public struct KeeperRules: Sendable {
     /// The seconds that a running machine gets to recover on its own.
     static let patience: TimeInterval = 600
     /// The hourly limit for starts of one machine, and for replacements of hung machines across the cluster.
-    static let mostAnHour = 3
+    static let hourlyLimit = 3
     /// The number of failed passes after which an operator is needed.
-    static let mostTries = 3
+    static let maxAttempts = 3
 
     private let observation: KeeperObservation
     private let watch: FaultTracker
@@ -154,7 +154,7 @@ public struct KeeperRules: Sendable {
     private func ofStopped(_ machine: KeeperObservation.Machine) -> KeeperVerdict {
         guard watch.age(of: machine, at: now) >= Self.interval else { return .waiting(text([machine])) }
         let starts = history.recent(.stopped, at: now).filter { $0.machine == machine.name }
-        guard starts.count < Self.mostAnHour else { return .held("\(text([machine])), after \(starts.count) starts within an hour") }
+        guard starts.count < Self.hourlyLimit else { return .held("\(text([machine])), after \(starts.count) starts within an hour") }
         return afterBackOff(KeeperRepair(kind: .stopped, pool: machine.pool, machines: [machine.name]))
     }
 
@@ -162,8 +162,8 @@ public struct KeeperRules: Sendable {
         guard watch.age(of: machine, at: now) >= Self.patience, !history.unfinished.contains(where: { $0.kind == .hung }) else {
             return .waiting("\(text([machine])); it is replaced after ten minutes, one at a time")
         }
-        guard replaced(.hung, in: nil) < Self.mostAnHour else {
-            return .held("\(text([machine])), and \(Self.mostAnHour) hung machines were replaced within an hour")
+        guard replaced(.hung, in: nil) < Self.hourlyLimit else {
+            return .held("\(text([machine])), and \(Self.hourlyLimit) hung machines were replaced within an hour")
         }
         return afterBackOff(KeeperRepair(kind: .hung, pool: machine.pool, machines: [machine.name]))
     }
@@ -187,7 +187,7 @@ public struct KeeperRules: Sendable {
         let pause = min(KeeperHistory.window, TimeInterval(60 << min(tries.count - 1, 6)))
         guard abs(now.timeIntervalSince(tries.time)) < pause else { return .repair(repair) }
         let text = "could not \(repair.title), will retry later: \(tries.cause)"
-        return tries.wasRefused || tries.count >= Self.mostTries ? .needsPerson(text) : .waiting(text)
+        return tries.wasRefused || tries.count >= Self.maxAttempts ? .needsPerson(text) : .waiting(text)
     }
 
     private func text(_ machines: [KeeperObservation.Machine]) -> String {

@@ -46,7 +46,7 @@ extension Planner {
             input.unfitHosts.formUnion(lost.compactMap { $0.host?.address })
             size -= lost.count
         }
-        if change.kind == .grow, let most = try mostHosts(for: change, input) { size = min(size, most) }
+        if change.kind == .grow, let most = try maxHosts(for: change, input) { size = min(size, most) }
         input.desired.spec.pools[index].count = size
         var plan = try converge(input, intent: .repair)
         // The autoscaler has already moved the pods, so waiting for the pool's other nodes protects nothing.
@@ -58,7 +58,7 @@ extension Planner {
 
     /// Returns the maximum number of hosts that a growing pool can have now, or nil if the cloud creates machines.
     /// - Throws: An error with `lacksCapacity` set if there is no spare host and no unfinished one.
-    private static func mostHosts(for growth: KeeperRepair, _ input: PlanningInput) throws -> Int? {
+    private static func maxHosts(for growth: KeeperRepair, _ input: PlanningInput) throws -> Int? {
         guard let spares = input.spares(of: growth.pool) else { return nil }
         guard !spares.isEmpty || !growth.made.isEmpty else {
             var error = SlipwayError(

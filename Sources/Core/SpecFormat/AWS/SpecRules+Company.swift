@@ -3,7 +3,7 @@ import ClusterModel
 /// Rules for enterprise settings: tags, IAM, encryption keys, security groups and prefix lists.
 extension SpecRules {
     /// Slipway sets about twenty tags on each machine, and records the custom keys in further tags on the workers' group.
-    private static let mostTags = 20
+    private static let maxTags = 20
     /// Lower-case keys by which AWS, Slipway, the cloud controller and the volume driver recognize their resources.
     private static let reservedTags = ["name", "kubernetescluster", "csivolumename", "csivolumesnapshotname"]
     private static let reservedTagPrefixes = ["aws:", "slipway.dev/", "kubernetes.io", "ebs.csi.aws.com/", "elbv2.k8s.aws/"]
@@ -22,7 +22,7 @@ extension SpecRules {
     }
 
     private mutating func checkTags(_ tags: [String: String]) {
-        let most = max(0, min(Self.mostTags, AWSCloudSpec.spareTags - spec.pools.count))
+        let most = max(0, min(Self.maxTags, AWSCloudSpec.spareTags - spec.pools.count))
         if tags.count > most {
             error(.awsTags, "there is no room for \(TerminalText.counted(tags.count, "tag")) beside Slipway's own", "at most \(most)")
         }

@@ -43,12 +43,12 @@ extension SpecRules {
         }
         guard let reserved = cloud.reservedAddresses else { return }
         let room = range.count - reserved
-        guard machinesAtMost > room else { return }
-        error(path, "\(range) has addresses for \(room) machines, up to \(machinesAtMost) are needed while rolling", "a larger range")
+        guard peakMachineCount > room else { return }
+        error(path, "\(range) has addresses for \(room) machines, up to \(peakMachineCount) are needed while rolling", "a larger range")
     }
 
     /// The peak number of machines, when all pools are rolled at once.
-    private var machinesAtMost: Int {
+    private var peakMachineCount: Int {
         let bastions = spec.hasBastion ? 2 : 0
         let controlPlane = Self.bounded(spec.controlPlane.count) + 1 + bastions
         return spec.pools.reduce(controlPlane) { sum, pool in
@@ -65,7 +65,7 @@ extension SpecRules {
             return
         }
         let capacity = range.prefix > share ? 0 : 1 << (share - range.prefix)
-        let needed = machinesAtMost
+        let needed = peakMachineCount
         guard needed > capacity else { return }
         var prefix = share
         while 1 << (share - prefix) < needed, prefix > Self.minimumPodPrefix { prefix -= 1 }

@@ -17,7 +17,7 @@ struct Derivation: Codable, Sendable, Hashable {
     static let standardRounds = 1 << 17
     private static let saltBytes = 16
     /// The memory limit. Slipway never writes larger parameters, and using them would only stall the process.
-    private static let mostMemory = 1 << 30
+    private static let maxMemory = 1 << 30
 
     /// Creates parameters with a new random salt.
     init(rounds: Int = standardRounds) {
@@ -31,7 +31,7 @@ struct Derivation: Codable, Sendable, Hashable {
     /// Derives the key, which is slow and memory-intensive. Returns nil for parameters that Slipway wouldn't write.
     func key(from passphrase: Secret) -> StoreKey? {
         guard algorithm == "scrypt", (2...1 << 30).contains(rounds), rounds & (rounds - 1) == 0, (1...64).contains(blockSize),
-            (1...16).contains(parallelism), 128 * rounds * blockSize <= Self.mostMemory,
+            (1...16).contains(parallelism), 128 * rounds * blockSize <= Self.maxMemory,
             let salt = Data(base64Encoded: salt), salt.count >= Self.saltBytes, !passphrase.reveal().isEmpty,
             let derived = try? KDF.Scrypt.deriveKey(
                 from: passphrase.reveal(), salt: salt, outputByteCount: StoreKey.byteCount, rounds: rounds, blockSize: blockSize,

@@ -13,7 +13,7 @@ public final class S3Bucket: Sendable {
 
     /// Default timeout for a single attempt of a request.
     public static let timeout = Duration.seconds(20)
-    private static let mostDeletes = 1000
+    private static let maxKeysPerDelete = 1000
     /// The largest payload that any connection transfers within the normal timeout.
     private static let smallSize = 1 << 20
 
@@ -148,8 +148,8 @@ public final class S3Bucket: Sendable {
 
     /// Deletes objects in batches. Missing objects are not an error.
     public func delete(_ keys: [String]) async throws {
-        for start in stride(from: 0, to: keys.count, by: Self.mostDeletes) {
-            let some = keys[start..<min(keys.count, start + Self.mostDeletes)]
+        for start in stride(from: 0, to: keys.count, by: Self.maxKeysPerDelete) {
+            let some = keys[start..<min(keys.count, start + Self.maxKeysPerDelete)]
             let objects = some.map { "<Object><Key>\(Self.escaped($0))</Key></Object>" }.joined()
             var request = request("POST", "")
             request.query = [("delete", "")]
