@@ -7,15 +7,15 @@ import Testing
     private let service = Fixtures.address("10.96.0.1")
 
     private func health(_ output: String, errors: String = "") -> APIHealth {
-        NameQuestion.health(from: output, errors: errors, expected: service)
+        DNSProbe.health(from: output, errors: errors, expected: service)
     }
 
     @Test func expectedAddressIsHealthy() {
-        #expect(health(NameQuestion.answer(service)) == APIHealth(status: .ready))
+        #expect(health(DNSProbe.answer(service)) == APIHealth(status: .ready))
     }
 
     @Test func otherResponsesAreReportedWithDetails() {
-        #expect(health(NameQuestion.answer(Fixtures.address("10.96.0.9"))).details.first?.contains("10.96.0.9, not at 10.96.0.1") == true)
+        #expect(health(DNSProbe.answer(Fixtures.address("10.96.0.9"))).details.first?.contains("10.96.0.9, not at 10.96.0.1") == true)
         #expect(health("", errors: "socat[7] E connect: Connection refused\n").details == ["Connection refused"])
         #expect(health("").status == .unreachable)
         // NXDOMAIN (response code 3), then a response without answers.
@@ -25,7 +25,7 @@ import Testing
 
     /// Decodes the bytes that the script's printf produces, to check that they are a valid DNS query.
     @Test func queriesTheKubernetesService() async throws {
-        let script = NameQuestion.script(Fixtures.address("10.96.0.10"))
+        let script = DNSProbe.script(Fixtures.address("10.96.0.10"))
         let question = try #require(script.split(separator: " | ").first)
         let bytes = try await Shell.run("\(question) | od -An -v -tu1").output.split(whereSeparator: \.isWhitespace).compactMap {
             UInt8($0)

@@ -119,8 +119,8 @@ struct Observer: Sendable {
         guard let machine else { return nil }
         do {
             let endpoint = try await login.endpoint(machine.name, state: state)
-            let answer = try await hosts.run(NameQuestion.script(server), on: endpoint, timeout: timeout)
-            return NameQuestion.health(
+            let answer = try await hosts.run(DNSProbe.script(server), on: endpoint, timeout: timeout)
+            return DNSProbe.health(
                 from: answer.text, errors: answer.errorText, expected: state.desired.spec.network.apiServiceAddress)
         } catch {
             return APIHealth(status: .unreachable, details: [SlipwayError(wrapping: error, doing: "asking for a name").cause])

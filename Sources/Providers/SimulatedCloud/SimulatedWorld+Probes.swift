@@ -26,7 +26,7 @@ enum ProbeScripts {
         if MachineProbe.isProbe(script) {
             lines = results(script, on: machine, contents, moment)
         } else if script.hasPrefix(PodProbe.listenerMarker) {
-            lines = [NameQuestion.answer(SimulatedWorld.Network.testServiceAddress)]
+            lines = [DNSProbe.answer(SimulatedWorld.Network.testServiceAddress)]
         } else if machine.has(.noServiceRules), script.has("TCP4:\(SimulatedWorld.Network.testServiceAddress):") {
             return HostResult(exitStatus: 1, output: [], errorOutput: [])
         }

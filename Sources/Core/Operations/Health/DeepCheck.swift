@@ -66,7 +66,7 @@ struct DeepCheck: Sendable {
         let name = "\(objects.name(ofPool: index)).\(TestObjects.namespace)"
         let dns = state.desired.spec.dnsAddress
         let lookup = try await execute(
-            PodProbe.listen(in: address, reply: name, then: dns.map { NameQuestion.script($0, service: name) } ?? "true"), on: node)
+            PodProbe.listen(in: address, reply: name, then: dns.map { DNSProbe.script($0, service: name) } ?? "true"), on: node)
         guard lookup.exitStatus == 0 else {
             throw SlipwayError(.failed, doing: "starting a listener on \(node)", cause: lookup.errorText)
         }
@@ -82,7 +82,7 @@ struct DeepCheck: Sendable {
         guard let service, try await reaches(service) else {
             return problem("it reaches a test pod in pool \(pool.name) directly, but not through its Service", on: client.name)
         }
-        let health = NameQuestion.health(from: lookup.text, errors: lookup.errorText, expected: service)
+        let health = DNSProbe.health(from: lookup.text, errors: lookup.errorText, expected: service)
         guard dns != nil, health.status != .ready else { return nil }
         return problem("a test pod on it can't look up its Service: \(health.details.joined(separator: "; "))", on: node)
     }

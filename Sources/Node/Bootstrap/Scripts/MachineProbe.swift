@@ -50,8 +50,8 @@ public struct MachineProbe: Sendable {
     }
 
     private static let template = NodeTemplates.probeScript
-    private static let serviceQuery = NameQuestion.escaped(NameQuestion.query(service: NameQuestion.apiService))
-    private static let rootQuery = NameQuestion.escaped(NameQuestion.query(service: nil))
+    private static let serviceQuery = DNSProbe.escaped(DNSProbe.query(service: DNSProbe.apiService))
+    private static let rootQuery = DNSProbe.escaped(DNSProbe.query(service: nil))
 }
 
 extension MachineProbe {

@@ -1,7 +1,7 @@
 public import ClusterModel
 
 /// Queries the cluster's DNS for the `kubernetes` Service from one of the machines.
-public enum NameQuestion {
+public enum DNSProbe {
     static let apiService = "kubernetes.default"
 
     /// Returns a script that prints the response's bytes as decimal numbers. It uses TCP, which signals the end of the response.
