@@ -3,7 +3,7 @@ import ClusterModel
 import TestSupport
 import Testing
 
-@Suite struct NameQuestionTests {
+@Suite struct DNSProbeTests {
     private let service = Fixtures.address("10.96.0.1")
 
     private func health(_ output: String, errors: String = "") -> APIHealth {
