@@ -42,7 +42,7 @@ struct BastionRoster: Equatable {
         }
         kept = situations
         let zones = spec.controlPlane.zones
-        var names = NameSource(
+        var names = MachineAllocator(
             MachineRole.bastionPool, role: .bastion, zones: zones, instanceType: type, input: input,
             occupied: situations.map(\.design.zone))
         if situations.isEmpty { added.append(try names.next(zone: zones.first, after: .nobody, ranges: &ranges)) }

@@ -105,7 +105,7 @@ struct ControlPlaneRoster: Equatable {
             warnings.append("surplus control plane machines are removed once the lost ones have left etcd")
         }
 
-        var names = NameSource(
+        var names = MachineAllocator(
             MachineRole.controlPlanePool, role: .controlPlane, zones: spec.zones, instanceType: spec.instanceType, input: input,
             occupied: left.map(\.zone))
         let lacking = max(0, spec.count - left.count)

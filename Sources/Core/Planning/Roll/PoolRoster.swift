@@ -121,7 +121,7 @@ struct PoolRoster: Equatable {
             return
         }
 
-        var names = NameSource(
+        var names = MachineAllocator(
             pool, role: .worker, zones: spec.zones, instanceType: spec.instanceType, market: spec.market, input: input,
             occupied: members.map(\.entry.zone))
         let lacking = max(0, count - members.count)
@@ -185,7 +185,7 @@ struct PoolRoster: Equatable {
 
     /// Plans the rolling update, and removes the selected machines from `members`.
     private mutating func roll(
-        _ members: inout [Member], selection: RollSelection, spec: PoolSpec, input: PlanningInput, names: inout NameSource,
+        _ members: inout [Member], selection: RollSelection, spec: PoolSpec, input: PlanningInput, names: inout MachineAllocator,
         ranges: inout PodRanges
     ) throws {
         let chosen = members.compactMap { member in selection.reason(member.entry, differs: member.outdated).map { (member, $0) } }

@@ -1,7 +1,7 @@
 import ClusterModel
 
 /// Assigns names, zones and pod ranges to the new machines of a pool or the control plane.
-struct NameSource {
+struct MachineAllocator {
     private let cluster: String
     private let pool: String
     private let role: MachineRole
