@@ -11,7 +11,7 @@ extension AWSCloud {
             guard let spec = request.spec else { return try record(inventory, cluster) }
             let desired = try DesiredAWSNetwork(spec)
             if let shared = desired.sharedVPC, inventory.vpc == nil { try await inventory.readShared(shared, aws, cluster) }
-            let build = NetworkBuild(cloud: self, request: request, desired: desired, found: inventory)
+            let build = NetworkBuilder(cloud: self, request: request, desired: desired, found: inventory)
             return try record(try await build.complete(), cluster)
         }
     }

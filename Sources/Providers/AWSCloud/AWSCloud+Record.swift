@@ -30,7 +30,7 @@ extension AWSCloud {
         return APIRecord(name: name, zone: zone, suffix: (isInside ? AWSAPIExposure.internal : .internetFacing).suffix)
     }
 
-    /// Reports conflicts with the spec's DNS record. Only the owner's cluster name is compared here; `NetworkBuild` checks the uid.
+    /// Reports conflicts with the spec's DNS record. Only the owner's cluster name is compared here; `NetworkBuilder` checks the uid.
     func recordProblems(_ cluster: Cluster) async throws -> [String] {
         guard let aws = cluster.spec.cloud.aws, let name = aws.dnsName else { return [] }
         do {

@@ -2,7 +2,7 @@ import AWSAPI
 import AWSRequests
 import ClusterModel
 
-extension NetworkBuild {
+extension NetworkBuilder {
     /// Gives both node roles a policy for each entry in the desired `nodeRights`, and removes obsolete policies.
     func changeNodeRights() async throws {
         let wanted: [String] = desired.nodeRights

@@ -2,7 +2,7 @@ import AWSAPI
 import AWSRequests
 import ClusterModel
 
-extension NetworkBuild {
+extension NetworkBuilder {
     /// Adds existing machines to the user's security groups, and removes them from groups that the spec no longer lists.
     func changeOwnGroups() async throws {
         for role in MachineRole.ofNodes {

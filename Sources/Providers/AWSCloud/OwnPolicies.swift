@@ -2,7 +2,7 @@ import AWSAPI
 import AWSRequests
 import ClusterModel
 
-extension NetworkBuild {
+extension NetworkBuilder {
     /// Attaches the user's managed policies to machines' roles, and detaches those that the spec no longer names.
     func changeOwnPolicies() async throws {
         for role in MachineRole.ofNodes {

@@ -49,7 +49,7 @@ extension AWSInventory {
     func note(_ key: String) -> TagNote { TagNote(key, ec2: groups[.worker]?.tags ?? []) }
 }
 
-extension NetworkBuild {
+extension NetworkBuilder {
     /// Marks the list as changing, runs `work`, then stores `wanted`. A workers' group that doesn't exist yet gets its lists at creation.
     func noting(_ key: String, _ wanted: [String], _ work: () async throws -> Void) async throws {
         try await note(key, found.note(key).onTheWay(to: wanted))

@@ -2,7 +2,7 @@ import AWSAPI
 import AWSRequests
 import ClusterModel
 
-extension NetworkBuild {
+extension NetworkBuilder {
     /// Ensures the subnets and returns their IDs by purpose and zone.
     func subnets(_ vpc: String) async throws -> [AWSSubnetUse: [String: String]] {
         try await withThrowingTaskGroup(of: (DesiredAWSNetwork.Subnet, String).self) { tasks in

@@ -2,7 +2,7 @@ import AWSAPI
 import AWSRequests
 import ClusterModel
 
-extension NetworkBuild {
+extension NetworkBuilder {
     /// Ensures a target group for each load balancer and returns their ARNs by suffix. The targets are the API servers, which get a TCP
     /// health check every ten seconds.
     func targetGroups(_ vpc: String) async throws -> [String: String] {

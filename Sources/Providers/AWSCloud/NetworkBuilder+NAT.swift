@@ -3,7 +3,7 @@ import AWSRequests
 import ClusterModel
 
 /// NAT gateways, which give private subnets outbound access.
-extension NetworkBuild {
+extension NetworkBuilder {
     /// Ensures the NAT gateways and returns their IDs by zone once they are available, which takes a minute or two.
     /// - Parameter subnets: the public subnets, by zone.
     func natGateways(subnets: [String: String]) async throws -> [String: String] {

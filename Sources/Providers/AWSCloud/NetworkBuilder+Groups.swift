@@ -2,7 +2,7 @@ import AWSAPI
 import AWSRequests
 import ClusterModel
 
-extension NetworkBuild {
+extension NetworkBuilder {
     /// Creates the security groups with the desired rules, and removes Slipway's obsolete rules.
     func groups(_ vpc: String) async throws {
         var ids: [MachineRole: String] = [:]

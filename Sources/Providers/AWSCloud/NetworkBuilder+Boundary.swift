@@ -2,7 +2,7 @@ import AWSAPI
 import AWSRequests
 import ClusterModel
 
-extension NetworkBuild {
+extension NetworkBuilder {
     /// Updates the permissions boundaries of existing roles. A boundary set outside Slipway is kept as long as the spec names none.
     func changeBoundaries() async throws {
         for (role, profile) in found.profiles where profile.boundary != desired.boundary {

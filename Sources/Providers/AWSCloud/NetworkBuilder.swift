@@ -4,7 +4,7 @@ import ClusterModel
 
 /// Creates the missing parts of a cluster's network. Each part is first looked up by name or tag, so a run that resumes after a kill finds
 /// what the earlier run created.
-struct NetworkBuild: Sendable {
+struct NetworkBuilder: Sendable {
     let cloud: AWSCloud
     let request: NetworkRequest
     let desired: DesiredAWSNetwork

@@ -2,7 +2,7 @@ import AWSAPI
 import AWSRequests
 import ClusterModel
 
-extension NetworkBuild {
+extension NetworkBuilder {
     /// TTL of the owner's TXT record.
     private static let ownerSeconds = 300
 

@@ -3,7 +3,7 @@ import AWSRequests
 import ClusterModel
 
 /// Applies changes to the user's custom tags to existing resources. New resources get the tags when they are created.
-extension NetworkBuild {
+extension NetworkBuilder {
     func changeOwnTags() async throws {
         let note = found.note(AWSTags.ownKeys)
         let keys = Array(desired.tags.keys)
