@@ -6,7 +6,7 @@ import Testing
 @testable import Planning
 
 /// The network's tags outlive the state, so the planner must never ignore or misread them.
-@Suite struct NetworkMarksTests {
+@Suite struct NetworkTagsTests {
     @Test(arguments: [(Tag.etcdMark, "sealed demo-0011aabb"), (Tag.etcdMark, ""), (Tag.highWaterPrefix + "nodes", "two")])
     func unrecognizedTagValueIsRefused(_ key: String, _ value: String) throws {
         var world = World()
