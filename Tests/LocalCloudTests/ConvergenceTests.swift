@@ -46,7 +46,7 @@ extension MachineTests {
                 #expect(published.address == network.cidr.address(at: 11))
 
                 // Killed after creating the namespace's file but not the namespace, with a stray process in the cgroup.
-                try disk.create("\(NetworkWorks.namespaces)/\(names.machine("a"))", [])
+                try disk.create("\(LocalNetwork.namespaces)/\(names.machine("a"))", [])
                 let cgroups = try Cgroups.current()
                 try cgroups.make(names.machine("a"))
                 try await Tool.output(
@@ -174,7 +174,7 @@ extension MachineTests {
                 }
                 // The range is taken while the cluster is down.
                 let names = try LocalNames(uid: one.uid)
-                try await NetworkWorks.takeDown(names)
+                try await LocalNetwork.takeDown(names)
                 try await World.with { other in
                     _ = try await other.network(other.cluster("four"), cidr: "100.97.1.128/25")
                     let lost = await #expect(throws: SlipwayError.self) { try await world.network(one) }

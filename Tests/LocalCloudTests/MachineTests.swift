@@ -321,8 +321,8 @@ import Testing
 
             // Remove everything that a host reboot would: processes, cgroups, namespaces and links.
             try await world.processes(cluster, "a").kill()
-            try await NetworkWorks.removeNamespace(names.machine("a"))
-            try await NetworkWorks.takeDown(names)
+            try await LocalNetwork.removeNamespace(names.machine("a"))
+            try await LocalNetwork.takeDown(names)
 
             let observed = try await world.cloud.observe(cluster)
             #expect(observed.network?.isUp == false)
@@ -347,8 +347,8 @@ import Testing
             let a = try await world.create(cluster, "a")
             let names = try LocalNames(uid: cluster.uid)
             let leader = try world.processes(cluster, "a").leader
-            try await NetworkWorks.removeNamespace(names.machine("a"))
-            try await NetworkWorks.takeDown(names)
+            try await LocalNetwork.removeNamespace(names.machine("a"))
+            try await LocalNetwork.takeDown(names)
             #expect(try await world.cloud.observe(cluster).network?.isUp == false)
             #expect(try await world.network(cluster) == network)
             #expect(try await world.ssh(cluster, a, "ping -c 1 -w 60 \(network.gateway) >/dev/null; hostname") == "a")

@@ -51,7 +51,7 @@ extension LocalCloud {
                 let machine = try existingMachine(cluster, name, doing: doing)
                 try await MachineProcesses(cgroups: try Cgroups.current(), cgroup: names.machine(name)).stop(patience: stopPatience)
                 try await withClusterLock(cluster) {
-                    try await NetworkWorks(try existingNetwork(cluster, doing: doing)).disconnect(machine)
+                    try await LocalNetwork(try existingNetwork(cluster, doing: doing)).disconnect(machine)
                 }
             }
         }
@@ -83,7 +83,7 @@ extension LocalCloud {
             guard disk.exists(records.machine(cluster.uid, name)) else {
                 // Clean up after a machine whose record is lost.
                 try await processes.kill()
-                return try await NetworkWorks.removeNamespace(names.machine(name))
+                return try await LocalNetwork.removeNamespace(names.machine(name))
             }
             try await withMachineLock(cluster, name) {
                 let machine = try records.machine(cluster.uid, named: name)
@@ -104,7 +104,7 @@ extension LocalCloud {
                 let gone = "\(records.machines(cluster.uid))/.gone-\(name)"
                 try await withClusterLock(cluster) {
                     if var network = try records.network(cluster.uid) {
-                        let works = try NetworkWorks(network)
+                        let works = try LocalNetwork(network)
                         if let machine { try await works.disconnect(machine) }
                         // From here on, its address may be assigned to another machine.
                         for (range, route) in network.routes where route.machine == name {
@@ -113,7 +113,7 @@ extension LocalCloud {
                         }
                         try records.write(network)
                     }
-                    try await NetworkWorks.removeNamespace(names.machine(name))
+                    try await LocalNetwork.removeNamespace(names.machine(name))
                     try await Tool.remove(gone)
                     try disk.rename(records.machine(cluster.uid, name), gone)
                     try disk.syncFolder(records.machines(cluster.uid))
@@ -166,8 +166,8 @@ extension LocalCloud {
         return machine
     }
 
-    private func works(_ cluster: ClusterIdentity, doing: String) async throws -> NetworkWorks {
-        let works = try NetworkWorks(try existingNetwork(cluster, doing: doing))
+    private func works(_ cluster: ClusterIdentity, doing: String) async throws -> LocalNetwork {
+        let works = try LocalNetwork(try existingNetwork(cluster, doing: doing))
         guard try await works.isUp() else {
             throw SlipwayError(
                 .failed, doing: doing, cause: "the cluster's network is down", hint: "run slipway update cluster \(cluster.name)")

@@ -17,7 +17,7 @@ extension LocalCloud {
                         try records.write(network)
                     }
                     try noteNamespaceFolder()
-                    try await NetworkWorks(network).bringUp()
+                    try await LocalNetwork(network).bringUp()
                     return network
                 }
                 try await bringOut(network, names: names)
@@ -72,7 +72,7 @@ extension LocalCloud {
                     network.routes[podCIDR.description] = route
                     try records.write(network)
                 }
-                let works = try NetworkWorks(network)
+                let works = try LocalNetwork(network)
                 guard try await works.isUp() else {
                     throw SlipwayError(
                         .failed, doing: doing, cause: "the cluster's network is down",
@@ -90,7 +90,7 @@ extension LocalCloud {
             try await withClusterLock(cluster) {
                 guard var network = try records.network(cluster.uid) else { return }
                 if network.routes.removeValue(forKey: podCIDR.description) != nil { try records.write(network) }
-                try await NetworkWorks(network).removeRoute(podCIDR)
+                try await LocalNetwork(network).removeRoute(podCIDR)
             }
         }
     }
@@ -100,7 +100,7 @@ extension LocalCloud {
     /// Starts or stops the uplink to match the network's record.
     private func bringOut(_ network: NetworkFile, names: LocalNames) async throws {
         let uplink = Uplink(names: names, outside: outside)
-        guard try await NetworkWorks.link(Uplink.link, in: names.namespace) == nil || network.egress != true else { return }
+        guard try await LocalNetwork.link(Uplink.link, in: names.namespace) == nil || network.egress != true else { return }
         try await uplink.stop()
         if network.egress == true { try await uplink.start(log: "\(records.cluster(network.identity.uid))/uplink.log") }
     }
@@ -163,7 +163,7 @@ extension LocalCloud {
 
     /// Connects the running machines and sets the recorded routes. The caller must hold the cluster's lock.
     private func reconnect(_ network: NetworkFile) async throws {
-        let works = try NetworkWorks(network)
+        let works = try LocalNetwork(network)
         let cgroups = try Cgroups.current()
         for machine in try records.allMachines(network.identity.uid) where !machine.isTerminated {
             guard let leader = try cgroups.leader(works.names.machine(machine.name)) else { continue }
@@ -191,10 +191,10 @@ extension LocalCloud {
         for name in try cgroups.names(prefix: names.machinePrefix) {
             try await MachineProcesses(cgroups: cgroups, cgroup: name).kill()
         }
-        for name in try disk.list(NetworkWorks.namespaces) where name.hasPrefix(names.machinePrefix) {
-            try await NetworkWorks.removeNamespace(name)
+        for name in try disk.list(LocalNetwork.namespaces) where name.hasPrefix(names.machinePrefix) {
+            try await LocalNetwork.removeNamespace(name)
         }
-        try await NetworkWorks.takeDown(names)
+        try await LocalNetwork.takeDown(names)
     }
 
     /// Removes the root folder once no clusters are left.
@@ -209,16 +209,16 @@ extension LocalCloud {
     private static let namespaceFolderNote = "/run/slipway-made-netns"
 
     private func noteNamespaceFolder() throws {
-        if try !MountTable.current().isMountPoint(NetworkWorks.namespaces) {
+        if try !MountTable.current().isMountPoint(LocalNetwork.namespaces) {
             try disk.create(Self.namespaceFolderNote, [])
         }
     }
 
     /// Removes the folder if this provider created it and it is empty.
     private func removeNamespaceFolder() {
-        guard disk.exists(Self.namespaceFolderNote), let names = try? disk.list(NetworkWorks.namespaces), names.isEmpty else { return }
-        umount2(NetworkWorks.namespaces, 0)
-        rmdir(NetworkWorks.namespaces)
+        guard disk.exists(Self.namespaceFolderNote), let names = try? disk.list(LocalNetwork.namespaces), names.isEmpty else { return }
+        umount2(LocalNetwork.namespaces, 0)
+        rmdir(LocalNetwork.namespaces)
         unlink(Self.namespaceFolderNote)
     }
 }

@@ -9,7 +9,7 @@ extension LocalCloud {
             let machines = try records.allMachines(cluster.uid).map { machine in
                 machine.record(Self.status(names.machine(machine.name), in: cgroups))
             }
-            let works = try NetworkWorks(network)
+            let works = try LocalNetwork(network)
             let isUp = try await works.isUp()
             return CloudObservation(
                 network: CloudObservation.Network(
@@ -40,7 +40,7 @@ extension LocalCloud {
     }
 
     /// Returns the router's actual routes. A route to an address that no machine has doesn't belong to the cluster.
-    private func currentRoutes(_ works: NetworkWorks, _ machines: [MachineRecord]) async throws -> [String: String] {
+    private func currentRoutes(_ works: LocalNetwork, _ machines: [MachineRecord]) async throws -> [String: String] {
         try await works.routes().reduce(into: [:]) { routes, route in
             if let machine = machines.first(where: { $0.address == route.value }) { routes[route.key.description] = machine.name }
         }

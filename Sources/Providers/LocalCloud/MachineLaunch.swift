@@ -42,7 +42,7 @@ struct MachineLaunch: Sendable {
 
     /// Starts the machine in the cgroup and returns once its first process is starting.
     func start(in cgroups: Cgroups, cgroup: String) async throws {
-        let machine = [folder, imageRoot, "\(NetworkWorks.namespaces)/\(namespace)", volumes] + arguments
+        let machine = [folder, imageRoot, "\(LocalNetwork.namespaces)/\(namespace)", volumes] + arguments
         let outcome: Tool.Outcome
         if Self.hostRunsSystemd {
             outcome = try await Tool.attempt("systemd-run", unitArguments(cgroup) + machine)

@@ -34,7 +34,7 @@ struct Uplink: Sendable {
     var outside: String?
 
     private var cgroup: String { names.uplinkCgroup }
-    private var namespace: String { "\(NetworkWorks.namespaces)/\(names.namespace)" }
+    private var namespace: String { "\(LocalNetwork.namespaces)/\(names.namespace)" }
 
     /// The systemd-run arguments for systemd hosts. `stop` kills the program, so SIGKILL counts as success.
     var unitArguments: [String] {
@@ -68,7 +68,7 @@ struct Uplink: Sendable {
             try await Tool.output("sh", ["-c", entrances + detach, "uplink", log] + command, doing: doing)
         }
         let isUp = try await RunContext.live.poll(every: .milliseconds(50), for: .seconds(10)) {
-            try await NetworkWorks.link(Self.link, in: names.namespace)?.isUp == true ? true : nil
+            try await LocalNetwork.link(Self.link, in: names.namespace)?.isUp == true ? true : nil
         }
         guard isUp != nil else {
             let said = ((try? disk.text(log)) ?? nil)?.split(separator: "\n").suffix(5).map(String.init) ?? []

@@ -4,7 +4,7 @@ import HostFiles
 
 /// Manages the cluster's network on the host: a namespace with a bridge that is also the router, one link to the host, and for each machine
 /// a namespace linked to the bridge. Every function is idempotent. The caller must hold the cluster's lock.
-struct NetworkWorks: Sendable {
+struct LocalNetwork: Sendable {
     static let namespaces = "/run/netns"
 
     let names: LocalNames
