@@ -288,7 +288,7 @@ import Testing
 
     @Test func customLabelsAndTaintsCarryOverWithoutBecomingManaged() throws {
         let own = Taint(key: "dedicated", value: "web", effect: .noSchedule)
-        let kept = NodeMarks(
+        let kept = CustomNodeMetadata(
             labels: ["disk": "ssd", "tier": "old"],
             taints: [Taint(key: "dedicated", value: "db", effect: .noSchedule), Taint(key: "gpu", effect: .noExecute)])
         let design = DesiredNode(podCIDR: Fixtures.podCIDR, labels: ["tier": "new"], taints: [own], kept: kept)

@@ -79,7 +79,7 @@ extension NodeObservation {
     /// - Parameter wanted: The desired node, or nil if its machine isn't in the state.
     fileprivate func considered(wanted: DesiredNode?) -> NodeObservation {
         let noted = [DesiredNode.labelsAnnotation, DesiredNode.taintsAnnotation]
-        let byHand = wanted.map { marksByHand(besides: $0) } ?? NodeMarks()
+        let byHand = wanted.map { marksByHand(besides: $0) } ?? CustomNodeMetadata()
         let keys = Set((wanted?.labels.keys).map(Array.init) ?? []).union(words(DesiredNode.labelsAnnotation)).union(byHand.labels.keys)
         let ownTaints = Set(
             ((wanted?.taints ?? []) + [DesiredNode.startupTaint, DesiredNode.leavingTaint]).map(\.description)

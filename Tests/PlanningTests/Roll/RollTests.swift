@@ -44,7 +44,7 @@ import Testing
         }
         let plan = try Planner.roll(world.input, .differing)
         let kept = plan.steps.compactMap { step in if case .cluster(.admitNode(let design)) = step.action { design.kept } else { nil } }
-        #expect(kept == [NodeMarks(labels: ["disk": "ssd"])])
+        #expect(kept == [CustomNodeMetadata(labels: ["disk": "ssd"])])
         #expect(plan.notes?.contains("kept from demo-nodes-a-1: label disk=ssd") == true, "\(plan.notes ?? [])")
         #expect(plan.notes?.contains { $0.hasPrefix("dropped with demo-nodes-a-1: taint \(taint)") } == true, "\(plan.notes ?? [])")
     }

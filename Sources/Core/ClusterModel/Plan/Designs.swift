@@ -58,9 +58,9 @@ public struct DesiredNode: Codable, Sendable, Equatable {
     /// The taints, excluding the startup taint.
     public var taints: [Taint]
     /// Labels and taints that users set on the replaced node. Slipway copies them but doesn't manage them, so users can remove them.
-    public var kept: NodeMarks?
+    public var kept: CustomNodeMetadata?
 
-    public init(podCIDR: IPv4CIDR, labels: [String: String], taints: [Taint], kept: NodeMarks? = nil) {
+    public init(podCIDR: IPv4CIDR, labels: [String: String], taints: [Taint], kept: CustomNodeMetadata? = nil) {
         self.podCIDR = podCIDR
         self.labels = labels
         self.taints = taints

@@ -87,9 +87,9 @@ struct RollForecast {
         var nodes: [String: [String]] = [:]
         for old in places.compactMap(\.replaces) {
             guard let marks = input.marksByHand(on: old) else { continue }
-            if !marks.labels.isEmpty { nodes["kept from NODES: \(NodeMarks(labels: marks.labels))", default: []].append(old) }
+            if !marks.labels.isEmpty { nodes["kept from NODES: \(CustomNodeMetadata(labels: marks.labels))", default: []].append(old) }
             if !marks.taints.isEmpty {
-                nodes["dropped with NODES: \(NodeMarks(taints: marks.taints)); set pool-wide taints in spec.pools", default: []].append(old)
+                nodes["dropped with NODES: \(CustomNodeMetadata(taints: marks.taints)); set pool-wide taints in spec.pools", default: []].append(old)
             }
         }
         for (text, names) in nodes.sorted(by: { $0.key < $1.key }) {

@@ -1,5 +1,5 @@
 /// Labels and taints that users set on a node. They are copied to its replacement.
-public struct NodeMarks: Codable, Sendable, Equatable {
+public struct CustomNodeMetadata: Codable, Sendable, Equatable {
     public var labels: [String: String]
     public var taints: [Taint]
 
@@ -11,7 +11,7 @@ public struct NodeMarks: Codable, Sendable, Equatable {
     public var isEmpty: Bool { labels.isEmpty && taints.isEmpty }
 }
 
-extension NodeMarks: CustomStringConvertible {
+extension CustomNodeMetadata: CustomStringConvertible {
     /// `label disk=ssd, taint dedicated=db:NoSchedule`
     public var description: String {
         (labels.sorted { $0.key < $1.key }.map { "label \($0.key)=\($0.value)" } + taints.map { "taint \($0)" }).joined(separator: ", ")
@@ -24,12 +24,12 @@ extension NodeObservation {
 
     /// Returns the labels and taints that neither Slipway nor Kubernetes set.
     /// - Parameter design: the desired node, which identifies Slipway's labels and taints if the annotations don't.
-    public func marksByHand(besides design: DesiredNode) -> NodeMarks {
+    public func marksByHand(besides design: DesiredNode) -> CustomNodeMetadata {
         func noted(_ annotation: String) -> Set<String> { Set((annotations[annotation] ?? "").split(separator: ",").map(String.init)) }
         let ownLabels = noted(DesiredNode.labelsAnnotation).union(design.labels.keys)
         let ownTaints = noted(DesiredNode.taintsAnnotation)
             .union((design.taints + [DesiredNode.startupTaint, DesiredNode.leavingTaint]).map(\.description))
-        return NodeMarks(
+        return CustomNodeMetadata(
             labels: labels.filter {
                 !ownLabels.contains($0.key) && !Self.isOfKubernetes(label: $0.key)
                     && !($0.key == DesiredNode.unbalancedLabel && (isUnbalanced || $0.value == DesiredNode.noticeValue))
