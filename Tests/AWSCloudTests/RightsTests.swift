@@ -179,7 +179,7 @@ struct RightsTests {
     @Test func `Delete does not wait for a role that no longer exists`() async throws {
         let account = try await Account()
         let name = AWSNames(cluster: Sample.identity).profile(.worker)
-        let tags = AWSTags.iam([AWSTags.ownPolicies: TagNote(["arn:aws:iam::123456789012:policy/a"]).iamText])
+        let tags = AWSTags.iam([AWSTags.ownPolicies: TrackedList(["arn:aws:iam::123456789012:policy/a"]).iamText])
         _ = try await account.owner().send(IAM.CreateInstanceProfileRequest(instanceProfileName: name, tags: tags))
         let asked = Shared<Int>(0)
         let counting: @Sendable () async throws -> AWSHTTPResponse? = {

@@ -5,17 +5,17 @@ import Testing
 
 /// Tests the order in which add-ons and their objects are installed and removed.
 @Suite struct AddonOrderTests {
-    private func reference(_ apiVersion: String, _ kind: String, _ name: String) -> AddonNote.Reference {
-        AddonNote.Reference(["apiVersion": .string(apiVersion), "kind": .string(kind), "metadata": ["name": .string(name)]])
+    private func reference(_ apiVersion: String, _ kind: String, _ name: String) -> AddonRecord.Reference {
+        AddonRecord.Reference(["apiVersion": .string(apiVersion), "kind": .string(kind), "metadata": ["name": .string(name)]])
     }
 
     @Test func addonsDependOnControllersThatCleanUpAfterThem() {
         let notes = [
-            AddonNote(name: "buckets", digest: "", objects: [reference("example.com/v1", "Bucket", "files")]),
-            AddonNote(
+            AddonRecord(name: "buckets", digest: "", objects: [reference("example.com/v1", "Bucket", "files")]),
+            AddonRecord(
                 name: "operator", digest: "",
                 objects: [reference("apiextensions.k8s.io/v1", "CustomResourceDefinition", "buckets.example.com")]),
-            AddonNote(name: "load-balancer", digest: "", objects: [reference("apps/v1", "Deployment", "controller")]),
+            AddonRecord(name: "load-balancer", digest: "", objects: [reference("apps/v1", "Deployment", "controller")]),
         ]
         #expect(
             AddonOrder.needs(of: notes) == ["buckets": ["operator", "load-balancer"], "operator": ["load-balancer"], "load-balancer": []])

@@ -164,11 +164,11 @@ struct AddonCase: CustomStringConvertible, Sendable {
 
     @Test func addonRecordRoundTrips() throws {
         let cluster = ClusterIdentity(name: "demo", uid: "0011aabb")
-        let objects = try Addon.dns.objects(try input("1.36.3")).map(AddonNote.Reference.init)
-        let note = AddonNote(name: "dns", digest: "abc", objects: objects)
-        #expect(AddonNote(note.object(cluster: cluster), cluster: cluster) == note)
-        #expect(objects.contains { $0.namespace.isEmpty } && objects.allSatisfy { AddonNote.Reference($0.object) == $0 })
-        #expect(AddonNote(note.object(cluster: cluster), cluster: ClusterIdentity(name: "demo", uid: "other")) == nil)
-        #expect(AddonNote(["data": [:]], cluster: cluster) == nil)
+        let objects = try Addon.dns.objects(try input("1.36.3")).map(AddonRecord.Reference.init)
+        let note = AddonRecord(name: "dns", digest: "abc", objects: objects)
+        #expect(AddonRecord(note.object(cluster: cluster), cluster: cluster) == note)
+        #expect(objects.contains { $0.namespace.isEmpty } && objects.allSatisfy { AddonRecord.Reference($0.object) == $0 })
+        #expect(AddonRecord(note.object(cluster: cluster), cluster: ClusterIdentity(name: "demo", uid: "other")) == nil)
+        #expect(AddonRecord(["data": [:]], cluster: cluster) == nil)
     }
 }

@@ -18,12 +18,12 @@ import Testing
     }
 
     private func problem(_ text: String) -> Manifests.Problem? {
-        var owners: [AddonNote.Reference: String] = [:]
+        var owners: [AddonRecord.Reference: String] = [:]
         return Manifests.problems(text, of: "shop", owners: &owners).first
     }
 
     @Test func objectDefinedTwiceIsRejected() {
-        var owners: [AddonNote.Reference: String] = [:]
+        var owners: [AddonRecord.Reference: String] = [:]
         func messages(_ text: String, of name: String) -> [String] {
             Manifests.problems(text, of: name, owners: &owners).map(\.message)
         }
@@ -174,7 +174,7 @@ import Testing
     @Test func listItemProblemReportsItsOwnLine() {
         let list =
             "apiVersion: v1\nkind: List\nitems:\n- {apiVersion: v1, kind: Secret, metadata: {name: a}}\n- {apiVersion: v1, kind: Secret}\n"
-        var owners: [AddonNote.Reference: String] = [:]
+        var owners: [AddonRecord.Reference: String] = [:]
         #expect(Manifests.problems(list, of: "shop", owners: &owners).map(\.line) == [5])
     }
 }

@@ -34,7 +34,7 @@ import Testing
     @Test func crictlIsOptional() throws {
         let input = try input { $0.crictl = nil }
         #expect(try NodeContent.render(input).file(at: "/usr/local/bin/crictl") == nil)
-        #expect(!NodeBinaries(for: .worker, input.version, companions: input.companions, ecr: false).note.contains("crictl"))
+        #expect(!NodeBinaries(for: .worker, input.version, companions: input.companions, ecr: false).versionFileText.contains("crictl"))
     }
 
     /// The binaries are stubs that log their arguments. The `failing` one prints a usage text and rejects a flag.

@@ -99,8 +99,8 @@ import Testing
         }
         #expect(!store.changes.contains("delete ClusterRole reader"))
         let note = try #require(
-            store["ConfigMap kube-system/slipway-addon-shop"].flatMap { AddonNote($0, cluster: Fixtures.state.identity) })
-        #expect(try await AddonNote.lostObjects(of: [note], in: store.access).isEmpty, "the object was not deleted")
+            store["ConfigMap kube-system/slipway-addon-shop"].flatMap { AddonRecord($0, cluster: Fixtures.state.identity) })
+        #expect(try await AddonRecord.lostObjects(of: [note], in: store.access).isEmpty, "the object was not deleted")
     }
 
     /// Otherwise the permissions that it grants would never be revoked.

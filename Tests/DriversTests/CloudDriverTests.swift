@@ -54,7 +54,7 @@ import Testing
             ])
         #expect(request.wantedFiles.keys.sorted() == ["/opt/slipway/bin/kube-proxy", "/opt/slipway/bin/kubelet"])
         #expect(request.wantedFiles["/opt/slipway/bin/kubelet"]?.sha256 == FakeAssets.digest("1.20.2/kubelet"))
-        #expect(request.wantedNotes == ["/opt/slipway/bin/.version": "1.20.2\n"])
+        #expect(request.markerFiles == ["/opt/slipway/bin/.version": "1.20.2\n"])
         #expect(request.authorizedKeys == [secrets.sshKey.authorizedKey(comment: "slipway-demo")])
         let entry = try #require(harness.state.machines[design.name])
         #expect(entry.providerID == "local:///demo-nodes-a-3" && entry.address == Fixtures.address("100.96.8.77"))

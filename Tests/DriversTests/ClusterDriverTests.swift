@@ -381,10 +381,10 @@ import Testing
 
     @Test func onlyDifferencesArePatched() {
         var node = NodeObservation(name: "n", labels: ["a": "1", "b": "other", "theirs": "x"], resourceVersion: "5")
-        let noted: JSONValue = ["slipway.dev/labels": "a,b", "slipway.dev/taints": "k=v:NoExecute"]
+        let recorded: JSONValue = ["slipway.dev/labels": "a,b", "slipway.dev/taints": "k=v:NoExecute"]
         #expect(
             NodePatch.design(design, on: node) == [
-                "metadata": ["labels": ["b": "2"], "annotations": noted, "resourceVersion": "5"],
+                "metadata": ["labels": ["b": "2"], "annotations": recorded, "resourceVersion": "5"],
                 "spec": [
                     "podCIDR": "10.244.3.0/24", "podCIDRs": ["10.244.3.0/24"],
                     "taints": [["key": "k", "effect": "NoExecute", "value": "v"]],

@@ -20,7 +20,7 @@ import Testing
         }
         let secrets = try await Sample.secretsCache().secrets()
         let outcome = try? await IssuerSteps(cloud: cloud, context: harness.context).publish(secrets)
-        let note = await harness.context.state().issuerNote
+        let note = await harness.context.state().issuerRecord
         let count: Int = mayCheck ? 1 : 0
         #expect((outcome != nil) == mayCheck)
         #expect(note.providers.count == count && note.stores.count == count)

@@ -122,7 +122,7 @@ import Testing
     @Test(arguments: [2, 3]) func resumedDrainWaitsForPodsEvictedEarlier(ready: Int) async throws {
         let pods = Pods([Self.pod("web-1")])
         let options = DrainOptions(timeout: Seconds(60), awaitsPods: true)
-        let noted = Mutex<NodeObservation?>(nil)
+        let recorded = Mutex<NodeObservation?>(nil)
         func run(ready: Int) async throws {
             try await drain(pods, options) { stubs in
                 stubs.get = { _ in
@@ -132,13 +132,13 @@ import Testing
                 stubs.events = { _, _ in [] }
                 stubs.evict = { [node] pod in
                     pods.remove(pod)
-                    noted.withLock { $0 = node.value }
+                    recorded.withLock { $0 = node.value }
                     return .accepted
                 }
             }
         }
         try await run(ready: 3)
-        let killed = try #require(noted.withLock { $0 }, "nothing was evicted")
+        let killed = try #require(recorded.withLock { $0 }, "nothing was evicted")
         node.change { $0 = killed }
         #expect(pods.all.isEmpty)
         guard ready < 3 else { return try await run(ready: ready) }

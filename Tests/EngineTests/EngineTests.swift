@@ -7,7 +7,7 @@ import Testing
 @testable import Engine
 
 /// A journal that keeps the engine's entries in memory.
-private actor NotedJournal: RunJournal {
+private actor RecordingJournal: RunJournal {
     private(set) var lines: [String] = []
 
     func state() async -> ClusterState { Fixtures.state }
@@ -30,7 +30,7 @@ private struct ScriptedDriver: Driver {
     }
 
     private func engine(
-        journal: NotedJournal, clock: TestClock = TestClock(), interrupt: Interrupt = Interrupt(), events: Events = Events(),
+        journal: RecordingJournal, clock: TestClock = TestClock(), interrupt: Interrupt = Interrupt(), events: Events = Events(),
         _ act: @escaping @Sendable (Step, StepContext) async throws -> StepOutcome
     ) -> Engine {
         Engine(
@@ -43,7 +43,7 @@ private struct ScriptedDriver: Driver {
     }
 
     @Test func stepIsJournaledBeforeAndAfterItRuns() async throws {
-        let journal = NotedJournal()
+        let journal = RecordingJournal()
         let report = try await engine(journal: journal) { _, context in
             try await context.record(.deleting)
             return .changed
@@ -55,7 +55,7 @@ private struct ScriptedDriver: Driver {
 
     /// Steps are confirmed one at a time until the first is declined. Running steps finish, and the rest is left for the next run.
     @Test func declinedStepStopsTheRun() async throws {
-        let journal = NotedJournal()
+        let journal = RecordingJournal()
         let asked = Mutex<[String]>([])
         let engine = Engine(
             drivers: [.machine: ScriptedDriver { _, _ in .changed }], journal: journal, run: TestClock().context,
@@ -77,7 +77,7 @@ private struct ScriptedDriver: Driver {
         let clock = TestClock()
         let start = clock.now
         let failure = await #expect(throws: RunFailure.self) {
-            try await engine(journal: NotedJournal(), clock: clock, events: events) { [transient] step, _ in
+            try await engine(journal: RecordingJournal(), clock: clock, events: events) { [transient] step, _ in
                 let attempt = attempts.withLock { counts in
                     counts[step.address.name, default: 0] += 1
                     return counts[step.address.name, default: 0]
@@ -100,7 +100,7 @@ private struct ScriptedDriver: Driver {
     @Test func retriesStopAtTheAttemptLimit() async throws {
         let attempts = Mutex(0)
         await #expect(throws: RunFailure.self) {
-            try await engine(journal: NotedJournal()) { [transient] _, _ in
+            try await engine(journal: RecordingJournal()) { [transient] _, _ in
                 attempts.withLock { $0 += 1 }
                 throw transient("never there")
             }.run(Plans.plan([Plans.step("a")]))
@@ -110,7 +110,7 @@ private struct ScriptedDriver: Driver {
 
     @Test func interruptFinishesRunningStepsAndStartsNoNewOnes() async throws {
         let interrupt = Interrupt()
-        let journal = NotedJournal()
+        let journal = RecordingJournal()
         let error = await #expect(throws: SlipwayError.self) {
             try await engine(journal: journal, interrupt: interrupt) { _, _ in
                 interrupt.request()
@@ -125,7 +125,7 @@ private struct ScriptedDriver: Driver {
     @Test(.timeLimit(.minutes(20)), arguments: [true, false])
     func interruptedWaitIsSkippedRatherThanFailed(_ polls: Bool) async throws {
         let interrupt = Interrupt()
-        let journal = NotedJournal()
+        let journal = RecordingJournal()
         let events = Events()
         let error = await #expect(throws: SlipwayError.self) {
             try await engine(journal: journal, interrupt: interrupt, events: events) { [transient] _, context in
@@ -149,7 +149,7 @@ private struct ScriptedDriver: Driver {
     /// An attempt that changes something runs to completion, and no further attempt follows.
     @Test func interruptLetsMutatingPollAttemptFinish() async throws {
         let interrupt = Interrupt()
-        let journal = NotedJournal()
+        let journal = RecordingJournal()
         let tries = Mutex(0)
         await #expect(throws: SlipwayError.self) {
             try await engine(journal: journal, interrupt: interrupt) { step, context in
@@ -169,7 +169,7 @@ private struct ScriptedDriver: Driver {
 
     @Test func runsIndependentStepsAtTheSameTime() async throws {
         let started = Mutex(0)
-        try await _ = engine(journal: NotedJournal()) { _, _ in
+        try await _ = engine(journal: RecordingJournal()) { _, _ in
             started.withLock { $0 += 1 }
             // Count polls rather than seconds: on a busy host they take longer, and so may the other step.
             for _ in 0..<3000 {

@@ -40,7 +40,7 @@ private final class Sudoers: HostAccess {
 extension HostLogins {
     /// Does both in one actor turn, because a recorded failure expires and a test may wait minutes for its next turn.
     fileprivate func logIn(to host: HostSpec, rightAfter silence: SlipwayError, hasResponded: Bool) async throws {
-        noteSilence(of: host, claimedKey: nil, hasResponded: hasResponded, silence)
+        recordFailure(of: host, claimedKey: nil, hasResponded: hasResponded, silence)
         _ = try await root(on: host, claimedKey: nil, timeout: .seconds(1))
     }
 }

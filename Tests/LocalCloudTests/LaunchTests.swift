@@ -51,16 +51,16 @@ import Testing
             try ProgramFile.finish("\(folder)/systemd-nspawn")
             let boot = try #require(script.range(of: "\n# boot ARGUMENT"))
             let part = "set -eu\ncgroup=\n" + script[boot.lowerBound...]
-            @Sendable func noted() throws -> [String] { (try disk.text(acts) ?? "").split(separator: "\n").map(String.init) }
+            @Sendable func recorded() throws -> [String] { (try disk.text(acts) ?? "").split(separator: "\n").map(String.init) }
             let result = try await run(
                 .name("sh"), arguments: ["-c", part, "launch", "--boot"],
                 environment: .custom(["PATH": "\(folder):/usr/bin:/bin"]), input: .none, output: .discarded, error: .discarded
             ) { execution in
                 guard let act else { return }
-                _ = try await RunContext.live.poll(every: .milliseconds(5), for: .seconds(300)) { try noted().contains(act) ? true : nil }
+                _ = try await RunContext.live.poll(every: .milliseconds(5), for: .seconds(300)) { try recorded().contains(act) ? true : nil }
                 kill(execution.processIdentifier.value, SIGTERM)
             }
-            return LaunchResult(acts: try noted(), end: result.terminationStatus)
+            return LaunchResult(acts: try recorded(), end: result.terminationStatus)
         }
     }
 

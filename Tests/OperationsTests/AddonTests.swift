@@ -45,9 +45,9 @@ import Testing
         Dictionary(try await Inspect(harness.context).addons("demo").map { ($0.name, $0.status) }, uniquingKeysWith: { first, _ in first })
     }
 
-    private func note(_ harness: Harness) async throws -> AddonNote? {
+    private func addonRecord(_ harness: Harness) async throws -> AddonRecord? {
         let identity = try await harness.state().identity
-        return try await objects(harness)["ConfigMap/kube-system/slipway-addon-dns"].flatMap { AddonNote($0, cluster: identity) }
+        return try await objects(harness)["ConfigMap/kube-system/slipway-addon-dns"].flatMap { AddonRecord($0, cluster: identity) }
     }
 
     @Test func createInstallsAddons() async throws {
@@ -72,7 +72,7 @@ import Testing
             try await harness.update(Self.named)
             #expect(try await status(harness)["dns"] == "installed")
             #expect(try await harness.validate() == [:])
-            #expect(try await note(harness)?.objects.contains { $0.kind == "Service" && $0.name == "kube-dns" } == true)
+            #expect(try await addonRecord(harness)?.objects.contains { $0.kind == "Service" && $0.name == "kube-dns" } == true)
             #expect(harness.world.with { $0.machines[Harness.worker]?.images?.isEmpty } == false, "the image is loaded on the existing machine")
             var without = Self.named
             without.spec.addons = []
@@ -336,9 +336,9 @@ import Testing
                 "apiVersion": "v1", "kind": "ConfigMap",
                 "metadata": ["name": "coredns-old", "namespace": "kube-system", "labels": [Addon.label: "dns"]],
             ]
-            var earlier = try #require(try await note(harness))
+            var earlier = try #require(try await addonRecord(harness))
             earlier.digest = "earlier"
-            earlier.objects.append(AddonNote.Reference(old))
+            earlier.objects.append(AddonRecord.Reference(old))
             harness.world.network(identity.uid) { network in
                 network.objects["ConfigMap/kube-system/coredns-old"] = old
                 network.objects["ConfigMap/kube-system/slipway-addon-dns"] = earlier.object(cluster: identity)

@@ -39,7 +39,7 @@ import Testing
         }
     }
 
-    private func note(_ harness: Harness, of machine: String = Harness.controlPlaneNode) -> String {
+    private func versionFile(_ harness: Harness, of machine: String = Harness.controlPlaneNode) -> String {
         harness.world.with { $0.machines[machine]?.files["/opt/slipway/bin/.version"]?.text ?? "" }
     }
 
@@ -58,7 +58,7 @@ import Testing
         try await withCluster { harness in
             let plan = try await harness.update(pinning(etcd: "3.6.99")).plan
             #expect(plan.steps.first { $0.action.name == .installBinaries }?.reason.new == "etcd 3.6.99")
-            #expect(note(harness).contains("etcd 3.6.99\n"))
+            #expect(versionFile(harness).contains("etcd 3.6.99\n"))
             try await expectSettled(harness)
         }
     }
@@ -76,7 +76,7 @@ import Testing
         try await withCluster { harness in
             try await harness.world.stopMachine(try await harness.state().identity, name: Harness.controlPlaneNode)
             await #expect(throws: RunFailure.self) { try await harness.update(pinning(etcd: "3.5.35")) }
-            #expect(note(harness).contains("etcd 3.6."))
+            #expect(versionFile(harness).contains("etcd 3.6."))
         }
     }
 
@@ -96,7 +96,7 @@ import Testing
             harness.world.with { $0.mirrorVersions = listed }
             let spec = Self.cluster { $0.assets.source = "/mirror" }
             try await harness.update(spec)
-            #expect(note(harness).contains("containerd 2.1.9\n") && !note(harness).contains("crictl"))
+            #expect(versionFile(harness).contains("containerd 2.1.9\n") && !versionFile(harness).contains("crictl"))
             #expect(harness.world.with { $0.machines[Harness.worker]?.images }?.contains("registry.k8s.io/coredns/coredns:v1.8.4") == true)
             try await expectSettled(harness)
 

@@ -78,7 +78,7 @@ import Testing
             context.recovery = RecoveryRequest()
             _ = try await UpdateCluster(context)("demo", yes: true) { _ in }
             #expect(Self.issuers(in: harness.world) == before)
-            let providers: [String] = try await harness.state().issuerNote.providers
+            let providers: [String] = try await harness.state().issuerRecord.providers
             let uid = try await harness.uid
             #expect(providers == ["https://one.example.com/\(uid)", "https://two.example.com/\(uid)"])
         }

@@ -72,7 +72,7 @@ import Testing
     @Test(arguments: [Plan.Intent.restore, .update]) func restoreDeletesStaleNodesFromTheBackup(intent: Plan.Intent) throws {
         var world = try converged()
         let gone = "demo-nodes-a-9"
-        world.state.apply(.restoring(RestoreNote(id: "id", backup: "copy")))
+        world.state.apply(.restoring(RestoreRecord(id: "id", backup: "copy")))
         world.observation.cluster.nodes.append(NodeObservation(name: gone, annotations: [DesiredNode.labelsAnnotation: "pool"]))
         var blind = world
         blind.observation.cluster = ClusterObservation(api: APIHealth(status: .unreachable))

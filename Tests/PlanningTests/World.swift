@@ -45,8 +45,8 @@ struct World {
         let name = step.address.name
         switch step.action {
         case .cloud(.publishIssuer):
-            if let issuer = TokenIssuer(desired.spec, uid: state.uid) { state.apply(.issuers(state.issuerNote.publishing(issuer))) }
-        case .record(.useIssuer(let url)): state.apply(.issuers(state.issuerNote.signing(as: url)))
+            if let issuer = TokenIssuer(desired.spec, uid: state.uid) { state.apply(.issuers(state.issuerRecord.publishing(issuer))) }
+        case .record(.useIssuer(let url)): state.apply(.issuers(state.issuerRecord.signing(as: url)))
         case .cloud(.withdrawIssuers), .machine(.stageBinaries): break
         case .record(.ensureSecrets): hasSecrets = true
         case .cloud(.ensureNetwork(let cidr, _, _)):

@@ -134,7 +134,7 @@ import Testing
     }
 
     private static func restoringRecord(
-        _ note: RestoreNote? = RestoreNote(id: "20261222T110000Z-0a1b", backup: "20261222T100000Z-5", isInPlace: true)
+        _ note: RestoreRecord? = RestoreRecord(id: "20261222T110000Z-0a1b", backup: "20261222T100000Z-5", isInPlace: true)
     )
         -> JournalRecord
     {
@@ -145,7 +145,7 @@ import Testing
 
     @Test func restoreInProgressStaysReadable() throws {
         var state = try Sample.state()
-        state.apply(.restoring(RestoreNote(id: "20261222T110000Z-0a1b", backup: "20261222T100000Z-5")))
+        state.apply(.restoring(RestoreRecord(id: "20261222T110000Z-0a1b", backup: "20261222T100000Z-5")))
         let document = try Self.fixture("v1/state-restoring.json") { try StateDocument(state).bytes() }
         #expect(try StateDocument(document).state == state)
         let journal = try Self.fixture("v1/journal-restoring.jsonl") {
@@ -169,7 +169,7 @@ import Testing
 
     private static let issuersRecord = JournalRecord(
         sequence: 1, lineage: Sample.lineage, serial: 1, time: Date(timeIntervalSince1970: 1_700_000_000),
-        change: .issuers(IssuerNote().signing(as: "https://id.example.com/0011aabb")), mark: nil)
+        change: .issuers(IssuerRecord().signing(as: "https://id.example.com/0011aabb")), mark: nil)
 
     @Test func issuersStayReadable() throws {
         let journal = try Self.fixture("v1/journal-issuers.jsonl") { try Self.issuersRecord.line() }
@@ -448,9 +448,9 @@ import Testing
         let document = JSONSchemaValidator(StateJSONSchema.document)
         var underWay = try Sample.state()
         underWay.apply(.rolling(["nodes": 3]))
-        underWay.apply(.restoring(RestoreNote(id: "a", backup: "b", from: "c")))
+        underWay.apply(.restoring(RestoreRecord(id: "a", backup: "b", from: "c")))
         underWay.apply(.planBegun("a"))
-        underWay.apply(.issuers(IssuerNote()))
+        underWay.apply(.issuers(IssuerRecord()))
         let onHosts = try Self.stateOnHosts()
         for state in [try Self.fullState(), try Self.cloudState(), try Self.stateOnAWS(), try Sample.state(), underWay, onHosts] {
             #expect(document.problems(try StateCoding.decode(JSONValue.self, StateDocument(state).bytes())) == [])
@@ -526,9 +526,9 @@ import Testing
             "1.36.3": MirrorVersions(ReleaseTable.nearestRow(to: SupportedVersions.example).companions)
         ]
         newer.rolling = ["nodes": 1]
-        newer.restoring = RestoreNote(id: "a", backup: "b", from: "c")
+        newer.restoring = RestoreRecord(id: "a", backup: "b", from: "c")
         newer.begunPlan = "a"
-        newer.issuers = IssuerNote()
+        newer.issuers = IssuerRecord()
         newer.desired.spec.images = [ImageSpec(name: "docker.io/library/web:1", sha256: "00")]
         newer.desired.spec.registries = [
             RegistrySpec(

@@ -20,11 +20,11 @@ public struct AddonOwnership: Sendable {
     /// - Returns: The objects that already exist.
     /// - Throws: `.refused` for the first object that the add-on may not change.
     @discardableResult
-    public func check(_ objects: [JSONValue]) async throws -> Set<AddonNote.Reference> {
-        var present: Set<AddonNote.Reference> = []
+    public func check(_ objects: [JSONValue]) async throws -> Set<AddonRecord.Reference> {
+        var present: Set<AddonRecord.Reference> = []
         for object in objects {
             guard let there = try await cluster.get(object) else { continue }
-            let reference = AddonNote.Reference(object)
+            let reference = AddonRecord.Reference(object)
             present.insert(reference)
             let owner = there.addon
             if owner == name || owner == nil && reference.isCreatedByKubernetes(there) { continue }
@@ -50,7 +50,7 @@ public struct AddonOwnership: Sendable {
             case isReleased
         }
 
-        public var reference: AddonNote.Reference
+        public var reference: AddonRecord.Reference
         public var fate: Fate
         /// The live object.
         var object: JSONValue
@@ -58,7 +58,7 @@ public struct AddonOwnership: Sendable {
 
     /// Decides what to do with objects that are no longer part of the add-on. Omits namespaces, volumes and definitions that hold user
     /// data, objects that changed owner, and objects that are still wanted by another add-on or under another API version.
-    public func leftovers(of references: [AddonNote.Reference]) async throws -> [Leftover] {
+    public func leftovers(of references: [AddonRecord.Reference]) async throws -> [Leftover] {
         guard !references.isEmpty else { return [] }
         let wanted = try wanted { _ in true }
         return try await references.concurrentMap { reference -> Leftover? in
@@ -76,10 +76,10 @@ public struct AddonOwnership: Sendable {
         }.compactMap(\.self)
     }
 
-    private func wanted(by isMeant: (String) -> Bool) throws -> [AddonNote.Reference] {
+    private func wanted(by isMeant: (String) -> Bool) throws -> [AddonRecord.Reference] {
         let input = try AddonInput(state.desired, of: state, for: state.heldVersion)
         return try state.desired.spec.wantedAddons.filter { isMeant($0.name) }.flatMap {
-            try $0.objects(input).map(AddonNote.Reference.init)
+            try $0.objects(input).map(AddonRecord.Reference.init)
         }
     }
 }
@@ -92,7 +92,7 @@ extension JSONValue {
     fileprivate var takesClaimsAlong: Bool { self["spec"]?["persistentVolumeClaimRetentionPolicy"]?["whenDeleted"] == "Delete" }
 }
 
-extension AddonNote.Reference {
+extension AddonRecord.Reference {
     /// Returns whether `other` could be the same object. The API version may differ, and so may the namespace of a cluster-scoped kind,
     /// which the API ignores.
     /// - Parameter there: The live object with this name.

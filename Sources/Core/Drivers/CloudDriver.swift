@@ -135,7 +135,7 @@ public struct CloudDriver: Driver {
                 toolsCheck: design.role.isOfNodes
                     ? RequiredTools.check(
                         for: design.role, version: design.version ?? spec.kubernetesVersion, sharesAPIAddress: cloud.sharesAPIAddress)
-                    : nil, wantedFiles: binaries, wantedNotes: notes, cloud: spec.cloud.making(make)))
+                    : nil, wantedFiles: binaries, markerFiles: notes, cloud: spec.cloud.making(make)))
         if design.host != nil, let own = record.tags[Tag.hostKey] {
             try await context.record(.hostKeyPinned(name: design.name, fingerprint: own))
         }
@@ -188,7 +188,7 @@ public struct CloudDriver: Driver {
         var files: [String: AssetFile] = [:]
         let binaries = try NodeBinaries(for: design.role, version, of: spec)
         for binary in binaries.all { files[binary.path] = try await source.binary(binary) }
-        return (files, [NodePaths.binariesVersion: binaries.note])
+        return (files, [NodePaths.binariesVersion: binaries.versionFileText])
     }
 
     private func entry(_ design: DesiredMachine, _ make: MachineTemplate?, cluster: ClusterIdentity, hostKey: String) -> MachineEntry {

@@ -8,7 +8,7 @@ extension ClusterDriver {
     /// restarted kubelet can't release a pod whose ConfigMap or Secret is gone, so the pod would stay forever.
     /// - Parameter named: The deletions that the plan lists.
     func remove(
-        _ references: [AddonNote.Reference], named: [DeletedObject]?, ownership: AddonOwnership, context: StepContext
+        _ references: [AddonRecord.Reference], named: [DeletedObject]?, ownership: AddonOwnership, context: StepContext
     ) async throws {
         let titles = Set((named ?? []).map(\.title))
         // Delete dependents before their dependencies.
@@ -48,7 +48,7 @@ extension ClusterDriver {
     }
 
     private func waitUntilPodsAreGone(
-        of workload: AddonNote.Reference, state: ClusterState, cluster: any ClusterAccess, context: StepContext
+        of workload: AddonRecord.Reference, state: ClusterState, cluster: any ClusterAccess, context: StepContext
     ) async throws {
         let lines = ProgressOnChange(context.progress)
         let start = context.run.now()

@@ -17,7 +17,7 @@ extension ClusterDriver {
                 .refused, doing: "installing the add-on", cause: "this version of Slipway does not support it", hint: "use a newer Slipway")
         }
         let before = try await note(of: name, state: state, cluster: cluster)
-        if let before, before.digest == digest, try await AddonNote.lostObjects(of: [before], in: access).isEmpty { return .unchanged }
+        if let before, before.digest == digest, try await AddonRecord.lostObjects(of: [before], in: access).isEmpty { return .unchanged }
         let isUpgrade = before?.wasInstalled ?? false
         let all = try addon.objects(AddonInput(state.desired, of: state, for: version))
         let objects = all.filter { ChartHook($0)?.isFor(upgrade: isUpgrade) != false }
@@ -25,15 +25,15 @@ extension ClusterDriver {
         let present = try await ownership.check(objects)
         try await bringImages(of: addon, for: version, state: state, context: context)
         if name == Addon.imagesName { try await restartPodsWaitingForImages(state: state, cluster: cluster, context: context) }
-        let wanted = objects.map(AddonNote.Reference.init)
+        let wanted = objects.map(AddonRecord.Reference.init)
         // Keep objects that install hooks created, because upgrades rely on them.
-        let others = all.map(AddonNote.Reference.init).filter { !wanted.contains($0) }
+        let others = all.map(AddonRecord.Reference.init).filter { !wanted.contains($0) }
         let earlier = try await (before?.objects ?? []).filter(others.contains).concurrentMap { reference in
             try await cluster.get(reference.object) == nil ? nil : reference
         }.compactMap(\.self)
         let left = (before?.objects ?? []).filter { !wanted.contains($0) && !others.contains($0) }
         // Record every object up front, so that an interrupted run never loses track of one it applied.
-        let begun = AddonNote(name: name, digest: "", wasInstalled: isUpgrade, objects: wanted + earlier + left)
+        let begun = AddonRecord(name: name, digest: "", wasInstalled: isUpgrade, objects: wanted + earlier + left)
         try await cluster.apply(begun.object(cluster: state.identity))
         try await createNamespaces(for: objects, of: name, state: state, cluster: access, context: context)
         let own = objects.filter { ChartHook($0) == nil }
@@ -53,7 +53,7 @@ extension ClusterDriver {
         if comesAlong ? true : try await hasNetwork(state, access) {
             for object in own { try await waitUntilServing(object, state: state, cluster: access, context: context) }
         }
-        let done = AddonNote(name: name, digest: digest, objects: wanted.filter { !ended.contains($0) } + earlier)
+        let done = AddonRecord(name: name, digest: digest, objects: wanted.filter { !ended.contains($0) } + earlier)
         try await cluster.apply(done.object(cluster: state.identity))
         return .changed
     }
@@ -80,8 +80,8 @@ extension ClusterDriver {
         }
     }
 
-    private func note(of name: String, state: ClusterState, cluster: PatientAccess) async throws -> AddonNote? {
-        try await cluster.get(path: AddonNote.path(of: name)).flatMap { AddonNote($0, cluster: state.identity) }
+    private func note(of name: String, state: ClusterState, cluster: PatientAccess) async throws -> AddonRecord? {
+        try await cluster.get(path: AddonRecord.path(of: name)).flatMap { AddonRecord($0, cluster: state.identity) }
     }
 
     /// Imports the add-on's images on existing machines, which were created without them.
@@ -113,7 +113,7 @@ extension ClusterDriver {
         let loaded = Set((state.desired.spec.images ?? []).map(\.name))
         let input = try AddonInput(state.desired, of: state, for: state.heldVersion)
         for object in try state.desired.spec.wantedAddons.flatMap({ try $0.objects(input) }) {
-            let workload = AddonNote.Reference(object)
+            let workload = AddonRecord.Reference(object)
             let template = object["spec"]?["template"]?["spec"]
             let images = ["initContainers", "containers"].flatMap { template?[$0]?.elements ?? [] }.compactMap { $0["image"]?.text }
             guard Rollout.exists(for: workload.kind, isCustom: workload.isCustom),
@@ -145,12 +145,12 @@ extension ClusterDriver {
 
     /// - Parameter present: The objects that existed before this step.
     private func apply(
-        _ object: JSONValue, replacing present: Set<AddonNote.Reference>, state: ClusterState, cluster access: any ClusterAccess,
+        _ object: JSONValue, replacing present: Set<AddonRecord.Reference>, state: ClusterState, cluster access: any ClusterAccess,
         context: StepContext
     ) async throws {
         let cluster = PatientAccess(access: access, run: context.run)
         if object["kind"] == "Namespace" { try await waitUntilGone(object, state: state, cluster: access, context: context) }
-        let reference = AddonNote.Reference(object)
+        let reference = AddonRecord.Reference(object)
         if reference.isReplaceable, present.contains(reference), try await cluster.forecast(applying: object).isFixed {
             try await cluster.delete(object)
             try await waitUntilGone(object, state: state, cluster: access, context: context)
@@ -163,7 +163,7 @@ extension ClusterDriver {
 
     /// Waits for a pending deletion to finish. A terminating object rejects changes, and a terminating namespace rejects new objects.
     func waitUntilGone(_ object: JSONValue, state: ClusterState, cluster: any ClusterAccess, context: StepContext) async throws {
-        let reference = AddonNote.Reference(object)
+        let reference = AddonRecord.Reference(object)
         let title = reference.title
         let lines = ProgressOnChange(context.progress)
         let isGone = try await context.run.poll(every: .milliseconds(500), for: Self.goingPatience, ridingOut: { lines.say($0.cause) }) {

@@ -19,7 +19,7 @@ extension ClusterDriver {
 
     func uncordon(_ name: String, cluster: any ClusterAccess, context: StepContext) async throws -> StepOutcome {
         try await update(name, cluster: cluster, context: context) { NodePatch.released($0) }
-        await watch.noteReleased(name)
+        await watch.recordReleased(name)
         return .changed
     }
 
@@ -40,7 +40,7 @@ extension ClusterDriver {
             try await update(name, cluster: cluster, context: context) { [runID] in
                 NodePatch.cordoned($0, run: runID, isUnbalanced: hasOthers)
             }
-            await watch.noteCordoned(name)
+            await watch.recordCordoned(name)
         }
         return .changed
     }

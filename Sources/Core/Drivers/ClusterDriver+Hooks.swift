@@ -13,7 +13,7 @@ extension ClusterDriver {
     func run(
         _ moment: ChartHook.Moment, of objects: [JSONValue], upgrade: Bool, digest: String, state: ClusterState,
         cluster access: any ClusterAccess, context: StepContext
-    ) async throws -> [AddonNote.Reference] {
+    ) async throws -> [AddonRecord.Reference] {
         let cluster = PatientAccess(access: access, run: context.run)
         let hooks = ChartHook.all(in: objects, moment, upgrade: upgrade)
         for hook in hooks {
@@ -34,12 +34,12 @@ extension ClusterDriver {
         }
         let ended = hooks.filter(\.isDeletedOnSuccess)
         for hook in ended { try await cluster.delete(hook.object) }
-        return ended.map { AddonNote.Reference($0.object) }
+        return ended.map { AddonRecord.Reference($0.object) }
     }
 
     /// Waits for a hook to finish. There is no timeout while one of its pods is running, because a migration can take any time.
     private func waitForEnd(of hook: JSONValue, state: ClusterState, cluster: any ClusterAccess, context: StepContext) async throws {
-        let reference = AddonNote.Reference(hook)
+        let reference = AddonRecord.Reference(hook)
         let namespace = reference.namespace.isEmpty ? "default" : reference.namespace
         context.progress("waiting for \(reference.title) to finish")
         // A Job with a TTL may be deleted before the next poll sees it finish.

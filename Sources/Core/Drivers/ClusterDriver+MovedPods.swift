@@ -17,7 +17,7 @@ struct MovedPods: Codable, Sendable, Equatable {
     var title: String { "\(namespace)/\(controller.name)" }
     var path: String? { Self.path(of: controller, in: namespace) }
 
-    static func noted(in annotation: String, of node: NodeObservation?) -> [MovedPods] {
+    static func recorded(in annotation: String, of node: NodeObservation?) -> [MovedPods] {
         node?.annotations[annotation].flatMap { try? JSONDecoder().decode([MovedPods].self, from: Data($0.utf8)) } ?? []
     }
 
@@ -40,7 +40,7 @@ extension ClusterDriver {
     /// Returns the node's pods that can run elsewhere, grouped by controller, plus those that an earlier run evicted. Records them on the
     /// node before any is evicted.
     func podsToMove(from node: String, cluster: any ClusterAccess, context: StepContext) async throws -> [MovedPods] {
-        try await notePods(on: node, in: MovedPods.annotation, cluster: cluster, context: context) { NodePatch.leaving($0, moved: $1) }
+        try await recordPods(on: node, in: MovedPods.annotation, cluster: cluster, context: context) { NodePatch.leaving($0, moved: $1) }
     }
 
     /// Prepares the drain for an in-place change: waits for pods that an interrupted run didn't wait for, then records this node's pods.
@@ -50,25 +50,25 @@ extension ClusterDriver {
             try await waitForReturn(of: other, state: state, cluster: cluster, context: context)
         }
         await returning.insert(node)
-        return try await notePods(on: node, in: MovedPods.returningAnnotation, cluster: cluster, context: context) {
+        return try await recordPods(on: node, in: MovedPods.returningAnnotation, cluster: cluster, context: context) {
             NodePatch.returning($0, pods: $1)
         }
     }
 
     /// Waits for the pods that were evicted from a node that is back in service, then removes its annotation.
     func waitForReturn(of node: String, state: ClusterState, cluster: any ClusterAccess, context: StepContext) async throws {
-        let moved = MovedPods.noted(in: MovedPods.returningAnnotation, of: try await find(node, cluster))
+        let moved = MovedPods.recorded(in: MovedPods.returningAnnotation, of: try await find(node, cluster))
         guard !moved.isEmpty else { return }
         try await waitForPods(moved, state: state, cluster: cluster, context: context)
         try await update(node, cluster: cluster, context: context) { NodePatch.returning($0, pods: nil) }
     }
 
-    private func notePods(
+    private func recordPods(
         on node: String, in annotation: String, cluster: any ClusterAccess, context: StepContext,
         patch: @Sendable (NodeObservation, _ note: String) -> JSONValue?
     ) async throws -> [MovedPods] {
         guard let found = try await find(node, cluster) else { return [] }
-        var moved = Dictionary(MovedPods.noted(in: annotation, of: found).map { ($0.path, $0) }, uniquingKeysWith: { first, _ in first })
+        var moved = Dictionary(MovedPods.recorded(in: annotation, of: found).map { ($0.path, $0) }, uniquingKeysWith: { first, _ in first })
         for pods in try await readyPods(on: node, cluster: cluster) where pods.ready > moved[pods.path]?.ready ?? 0 {
             moved[pods.path] = pods
         }

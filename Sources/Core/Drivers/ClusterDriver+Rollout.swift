@@ -14,7 +14,7 @@ extension ClusterDriver {
 
     /// Waits for a workload's rollout to finish, as long as it keeps making progress.
     func waitUntilServing(_ object: JSONValue, state: ClusterState, cluster: any ClusterAccess, context: StepContext) async throws {
-        let reference = AddonNote.Reference(object)
+        let reference = AddonRecord.Reference(object)
         guard Rollout.exists(for: reference.kind, isCustom: reference.isCustom) else { return }
         let lines = ProgressOnChange(context.progress)
         let name = object["metadata"]?["name"]?.text ?? ""

@@ -18,7 +18,7 @@ public struct RestoredBackup: Sendable {
     }
 }
 
-extension RestoreNote {
+extension RestoreRecord {
     /// Returns a unique restore ID. The timestamp in it is only for readability.
     public static func newID(_ run: RunContext) -> String {
         "\(run.now().formatted(.iso8601).filter { !"-:".contains($0) })-\(run.randomHex(4))"
@@ -44,7 +44,7 @@ extension EtcdDriver {
                 hint: "run the same command again to get a new plan")
         }
         let begun = state.restoring.flatMap { $0.backup == snapshot && !$0.isInPlace ? $0 : nil }
-        let note = begun ?? RestoreNote(id: RestoreNote.newID(context.run), backup: snapshot, from: backup.from)
+        let note = begun ?? RestoreRecord(id: RestoreRecord.newID(context.run), backup: snapshot, from: backup.from)
         let isInPlace = begun == nil ? false : try await succeeds(EtcdBackup.isInPlaceScript(note.id), on: seat, state: state)
         if !isInPlace {
             try await bring(snapshot, to: seat, state: state, context: context)

@@ -9,7 +9,7 @@ extension MachineDriver {
         -> StepOutcome
     {
         let binaries = try NodeBinaries(for: state.machines[machine]?.role ?? .worker, version, of: state.desired.spec)
-        _ = try await checkedNote(before: binaries, on: machine, state: state)
+        _ = try await checkedVersionFile(before: binaries, on: machine, state: state)
         let staged = try await bring(binaries, staging: true, to: machine, state: state, context: context)
         try await check(version, staged: staged, on: machine, state: state)
         return .changed
@@ -21,9 +21,9 @@ extension MachineDriver {
         let entry = state.machines[machine]
         let role = entry?.role ?? .worker
         let binaries = try NodeBinaries(for: role, version, of: state.desired.spec)
-        let present = try await checkedNote(before: binaries, on: machine, state: state)
+        let present = try await checkedVersionFile(before: binaries, on: machine, state: state)
         let beginsUpgrade = entry?.version.map { $0 != version } == true
-        if !beginsUpgrade, present == binaries.note.split(separator: "\n") {
+        if !beginsUpgrade, present == binaries.versionFileText.split(separator: "\n") {
             // A local machine's binaries come preinstalled on its disk, so they have never been run.
             if entry?.isNew == true { try await check(version, staged: [], on: machine, state: state) }
             return .unchanged
@@ -42,14 +42,14 @@ extension MachineDriver {
         }
         // Write the version file last, because it marks the installation as complete.
         try await login.hosts.upload(
-            .bytes(Array(binaries.note.utf8)), to: NodePaths.binariesVersion, mode: 0o644, on: login.endpoint(machine, state: state),
+            .bytes(Array(binaries.versionFileText.utf8)), to: NodePaths.binariesVersion, mode: 0o644, on: login.endpoint(machine, state: state),
             timeout: .seconds(60))
         return .changed
     }
 
     /// Returns the lines of the machine's version file, and refuses a change that its data wouldn't survive. The planner runs the same
     /// checks, but the machine may have been stopped or unreachable then.
-    private func checkedNote(before binaries: NodeBinaries, on machine: String, state: ClusterState) async throws -> [Substring] {
+    private func checkedVersionFile(before binaries: NodeBinaries, on machine: String, state: ClusterState) async throws -> [Substring] {
         let lines = try await login.run(
             "cat \(NodePaths.binariesVersion) 2>/dev/null || true", on: machine, state: state, doing: "reading the versions of the binaries"
         ).text.split(separator: "\n")

@@ -42,7 +42,7 @@ extension MachineDriver {
     }
 
     /// Records the machine's host key if the state only has its fingerprint, as after a rebuild from tags.
-    func noteOwnHostKey(_ machine: String, context: StepContext) async throws {
+    func recordOwnHostKey(_ machine: String, context: StepContext) async throws {
         let state = await context.state()
         guard cloud?.hostKeysAreSeeds == true, let entry = state.machines[machine], entry.hostKey == nil else { return }
         let said = try await login.run(HostKeyRenewal.readScript, on: machine, state: state, doing: "reading its host key")

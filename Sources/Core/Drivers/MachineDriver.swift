@@ -106,7 +106,7 @@ public struct MachineDriver: Driver {
             result = try await login.hosts.run(check, on: endpoint, timeout: .seconds(20))
         } else {
             result = try await firstLogin(check, on: machine, state: state, context: context)
-            if !role.isOfNodes { try await noteOwnHostKey(machine, context: context) }
+            if !role.isOfNodes { try await recordOwnHostKey(machine, context: context) }
         }
         if result.exitStatus != 0 { try await installMissing(result, check: check, on: machine, context: context) }
         return .changed

@@ -45,9 +45,9 @@ actor NodeWatch {
 
     func balancedNodes(besides name: String) -> [String] { balanced.subtracting(cordoned).filter { $0 != name }.sorted() }
 
-    func noteCordoned(_ name: String) { cordoned.insert(name) }
+    func recordCordoned(_ name: String) { cordoned.insert(name) }
 
-    func noteReleased(_ name: String) { cordoned.remove(name) }
+    func recordReleased(_ name: String) { cordoned.remove(name) }
 
     private func forget(_ name: String) {
         for pool in Array(available.keys) { available[pool]?.remove(name) }

@@ -8,7 +8,7 @@ struct PatientAccess {
 
     func get(path: String) async throws -> JSONValue? { try await patiently { try await access.get(path: path) } }
     func get(_ object: JSONValue) async throws -> JSONValue? { try await patiently { try await access.get(object) } }
-    func pods(of workload: AddonNote.Reference) async throws -> [PodObservation] {
+    func pods(of workload: AddonRecord.Reference) async throws -> [PodObservation] {
         try await patiently { try await access.pods(of: workload) }
     }
     func forecast(applying object: JSONValue) async throws -> ApplyForecast {

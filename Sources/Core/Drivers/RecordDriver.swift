@@ -26,7 +26,7 @@ public struct RecordDriver: Driver {
             if let tag = mark.tag { try await cloud.tagNetwork(state.identity, tags: [Tag.etcdMark: tag]) }
             return .changed
         case .useIssuer(let url):
-            try await context.record(.issuers(state.issuerNote.signing(as: url)))
+            try await context.record(.issuers(state.issuerRecord.signing(as: url)))
             return .changed
         case .markDeleting:
             try await context.record(.deleting)

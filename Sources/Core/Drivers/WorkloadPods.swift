@@ -1,7 +1,7 @@
 import Addons
 import ClusterModel
 
-extension AddonNote.Reference {
+extension AddonRecord.Reference {
     /// Whether the object is a pod, or creates pods directly or through a ReplicaSet.
     var isWorkload: Bool { !isCustom && ["Deployment", "ReplicaSet", "DaemonSet", "StatefulSet", "Job", "Pod"].contains(kind) }
 
@@ -17,7 +17,7 @@ extension AddonNote.Reference {
 }
 
 extension ClusterAccess {
-    func pods(of workload: AddonNote.Reference) async throws -> [PodObservation] {
+    func pods(of workload: AddonRecord.Reference) async throws -> [PodObservation] {
         try await pods(namespace: workload.namespace.isEmpty ? "default" : workload.namespace).filter(workload.owns)
     }
 }

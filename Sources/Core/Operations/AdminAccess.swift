@@ -94,7 +94,7 @@ public struct AdminAccess: Sendable {
         for hop in [bastion?.name, machine].compactMap({ $0 }) {
             let endpoint = try await clients.login.endpoint(hop, state: located)
             let key = try await publicKey(
-                of: hop, endpoint, noted: state.machines[hop]?.hostKey, secrets: secrets, infrastructure: infrastructure)
+                of: hop, endpoint, recorded: state.machines[hop]?.hostKey, secrets: secrets, infrastructure: infrastructure)
             way.append(KnownHost(endpoint: endpoint, line: "\(endpoint.address) \(key)"))
         }
         await infrastructure.hosts.close()
@@ -104,12 +104,12 @@ public struct AdminAccess: Sendable {
     /// Returns the machine's public host key: the derived key if it still uses that, or the recorded one if it generated its own. Reads the
     /// key from the machine if either is possible, or if a rebuilt state has only the fingerprint.
     private func publicKey(
-        of machine: String, _ endpoint: HostEndpoint, noted: String?, secrets: ClusterSecrets, infrastructure: Infrastructure
+        of machine: String, _ endpoint: HostEndpoint, recorded: String?, secrets: ClusterSecrets, infrastructure: Infrastructure
     ) async throws -> String {
         let derived = secrets.hostKey(for: machine)
         let known =
             [(derived.fingerprint, derived.authorizedKey(comment: ""))]
-            + [noted].compactMap { key in
+            + [recorded].compactMap { key in
                 key.flatMap { key in HostKeyRenewal.fingerprint(of: key).map { ($0, key) } }
             }
         if let only = endpoint.acceptedFingerprints.first, endpoint.acceptedFingerprints.count == 1,

@@ -14,7 +14,7 @@ extension ClusterSession {
         state.keepVersions(before: desired)
         state.desired = desired
         let access = try await clusterAccess(state.refreshed(by: seen.cloud))
-        let notes = AddonNote.all(in: try await access.get(path: AddonNote.listPath), cluster: state.identity)
+        let notes = AddonRecord.all(in: try await access.get(path: AddonRecord.listPath), cluster: state.identity)
         for index in steps {
             let version: KubernetesVersion? =
                 if case .cluster(.applyAddon(_, let version)) = plan.steps[index].action { version } else { nil }
@@ -23,7 +23,7 @@ extension ClusterSession {
             let ownership = AddonOwnership(name: name, state: state, access: access, run: context.run)
             let addon = desired.spec.wantedAddons.first { $0.name == name }
             let objects = try addon?.objects(input) ?? []
-            let wanted = objects.map(AddonNote.Reference.init)
+            let wanted = objects.map(AddonRecord.Reference.init)
             let note = notes.first { $0.name == name }
             let left = (note?.objects ?? []).filter { !wanted.contains($0) }
             let leftovers = try await ownership.leftovers(of: left)
@@ -52,11 +52,11 @@ extension ClusterSession {
         }
         return try await objects.concurrentMap { object -> [String] in
             guard let forecast = try? await access.forecast(applying: object) else { return [] }
-            return Self.lines(forecast, AddonNote.Reference(object), of: addon)
+            return Self.lines(forecast, AddonRecord.Reference(object), of: addon)
         }.flatMap(\.self)
     }
 
-    private static func lines(_ forecast: ApplyForecast, _ object: AddonNote.Reference, of addon: String) -> [String] {
+    private static func lines(_ forecast: ApplyForecast, _ object: AddonRecord.Reference, of addon: String) -> [String] {
         var lines: [String] = []
         if !forecast.overwritten.isEmpty {
             lines.append(

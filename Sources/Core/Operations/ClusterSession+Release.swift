@@ -18,14 +18,14 @@ extension ClusterSession {
             state.isBetweenReleases && state.releaseBeforeUpgrade == nil
                 ? "backup \(backup.id) has the cluster as it is now, between two releases"
                 : "backup \(backup.id) has everything as it was: slipway restore cluster \(state.name) --backup \(backup.id)")
-        try await ClusterNotes.update(for: state, in: context.store) { $0.upgradeTarget = desired.spec.kubernetesVersion }
-        await memory.noteUpgradePrepared()
+        try await ClusterMetadata.update(for: state, in: context.store) { $0.upgradeTarget = desired.spec.kubernetesVersion }
+        await memory.recordUpgradePrepared()
     }
 
     func finishUpgrade() async throws {
         let state = try await session.known()
         guard !state.isBetweenReleases else { return }
-        try await ClusterNotes.update(for: state, in: context.store) { $0.upgradeTarget = nil }
+        try await ClusterMetadata.update(for: state, in: context.store) { $0.upgradeTarget = nil }
     }
 
     /// - Throws: `.refused` while clients use APIs that the release has removed, unless the user accepts that.

@@ -28,9 +28,9 @@ struct ClusterSession: Sendable {
         private var firstState: ClusterState?
         func note(_ observation: Observation) { self.observation = observation }
 
-        fileprivate func noteAdmitted() { isAdmitted = true }
+        fileprivate func recordAdmitted() { isAdmitted = true }
 
-        func noteUpgradePrepared() { isUpgradePrepared = true }
+        func recordUpgradePrepared() { isUpgradePrepared = true }
 
         /// Returns the state that the first plan was based on.
         func first(or state: ClusterState) -> ClusterState {
@@ -71,7 +71,7 @@ struct ClusterSession: Sendable {
         let observation = try await clients.observe(state)
         try await Whereabouts.check(state, seen: observation.cloud, by: cloud, doing: "inspecting the cluster")
         try await Admission(context).check(state, secrets: try await secretsCache.existing()?.mark, seen: observation, in: cloud)
-        await memory.noteAdmitted()
+        await memory.recordAdmitted()
         await memory.note(observation)
         return observation
     }
@@ -95,7 +95,7 @@ struct ClusterSession: Sendable {
                 throw error
             }
         }
-        await memory.noteAdmitted()
+        await memory.recordAdmitted()
         return seen
     }
 
@@ -241,7 +241,7 @@ struct ClusterSession: Sendable {
             }
             try await protectTags(state, seen: seen)
             // The recovery bundles are rewritten whenever the spec differs from the one that was applied last.
-            if !plan.targets(of: .keepRecoveryKit).isEmpty { try await Admission(context).noteAppliedSpec(state, seen: seen, in: cloud) }
+            if !plan.targets(of: .keepRecoveryKit).isEmpty { try await Admission(context).recordAppliedSpec(state, seen: seen, in: cloud) }
         }
         let broken = await memory.observation?.brokenMachines(of: await journal.state()) ?? []
         let ignored = broken.intersection(plan.targets(of: .deleteMachine))

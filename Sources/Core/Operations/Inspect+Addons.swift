@@ -21,8 +21,8 @@ extension Inspect {
         let (notes, lost) = try await clients.closing {
             let located = state.refreshed(by: try await infrastructure.cloud.observe(state.identity))
             let access = try await clients.api.access(located)
-            let notes = AddonNote.all(in: try await access.get(path: AddonNote.listPath), cluster: state.identity)
-            return (notes, try await AddonNote.lostObjects(of: notes, in: access))
+            let notes = AddonRecord.all(in: try await access.get(path: AddonRecord.listPath), cluster: state.identity)
+            return (notes, try await AddonRecord.lostObjects(of: notes, in: access))
         }
         let there = notes.digests
         let wanted = try DesiredContent(desired: state.desired, state: state, secretsVersion: nil).addons

@@ -72,9 +72,9 @@ public struct MoveState: Sendable {
         if await target.state == nil {
             var arriving = try await session.known()
             arriving.movingTo = nil
-            var notes = try await ClusterNotes.read(for: state, in: context.store)
+            var notes = try await ClusterMetadata.read(for: state, in: context.store)
             (notes.movedFrom, notes.movedAt) = (context.store.location, context.run.now())
-            try await ClusterNotes.update(for: state, in: destination) { $0 = notes }
+            try await ClusterMetadata.update(for: state, in: destination) { $0 = notes }
             try await target.create(arriving)
         }
         var use: KeyInfo?
@@ -91,7 +91,7 @@ public struct MoveState: Sendable {
         // Remove the state last: while it is here, the same command can remove the rest.
         try await context.store.backups.remove(backups)
         try await images.removeAll()
-        try await KeeperFiles(state.name, in: context.store).removeNotes()
+        try await KeeperFiles(state.name, in: context.store).removeMetadata()
         try await session.remove()
         return use
     }

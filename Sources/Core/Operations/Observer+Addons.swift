@@ -11,14 +11,14 @@ extension Observer {
     func addons(
         _ access: any ClusterAccess, of state: ClusterState
     ) async throws -> (digests: [String: String]?, lost: [String: [String]]?, needs: [String: [String]]?, idle: [String: [IdleObject]]?) {
-        let notes = AddonNote.all(in: try await access.get(path: AddonNote.listPath), cluster: state.identity)
-        async let lost = AddonNote.lostObjects(of: notes, in: access).mapValues { $0.map(\.title).sorted() }
+        let notes = AddonRecord.all(in: try await access.get(path: AddonRecord.listPath), cluster: state.identity)
+        async let lost = AddonRecord.lostObjects(of: notes, in: access).mapValues { $0.map(\.title).sorted() }
         let idle = workload == .health ? try await idleObjects(of: notes, spec: state.desired.spec, access) : [:]
         let needs = AddonOrder.needs(of: notes).filter { !$0.value.isEmpty }.mapValues { $0.sorted() }
         return (notes.isEmpty ? nil : notes.digests, try await lost.nilIfEmpty, needs.nilIfEmpty, idle.nilIfEmpty)
     }
 
-    private func idleObjects(of notes: [AddonNote], spec: ClusterSpec, _ access: any ClusterAccess) async throws -> [String: [IdleObject]] {
+    private func idleObjects(of notes: [AddonRecord], spec: ClusterSpec, _ access: any ClusterAccess) async throws -> [String: [IdleObject]] {
         let manifests = Set((spec.manifests ?? []).map(\.name))
         let objects = notes.filter { !$0.digest.isEmpty }.flatMap { note in
             note.objects.filter { Rollout.exists(for: $0.kind, isCustom: $0.isCustom) || $0.kind == "Job" }.map { (note.name, $0) }
@@ -30,7 +30,7 @@ extension Observer {
     }
 
     /// - Parameter isBuiltIn: false for a user's manifest, which may specify zero replicas.
-    private static func idleObject(_ reference: AddonNote.Reference, isBuiltIn: Bool, _ access: any ClusterAccess) async throws
+    private static func idleObject(_ reference: AddonRecord.Reference, isBuiltIn: Bool, _ access: any ClusterAccess) async throws
         -> IdleObject?
     {
         guard let object = try await access.get(reference.object) else { return nil }

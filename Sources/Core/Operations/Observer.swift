@@ -96,7 +96,7 @@ struct Observer: Sendable {
                 return ClusterObservation(api: health, controlPlane: controlPlane, nodes: named.compactMap(\.self))
             }
             async let nodes = access.nodes()
-            async let marker = access.get(path: ClusterManifests.notePath)
+            async let marker = access.get(path: ClusterManifests.recordPath)
             async let addons = addons(access, of: state)
             async let names = names(cloud, state: state)
             async let workload = workload(access)

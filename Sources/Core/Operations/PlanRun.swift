@@ -155,7 +155,7 @@ struct Phases {
                 // The next plan depends on what was done, not on what was intended.
                 let intended = plan.changedInPlace
                 plan.steps.removeAll { failure.report.outcomes[$0.id] == nil }
-                if command.rollsAll { try await notePoolsChangedInPlace(by: plan, left: intended.subtracting(plan.changedInPlace)) }
+                if command.rollsAll { try await recordPoolsChangedInPlace(by: plan, left: intended.subtracting(plan.changedInPlace)) }
             }
             plan = try await planner(open, desired, plan)
             if !plan.isEmpty { show(plan) }
@@ -189,13 +189,13 @@ struct Phases {
             throw failure.namingCommandForFlags(command.commandAcceptingLosses(on: desired.name))
                 .advisingToReplace(brokenIn: seen, after: plan, state: await session.state ?? state)
         }
-        if command.rollsAll, plan.isDeferred { try await notePoolsChangedInPlace(by: plan) }
+        if command.rollsAll, plan.isDeferred { try await recordPoolsChangedInPlace(by: plan) }
         return OperationResult(plan: plan, report: report)
     }
 
     /// Records the pools that are finished. Machines changed in place keep their ordinals, so later plans would roll them again.
     /// - Parameter left: machines whose turn hasn't come. Their pools aren't done.
-    private func notePoolsChangedInPlace(by plan: Plan, left: Set<String> = []) async throws {
+    private func recordPoolsChangedInPlace(by plan: Plan, left: Set<String> = []) async throws {
         let state = try await session.known()
         func pools(_ names: Set<String>) -> Set<String> { Set(names.compactMap { state.machines[$0]?.design.pool }) }
         let done = pools(plan.changedInPlace).subtracting(pools(left))

@@ -80,7 +80,7 @@ public struct ValidateCluster: Sendable {
     private func history(of state: ClusterState, secrets: ClusterSecrets?) async throws -> HealthWarnings.History {
         var history = HealthWarnings.History()
         history.isRotating = secrets?.rotation != nil
-        history.upgradeTarget = try await ClusterNotes.read(for: state, in: context.store).upgradeTarget
+        history.upgradeTarget = try await ClusterMetadata.read(for: state, in: context.store).upgradeTarget
         let backups = try await BackupShelf(state.name, in: context.store).records(uid: state.uid)
         history.lastBackup = backups.compactMap { BackupID.date($0.id) }.max()
         return history

@@ -26,13 +26,13 @@ extension Converge {
         let all = builder.steps.map(\.id)
         builder.add(
             Address(.state, "issuer"), .record(.useIssuer(url: next)), after: all,
-            reason: Reason("issuer of tokens", old: input.state.issuerNote.accepted.first, new: next))
+            reason: Reason("issuer of tokens", old: input.state.issuerRecord.accepted.first, new: next))
         warnings.append("API servers switch to the new issuer once all of them accept it: update then restarts them, one at a time")
         return true
     }
 
     private mutating func planPublication(of issuer: TokenIssuer) {
-        let note = input.state.issuerNote
+        let note = input.state.issuerRecord
         let lack = input.content.issuer.lack
         guard lack != nil || note.publishing(issuer) != note else { return }
         if let store = issuer.store?.url, note.stores == [store], let signer = note.accepted.first, signer != issuer.url,
@@ -56,7 +56,7 @@ extension Converge {
 
     /// Withdraws earlier issuers. They still publish the old key, so a stolen copy could assume the roles that trust them.
     private mutating func planWithdrawal(keeping issuer: TokenIssuer?) {
-        let note = input.state.issuerNote
+        let note = input.state.issuerRecord
         let providers = note.providers.filter { $0 != issuer?.url }
         // A user who hosts the documents may be serving them from a former store.
         let isUsers: Bool = issuer != nil && issuer?.store == nil
@@ -76,7 +76,7 @@ extension Planner {
         guard state.etcd.isInitialised, let next = state.nextIssuer(for: desired.spec),
             let version = state.heldVersion ?? desired.spec.kubernetesVersion, !TokenIssuer.areSeveralAccepted(by: version)
         else { return }
-        let now = state.issuerNote.accepted.first ?? TokenIssuer.inCluster
+        let now = state.issuerRecord.accepted.first ?? TokenIssuer.inCluster
         throw SlipwayError(
             .refused, at: Address(.cluster, state.name), doing: "planning",
             cause: "Kubernetes \(version) accepts only one issuer, so changing it would invalidate the tokens in use (\(now) -> \(next))",
@@ -85,7 +85,7 @@ extension Planner {
 
     /// Returns the action that withdraws the issuers on delete, or nil if the cluster never had one.
     static func withdrawal(of state: ClusterState) -> CloudAction? {
-        var note = state.issuerNote
+        var note = state.issuerRecord
         // A rebuilt state has no record of where the issuer is published. An issuer that API servers don't accept may exist only in the
         // spec.
         if state.network != nil, let issuer = TokenIssuer(state.desired.spec, uid: state.uid), note.accepted.contains(issuer.url) {

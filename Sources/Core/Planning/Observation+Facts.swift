@@ -78,7 +78,7 @@ extension HostObservation {
 extension NodeObservation {
     /// - Parameter wanted: The desired node, or nil if its machine isn't in the state.
     fileprivate func considered(wanted: DesiredNode?) -> NodeObservation {
-        let noted = [DesiredNode.labelsAnnotation, DesiredNode.taintsAnnotation]
+        let recorded = [DesiredNode.labelsAnnotation, DesiredNode.taintsAnnotation]
         let byHand = wanted.map { marksByHand(besides: $0) } ?? CustomNodeMetadata()
         let keys = Set((wanted?.labels.keys).map(Array.init) ?? []).union(words(DesiredNode.labelsAnnotation)).union(byHand.labels.keys)
         let ownTaints = Set(
@@ -86,7 +86,7 @@ extension NodeObservation {
                 + words(DesiredNode.taintsAnnotation) + byHand.taints.map(\.description))
         var facts = NodeObservation(
             name: name, providerID: providerID, podCIDR: podCIDR, labels: labels.filter { keys.contains($0.key) },
-            annotations: annotations.filter { noted.contains($0.key) }, taints: taints.filter { ownTaints.contains($0.description) },
+            annotations: annotations.filter { recorded.contains($0.key) }, taints: taints.filter { ownTaints.contains($0.description) },
             unschedulable: unschedulable,
             conditions: conditions.filter { $0.type == "Ready" }.prefix(1).map { .init(type: $0.type, status: $0.status) })
         // Planning doesn't care which run cordoned the node.

@@ -83,7 +83,7 @@ final class CarriedChannel {
         if outgoing.isEmpty {
             let count = read(socket, outgoing.memory.baseAddress, outgoing.memory.count)
             if count < 0 {
-                noteSocketFailure()
+                recordSocketFailure()
                 return false
             }
             if count == 0 {
@@ -119,10 +119,10 @@ final class CarriedChannel {
         guard !incoming.isEmpty else { return }
         let rest = incoming.rest
         let count = send(socket, rest.baseAddress, rest.count, Int32(MSG_NOSIGNAL))
-        if count < 0 { noteSocketFailure() } else { incoming.pass(count) }
+        if count < 0 { recordSocketFailure() } else { incoming.pass(count) }
     }
 
-    private func noteSocketFailure() {
+    private func recordSocketFailure() {
         if errno != EAGAIN, errno != EINTR { isBroken = true }
     }
 

@@ -51,13 +51,13 @@ extension Addon {
     }
 }
 
-extension [AddonNote] {
+extension [AddonRecord] {
     /// The digests, keyed by add-on name.
     public var digests: [String: String] { Dictionary(map { ($0.name, $0.digest) }, uniquingKeysWith: { $1 }) }
 }
 
 /// The in-cluster record of an add-on: a ConfigMap that lists its objects, so that leftovers of earlier versions can be found.
-public struct AddonNote: Sendable, Equatable {
+public struct AddonRecord: Sendable, Equatable {
     public static let namespace = "kube-system"
     /// The API path that lists all add-on records.
     public static let listPath = "/api/v1/namespaces/\(namespace)/configmaps?labelSelector=\(Addon.label)"
@@ -143,8 +143,8 @@ public struct AddonNote: Sendable, Equatable {
     }
 
     /// Returns the records in a response from `listPath`.
-    public static func all(in list: JSONValue?, cluster: ClusterIdentity) -> [AddonNote] {
-        (list?["items"]?.elements ?? []).compactMap { AddonNote($0, cluster: cluster) }
+    public static func all(in list: JSONValue?, cluster: ClusterIdentity) -> [AddonRecord] {
+        (list?["items"]?.elements ?? []).compactMap { AddonRecord($0, cluster: cluster) }
     }
 
     private static func objectName(_ addon: String) -> String { "slipway-addon-\(addon)" }

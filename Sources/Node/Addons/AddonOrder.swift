@@ -19,12 +19,12 @@ public enum AddonOrder {
     }
 
     private static func kindUsed(_ object: JSONValue) -> String {
-        "\(AddonNote.Reference(object).group) \(object["kind"]?.text ?? "")"
+        "\(AddonRecord.Reference(object).group) \(object["kind"]?.text ?? "")"
     }
 
     /// Maps each installed add-on to those whose controllers may have to clean up its objects: the add-ons that define its CRDs, and the
     /// built-in ones, which provide load balancers and volumes.
-    public static func needs(of notes: [AddonNote]) -> [String: Set<String>] {
+    public static func needs(of notes: [AddonRecord]) -> [String: Set<String>] {
         var providers: [String: String] = [:]
         for note in notes {
             // A CRD is named PLURAL.GROUP.

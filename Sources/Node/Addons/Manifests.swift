@@ -24,8 +24,8 @@ public enum Manifests {
             } ?? [document]
         }.filter { !isForAnotherTime($0.value) }
         // Standalone files each declare their namespace, so identical duplicates aren't conflicts.
-        var said: [AddonNote.Reference: JSONValue] = [:]
-        return all.filter { said.updateValue($0.value, forKey: AddonNote.Reference($0.value)) != $0.value }
+        var said: [AddonRecord.Reference: JSONValue] = [:]
+        return all.filter { said.updateValue($0.value, forKey: AddonRecord.Reference($0.value)) != $0.value }
     }
 
     /// Returns whether the object is a Helm hook that doesn't run on install or upgrade, such as an uninstall job or a test pod.
@@ -35,15 +35,15 @@ public enum Manifests {
     }
 
     /// References to the objects of each built-in add-on.
-    private static let ofAddons: [(addon: Addon, objects: [AddonNote.Reference])] = {
+    private static let ofAddons: [(addon: Addon, objects: [AddonRecord.Reference])] = {
         let network = NetworkSpec(podCIDR: SpecDefaults.podCIDR, serviceCIDR: SpecDefaults.serviceCIDR)
         let input = AddonInput(version: SupportedVersions.example, network: network, workers: 1, resolvesOutside: true)
-        return Addon.all.map { ($0, ((try? $0.objects(input)) ?? []).map { AddonNote.Reference($0).identity }) }
+        return Addon.all.map { ($0, ((try? $0.objects(input)) ?? []).map { AddonRecord.Reference($0).identity }) }
     }()
 
     /// Maps the objects of the spec's built-in add-ons to the add-ons' names. Without an `addons` list, all available ones count.
-    public static func owners(in spec: ClusterSpec) -> [AddonNote.Reference: String] {
-        var owners: [AddonNote.Reference: String] = [:]
+    public static func owners(in spec: ClusterSpec) -> [AddonRecord.Reference: String] {
+        var owners: [AddonRecord.Reference: String] = [:]
         for (addon, objects) in ofAddons where addon.fits(spec.cloud.provider.traits) {
             guard spec.addons?.contains(where: { $0.name == addon.name }) ?? true else { continue }
             for object in objects { owners[object] = addon.name }
@@ -57,13 +57,13 @@ public enum Manifests {
         let brought = (spec.manifests ?? []).flatMap { (try? documents(yaml: $0.content)) ?? [] }
         return Set(
             brought.filter { ["Deployment", "DaemonSet"].contains($0["kind"]?.text) }.compactMap {
-                owners[AddonNote.Reference($0).identity]
+                owners[AddonRecord.Reference($0).identity]
             })
     }
 
     /// Validates a user's manifest. An empty result means that it can be sent to the API.
     /// - Parameter owners: The objects of earlier manifests, mapped to those manifests' names. This manifest's objects are added.
-    public static func problems(_ text: String, of name: String, owners: inout [AddonNote.Reference: String]) -> [Problem] {
+    public static func problems(_ text: String, of name: String, owners: inout [AddonRecord.Reference: String]) -> [Problem] {
         let objects: [KubernetesText.Document]
         do {
             objects = try self.objects(text)
@@ -81,13 +81,13 @@ public enum Manifests {
     }
 
     private static func problem(
-        _ object: JSONValue, number: Int, of name: String, owners: inout [AddonNote.Reference: String]
+        _ object: JSONValue, number: Int, of name: String, owners: inout [AddonRecord.Reference: String]
     ) -> Problem? {
         for path in [["apiVersion"], ["kind"], ["metadata", "name"]]
         where path.reduce(Optional(object), { $0?[$1] })?.text?.isEmpty != false {
             return Problem(message: "object \(number) has no \(path.joined(separator: "."))")
         }
-        let reference = AddonNote.Reference(object)
+        let reference = AddonRecord.Reference(object)
         if let problem = unreachable(reference, number: number) { return problem }
         if reference.kind == "Secret", [object["data"], object["stringData"]].contains(where: { $0?.members.isEmpty == false }) {
             return Problem(
@@ -107,7 +107,7 @@ public enum Manifests {
 
 extension Manifests {
     /// Rejects names that can't appear in an API path. Once the spec is stored, such a name would fail every plan.
-    private static func unreachable(_ reference: AddonNote.Reference, number: Int) -> Problem? {
+    private static func unreachable(_ reference: AddonRecord.Reference, number: Int) -> Problem? {
         func fits(_ name: String) -> Bool { !["", ".", ".."].contains(name) && !name.contains("/") && !name.contains("%") }
         let parts = reference.apiVersion.split(separator: "/", omittingEmptySubsequences: false).map { String($0) }
         let fields: [(name: String, text: String, isValid: Bool)] = [
@@ -120,7 +120,7 @@ extension Manifests {
     }
 
     /// Reports a number or Boolean where Kubernetes requires a string, such as `version: 1.20` in labels.
-    private static func quoteless(_ object: JSONValue, _ reference: AddonNote.Reference) -> Problem? {
+    private static func quoteless(_ object: JSONValue, _ reference: AddonRecord.Reference) -> Problem? {
         let metadata = object["metadata"]
         var texts: [(String, [String: JSONValue])] = [("metadata", ["namespace": metadata?["namespace"] ?? .null])]
         for key in ["labels", "annotations"] { texts.append(("metadata.\(key)", metadata?[key]?.members ?? [:])) }
@@ -138,7 +138,7 @@ extension Manifests {
     }
 }
 
-extension AddonNote.Reference {
+extension AddonRecord.Reference {
     /// The reference normalized for comparison: without the API version, and with the `default` namespace as empty.
     var identity: Self {
         var identity = self

@@ -5,25 +5,25 @@ public enum ClusterManifests {
     /// The user that the API server authenticates as to kubelets.
     public static let kubeletClientUser = "slipway:apiserver-kubelet-client"
     /// API path of the ConfigMap that `digest(in:)` reads.
-    public static let notePath = "/api/v1/namespaces/kube-system/configmaps/slipway"
+    public static let recordPath = "/api/v1/namespaces/kube-system/configmaps/slipway"
 
     /// Returns the objects in apply order. The record comes last, so that it describes only objects that exist.
     public static func objects(cluster: ClusterIdentity, version: KubernetesVersion) -> [JSONValue] {
-        bindings + [note(cluster: cluster, version: version, digest: digest(cluster: cluster, version: version))]
+        bindings + [record(cluster: cluster, version: version, digest: digest(cluster: cluster, version: version))]
     }
 
     /// Returns the hex SHA-256 digest of all objects, excluding the record's own digest field.
     public static func digest(cluster: ClusterIdentity, version: KubernetesVersion) -> String {
-        CanonicalJSON.digest(bindings + [note(cluster: cluster, version: version, digest: "")])
+        CanonicalJSON.digest(bindings + [record(cluster: cluster, version: version, digest: "")])
     }
 
     /// Returns the hex SHA-256 digest of an add-on's objects.
     public static func digest(of objects: [JSONValue]) -> String { CanonicalJSON.digest(objects) }
 
-    /// Returns the digest from the ConfigMap at `notePath`, or nil if it is missing or belongs to another cluster.
-    public static func digest(in note: JSONValue?, cluster: ClusterIdentity) -> String? {
-        guard note?["data"]?["clusterUID"]?.text == cluster.uid else { return nil }
-        return note?["data"]?["manifestsDigest"]?.text
+    /// Returns the digest from the ConfigMap at `recordPath`, or nil if it is missing or belongs to another cluster.
+    public static func digest(in record: JSONValue?, cluster: ClusterIdentity) -> String? {
+        guard record?["data"]?["clusterUID"]?.text == cluster.uid else { return nil }
+        return record?["data"]?["manifestsDigest"]?.text
     }
 
     private static let bindings: [JSONValue] = [
@@ -45,7 +45,7 @@ public enum ClusterManifests {
         ]
     }
 
-    private static func note(cluster: ClusterIdentity, version: KubernetesVersion, digest: String) -> JSONValue {
+    private static func record(cluster: ClusterIdentity, version: KubernetesVersion, digest: String) -> JSONValue {
         [
             "apiVersion": "v1",
             "kind": "ConfigMap",

@@ -46,7 +46,7 @@ public struct NodeBinaries: Sendable {
     }
 
     /// The content of `NodePaths.binariesVersion`: the Kubernetes version on the first line, then the other components.
-    public var note: String { (["\(version)"] + companions).map { $0 + "\n" }.joined() }
+    public var versionFileText: String { (["\(version)"] + companions).map { $0 + "\n" }.joined() }
 
     /// Returns etcd's version from `companions` or from the lines of the version file.
     public static func etcdVersion(in lines: [some StringProtocol]) -> ComponentVersion? {

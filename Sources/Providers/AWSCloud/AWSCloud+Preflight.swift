@@ -28,7 +28,7 @@ extension AWSCloud {
                 problems.append(
                     "each node needs a route, and AWS allows \(Self.maxRoutes) per route table (at most \(Self.maxRoutes - 2) nodes)")
             }
-            try await noteArchitectures(of: types)
+            try await cacheArchitectures(of: types)
             problems += mixedPoolProblems(spec.spec)
             problems += try await imageProblems(spec, types)
             problems += try await recordProblems(spec)

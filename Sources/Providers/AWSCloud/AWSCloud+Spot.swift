@@ -15,7 +15,7 @@ extension AWSCloud {
         }
     }
 
-    /// Reports pools that mix CPU architectures, since pod images and a custom machine image may support only one. Call `noteArchitectures`
+    /// Reports pools that mix CPU architectures, since pod images and a custom machine image may support only one. Call `cacheArchitectures`
     /// first.
     func mixedPoolProblems(_ spec: ClusterSpec) -> [String] {
         let architectures = known.withLock { $0.architectures }

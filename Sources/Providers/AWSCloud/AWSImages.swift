@@ -109,7 +109,7 @@ extension AWSCloud {
     }
 
     /// Caches the architectures of several types with one call. Unknown types are reported later by `architecture(of:)`.
-    func noteArchitectures(of types: [String]) async throws {
+    func cacheArchitectures(of types: [String]) async throws {
         let found = try await AWSInventory.missing("InvalidInstanceType") {
             try await self.aws.pages(EC2.DescribeInstanceTypesRequest(instanceTypes: types)).flatMap(\.instanceTypes)
         }

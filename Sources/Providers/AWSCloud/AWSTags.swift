@@ -17,15 +17,15 @@ enum AWSTags {
     static let permissions = "slipway.dev/permissions"
     /// On the workers' security group, since the network has no tag to spare: the Debian release to use if the spec names no image.
     static let debian = "slipway.dev/debian"
-    /// On the workers' security group: the keys of the user's custom tags (`TagNote`).
+    /// On the workers' security group: the keys of the user's custom tags (`TrackedList`).
     static let ownKeys = "slipway.dev/own-tags"
     /// On instance profiles: the permissions boundary that Slipway set on the role, which profiles don't otherwise report.
     static let boundary = "slipway.dev/boundary"
-    /// On the workers' security group: the user's security groups for machines with this role (`TagNote`).
+    /// On the workers' security group: the user's security groups for machines with this role (`TrackedList`).
     static func ownGroups(_ role: MachineRole) -> String { "slipway.dev/own-groups-\(role.groupName)" }
-    /// On instance profiles: the user's managed policies that are attached to the role (`TagNote`).
+    /// On instance profiles: the user's managed policies that are attached to the role (`TrackedList`).
     static let ownPolicies = "slipway.dev/own-policies"
-    /// On instance profiles: the entries of `DesiredAWSNetwork.nodeRights` that were granted to the role (`TagNote`).
+    /// On instance profiles: the entries of `DesiredAWSNetwork.nodeRights` that were granted to the role (`TrackedList`).
     static let nodeRights = "slipway.dev/node-rights"
     /// The maximum length of a value, in code points.
     static let limit = 256

@@ -36,7 +36,7 @@ extension NetworkBuilder {
 extension IAM.InstanceProfile {
     /// The permissions boundary that Slipway set on the profile's role.
     var boundary: String? {
-        let noted: String = AWSTags.read(iam: tags)[AWSTags.boundary] ?? ""
-        return noted.isEmpty ? nil : noted
+        let recorded: String = AWSTags.read(iam: tags)[AWSTags.boundary] ?? ""
+        return recorded.isEmpty ? nil : recorded
     }
 }

@@ -27,8 +27,8 @@ extension NetworkBuilder {
             tags[ClusterModel.Tag.podCIDR] = "\(request.podCIDR)"
         }
         if role == .worker { tags[AWSTags.debian] = "\(AWSImage.debianRelease)" }
-        if role == .worker, !desired.tags.isEmpty { tags[AWSTags.ownKeys] = TagNote(Array(desired.tags.keys)).ec2Text }
-        for (kind, ids) in desired.ownGroups where role == .worker { tags[AWSTags.ownGroups(kind)] = TagNote(ids).ec2Text }
+        if role == .worker, !desired.tags.isEmpty { tags[AWSTags.ownKeys] = TrackedList(Array(desired.tags.keys)).ec2Text }
+        for (kind, ids) in desired.ownGroups where role == .worker { tags[AWSTags.ownGroups(kind)] = TrackedList(ids).ec2Text }
         let all = tags
         return try await cloud.once(
             find: { try await aws.pages(EC2.DescribeSecurityGroupsRequest(filters: there)).flatMap(\.securityGroups).first?.groupId },

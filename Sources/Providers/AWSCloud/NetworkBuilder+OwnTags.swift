@@ -7,7 +7,7 @@ extension NetworkBuilder {
     func changeOwnTags() async throws {
         let note = found.note(AWSTags.ownKeys)
         let keys = Array(desired.tags.keys)
-        guard note != TagNote(keys) || found.ownTags != desired.tags else { return }
+        guard note != TrackedList(keys) || found.ownTags != desired.tags else { return }
         let gone = note.items.filter { desired.tags[$0] == nil }
         // Each step removes tags first, because the number of tags is limited and IAM's keys are case-insensitive.
         try await noting(AWSTags.ownKeys, keys) {
@@ -63,10 +63,10 @@ extension NetworkBuilder {
 extension AWSInventory {
     /// The user's custom tags. Those on the workers' security group represent all resources.
     var ownTags: [String: String] {
-        let noted = note(AWSTags.ownKeys)
+        let recorded = note(AWSTags.ownKeys)
         let tags = AWSTags.read(groups[.worker]?.tags ?? [])
         var own: [String: String] = [:]
-        for key in noted.items { own[key] = noted.isSettled ? tags[key] : TagNote.changing }
+        for key in recorded.items { own[key] = recorded.isSettled ? tags[key] : TrackedList.changing }
         return own
     }
 

@@ -46,7 +46,7 @@ extension NetworkBuilder {
     }
 
     /// Updates the shared-subnets tag when a zone is added. A new security group is created with the tag.
-    func noteSharedSubnets() async throws {
+    func recordSharedSubnets() async throws {
         guard let shared = SharedSubnets(desired), let group = found.groups[.controlPlane], found.sharedSubnets != shared else { return }
         _ = try await aws.send(
             EC2.CreateTagsRequest(resources: [group.groupId ?? ""], tags: AWSTags.ec2([AWSTags.sharedSubnets: shared.tag])))

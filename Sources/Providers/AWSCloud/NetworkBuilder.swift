@@ -37,7 +37,7 @@ struct NetworkBuilder: Sendable {
         try await loadBalancers
         try await groups
         try await profiles
-        try await noteSharedSubnets()
+        try await recordSharedSubnets()
         return try await record(try await shown())
     }
 
@@ -129,10 +129,10 @@ struct NetworkBuilder: Sendable {
     private func roles() async throws {
         try await each(MachineRole.ofNodes.filter { found.profiles[$0]?.roles.isEmpty != false }) { role in
             let name = names.profile(role)
-            var noted = self.tags(name)
+            var recorded = self.tags(name)
             let creation = IAM.CreateRoleRequest(
                 assumeRolePolicyDocument: trustPolicy, description: "Machines of the cluster \(request.cluster.name)",
-                path: desired.rolePath, permissionsBoundary: desired.boundary, roleName: name, tags: AWSTags.iam(noted))
+                path: desired.rolePath, permissionsBoundary: desired.boundary, roleName: name, tags: AWSTags.iam(recorded))
             do {
                 _ = try await aws.send(creation)
             } catch let error as AWSError where error.code == "EntityAlreadyExists" {
@@ -140,8 +140,8 @@ struct NetworkBuilder: Sendable {
                 if desired.boundary != nil, found.profiles[role] == nil { try await bound(leftOver: name, by: creation) }
                 if !desired.tags.isEmpty { _ = try await aws.send(IAM.TagRoleRequest(roleName: name, tags: AWSTags.iam(desired.tags))) }
             }
-            noted[AWSTags.boundary] = desired.boundary
-            let tags = AWSTags.iam(noted)
+            recorded[AWSTags.boundary] = desired.boundary
+            let tags = AWSTags.iam(recorded)
             try await cloud.unlessDone("EntityAlreadyExists") {
                 _ = try await aws.send(IAM.CreateInstanceProfileRequest(instanceProfileName: name, path: desired.rolePath, tags: tags))
             }

@@ -8,12 +8,12 @@ extension NetworkBuilder {
         let wanted: [String] = desired.nodeRights
         for role in MachineRole.ofNodes {
             let name = names.profile(role)
-            let noted: TagNote = found.profiles[role]?.nodeRights ?? TagNote([])
-            guard noted != TagNote(wanted) else { continue }
-            try await write(noted.onTheWay(to: wanted), as: AWSTags.nodeRights, on: name)
-            try await cloud.revoke(noted.items.filter { !wanted.contains($0) }, from: name)
+            let recorded: TrackedList = found.profiles[role]?.nodeRights ?? TrackedList([])
+            guard recorded != TrackedList(wanted) else { continue }
+            try await write(recorded.onTheWay(to: wanted), as: AWSTags.nodeRights, on: name)
+            try await cloud.revoke(recorded.items.filter { !wanted.contains($0) }, from: name)
             try await grant(wanted, to: name)
-            try await write(TagNote(wanted), as: AWSTags.nodeRights, on: name)
+            try await write(TrackedList(wanted), as: AWSTags.nodeRights, on: name)
         }
     }
 
@@ -39,5 +39,5 @@ extension AWSCloud {
 }
 
 extension IAM.InstanceProfile {
-    var nodeRights: TagNote { TagNote(AWSTags.nodeRights, iam: tags) }
+    var nodeRights: TrackedList { TrackedList(AWSTags.nodeRights, iam: tags) }
 }

@@ -8,7 +8,7 @@ extension NetworkBuilder {
         for role in MachineRole.ofNodes {
             let wanted: [String] = desired.ownGroups[role] ?? []
             let note = found.note(AWSTags.ownGroups(role))
-            guard note != TagNote(wanted) else { continue }
+            guard note != TrackedList(wanted) else { continue }
             try await noting(AWSTags.ownGroups(role), wanted) {
                 for instance in found.instances where instance.role == role && instance.status != .terminated {
                     let present = Set(instance.securityGroups.compactMap(\.groupId))

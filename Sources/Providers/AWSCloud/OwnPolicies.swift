@@ -8,19 +8,19 @@ extension NetworkBuilder {
         for role in MachineRole.ofNodes {
             let name = names.profile(role)
             let wanted: [String] = desired.ownPolicies[role] ?? []
-            let noted = found.profiles[role]?.ownPolicies ?? TagNote([])
-            guard noted != TagNote(wanted) else { continue }
-            try await write(noted.onTheWay(to: wanted), as: AWSTags.ownPolicies, on: name)
+            let recorded = found.profiles[role]?.ownPolicies ?? TrackedList([])
+            guard recorded != TrackedList(wanted) else { continue }
+            try await write(recorded.onTheWay(to: wanted), as: AWSTags.ownPolicies, on: name)
             // Detach first, because the number of policies per role is limited.
-            let attached = try await cloud.detach(noted.items.filter { !wanted.contains($0) }, from: name)
+            let attached = try await cloud.detach(recorded.items.filter { !wanted.contains($0) }, from: name)
             for arn in wanted where !attached.contains(arn) {
                 _ = try await aws.send(IAM.AttachRolePolicyRequest(policyArn: arn, roleName: name))
             }
-            try await write(TagNote(wanted), as: AWSTags.ownPolicies, on: name)
+            try await write(TrackedList(wanted), as: AWSTags.ownPolicies, on: name)
         }
     }
 
-    func write(_ note: TagNote, as key: String, on profile: String) async throws {
+    func write(_ note: TrackedList, as key: String, on profile: String) async throws {
         let tags = AWSTags.iam([key: note.iamText])
         _ = try await aws.send(IAM.TagInstanceProfileRequest(instanceProfileName: profile, tags: tags))
     }
@@ -40,5 +40,5 @@ extension AWSCloud {
 }
 
 extension IAM.InstanceProfile {
-    var ownPolicies: TagNote { TagNote(AWSTags.ownPolicies, iam: tags) }
+    var ownPolicies: TrackedList { TrackedList(AWSTags.ownPolicies, iam: tags) }
 }

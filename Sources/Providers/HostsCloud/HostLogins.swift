@@ -70,13 +70,13 @@ public actor HostLogins {
         if sudo[way] == nil {
             let turns = sudoTurns[way] ?? SerialQueue()
             sudoTurns[way] = turns
-            try await turns.run { [endpoint] in try await self.noteSudo(of: way, on: endpoint, timeout: timeout) }
+            try await turns.run { [endpoint] in try await self.cacheSudo(of: way, on: endpoint, timeout: timeout) }
         }
         endpoint.personal?.sudo = try sudo[way]?.get()
         return endpoint
     }
 
-    private func noteSudo(of way: Way, on host: HostEndpoint, timeout: Duration) async throws {
+    private func cacheSudo(of way: Way, on host: HostEndpoint, timeout: Duration) async throws {
         guard sudo[way] == nil else { return }
         let found = try await findSudo(on: host, timeout: timeout)
         sudo[way] = found
@@ -84,7 +84,7 @@ public actor HostLogins {
 
     /// - Parameter hasResponded: whether the host responded earlier in this command. If so it may be rebooting, and a step would run out of
     ///   attempts before `silenceMemory` has passed.
-    func noteSilence(of host: HostSpec, claimedKey: String?, hasResponded: Bool, _ error: SlipwayError) {
+    func recordFailure(of host: HostSpec, claimedKey: String?, hasResponded: Bool, _ error: SlipwayError) {
         let way = Way(host: host, claimedKey: claimedKey)
         guard silences[way].map({ $0.until <= .now }) ?? true else { return }
         let memory: Duration = hasResponded && error.code == .unreachable ? .zero : silenceMemory
@@ -130,12 +130,12 @@ public actor HostLogins {
     /// Resolves a jump host's name. All hosts behind it need the name at once, and share one lookup.
     private func address(of name: String) async throws -> IPv4Address {
         if let address = IPv4Address(name) { return address }
-        await lookupTurns.run { await self.noteAddress(of: name) }
+        await lookupTurns.run { await self.cacheAddress(of: name) }
         guard let known = names[name] else { throw CancellationError() }
         return try known.answer.get()
     }
 
-    private func noteAddress(of name: String) async {
+    private func cacheAddress(of name: String) async {
         if let known = names[name], ContinuousClock.now < known.until { return }
         guard let answer = await lookup.answer(for: name) else { return }
         names[name] = (answer: answer, until: ContinuousClock.now + silenceMemory)

@@ -77,7 +77,7 @@ extension HostsCloud {
             return .success(
                 try HostSurvey(await run(HostTemplates.surveyScript, on: host, doing: "checking who owns it", timeout: Self.patience)))
         } catch let error as SlipwayError {
-            await logins.noteSilence(of: host, claimedKey: claimedKey(of: host), hasResponded: heard.contains(host.address), error)
+            await logins.recordFailure(of: host, claimedKey: claimedKey(of: host), hasResponded: heard.contains(host.address), error)
             return .failure(error)
         }
     }

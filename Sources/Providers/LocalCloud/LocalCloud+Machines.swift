@@ -9,7 +9,7 @@ extension LocalCloud {
             try LocalNames.check(machine: request.name)
             try checkFits([request.instanceType])
             let image = try await LocalImage.ensure(cacheRoot: cacheRoot, progress: progress)
-            let wanted = try await WantedFiles(request.wantedFiles, notes: request.wantedNotes, cacheRoot: cacheRoot)
+            let wanted = try await WantedFiles(request.wantedFiles, notes: request.markerFiles, cacheRoot: cacheRoot)
             try await withClusterLock(cluster) {
                 _ = try await publishMachine(request, image: image, wanted: wanted)
             }

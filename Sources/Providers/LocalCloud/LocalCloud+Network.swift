@@ -16,7 +16,7 @@ extension LocalCloud {
                         network.egress = wanted
                         try records.write(network)
                     }
-                    try noteNamespaceFolder()
+                    try markNamespaceFolder()
                     try await LocalNetwork(network).bringUp()
                     return network
                 }
@@ -206,19 +206,19 @@ extension LocalCloud {
     // MARK: The folder of named namespaces
 
     /// A marker file showing that this provider created the host's first named namespace, and therefore their folder.
-    private static let namespaceFolderNote = "/run/slipway-made-netns"
+    private static let namespaceFolderMarker = "/run/slipway-made-netns"
 
-    private func noteNamespaceFolder() throws {
+    private func markNamespaceFolder() throws {
         if try !MountTable.current().isMountPoint(LocalNetwork.namespaces) {
-            try disk.create(Self.namespaceFolderNote, [])
+            try disk.create(Self.namespaceFolderMarker, [])
         }
     }
 
     /// Removes the folder if this provider created it and it is empty.
     private func removeNamespaceFolder() {
-        guard disk.exists(Self.namespaceFolderNote), let names = try? disk.list(LocalNetwork.namespaces), names.isEmpty else { return }
+        guard disk.exists(Self.namespaceFolderMarker), let names = try? disk.list(LocalNetwork.namespaces), names.isEmpty else { return }
         umount2(LocalNetwork.namespaces, 0)
         rmdir(LocalNetwork.namespaces)
-        unlink(Self.namespaceFolderNote)
+        unlink(Self.namespaceFolderMarker)
     }
 }

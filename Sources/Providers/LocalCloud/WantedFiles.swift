@@ -14,7 +14,7 @@ struct WantedFiles: Sendable {
     private let notes: [String: String]
 
     /// Finds or creates the cached copies. Only one process at a time creates them.
-    /// - Parameter notes: see `MachineRequest.wantedNotes`.
+    /// - Parameter notes: see `MachineRequest.markerFiles`.
     init(_ files: [String: AssetFile], notes: [String: String] = [:], cacheRoot: String) async throws {
         let folder = "\(cacheRoot)/files"
         func path(_ file: AssetFile) -> String { "\(folder)/\(file.sha256)" }

@@ -41,8 +41,8 @@ extension SimulatedWorld.Contents {
                 machine.hasPauseImage = true
                 machine.hasEtcdData = record.role == .controlPlane
                 if let version = state.desired.spec.kubernetesVersion {
-                    let note: String? = try? NodeBinaries(for: record.role, version, of: state.desired.spec).note
-                    machine.files[NodePaths.binariesVersion] = note.map { SimulatedFile($0) }
+                    let versionFileText: String? = try? NodeBinaries(for: record.role, version, of: state.desired.spec).versionFileText
+                    machine.files[NodePaths.binariesVersion] = versionFileText.map { SimulatedFile($0) }
                 }
             }
             machines[record.name] = machine

@@ -43,7 +43,7 @@ public final class SafetyMonitor: Sendable {
                 guard !Self.isDrained(node, old), !plan.isDeferred(by: .controlPlaneResize) else { continue }
                 state.report(.drainFirst, "\(node.name) was still serving at '\(effect.prefix(60))'")
             }
-            Self.noteEvictions(old, new, in: &state)
+            Self.recordEvictions(old, new, in: &state)
             for (node, uids) in state.replacements {
                 guard let pod = new.pods.first(where: { uids.contains($0.uid) && !$0.isReady && !$0.isEnding }) else { continue }
                 if before.machines[node]?.record.role == .worker, after.machines[node] == nil, Self.mustWait(for: node, plan, after) {
@@ -73,7 +73,7 @@ public final class SafetyMonitor: Sendable {
             && !network.pods.contains { $0.node == node.name && !$0.isEnding && !$0.isFinished && $0.controller?.kind != "DaemonSet" }
     }
 
-    private static func noteEvictions(_ old: SimulatedWorld.Network, _ new: SimulatedWorld.Network, in state: inout State) {
+    private static func recordEvictions(_ old: SimulatedWorld.Network, _ new: SimulatedWorld.Network, in state: inout State) {
         guard new.podsMade > old.podsMade, let replacement = new.pods.last else { return }
         let evicted = old.pods.first { pod in pod.isReady && new.pods.contains { $0.uid == pod.uid && $0.isEnding } }
         if let node = evicted?.node { state.replacements[node, default: []].insert(replacement.uid) }

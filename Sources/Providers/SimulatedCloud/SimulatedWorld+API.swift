@@ -307,10 +307,10 @@ private struct SimulatedAPI: ClusterAccess {
         }
         // Simulated nodes report their status immediately, so callers never need its timestamps.
         if path.hasPrefix("/api/v1/nodes/") { return nil }
-        if path == AddonNote.listPath {
+        if path == AddonRecord.listPath {
             return try await reading("add-ons") { network in
                 let notes = network.objects.filter {
-                    $0.key.hasPrefix("ConfigMap/\(AddonNote.namespace)/") && $0.value["metadata"]?["labels"]?[Addon.label] != nil
+                    $0.key.hasPrefix("ConfigMap/\(AddonRecord.namespace)/") && $0.value["metadata"]?["labels"]?[Addon.label] != nil
                 }
                 return ["items": .array(notes.sorted { $0.key < $1.key }.map(\.value))]
             }

@@ -92,9 +92,9 @@ actor ArgumentWatch {
             }
         }
         try result.expect(0)
-        let noted = HostMachines.names(in: notes).map { HostMachines.text("\(notes)/\($0)") }
-        try check(noted.contains { $0.contains("ip\0") }, "no run of ip(8) is among the \(noted.count) that recorded their arguments")
-        await add(noted)
+        let recorded = HostMachines.names(in: notes).map { HostMachines.text("\(notes)/\($0)") }
+        try check(recorded.contains { $0.contains("ip\0") }, "no run of ip(8) is among the \(recorded.count) that recorded their arguments")
+        await add(recorded)
         return result
     }
 

@@ -64,7 +64,7 @@ public struct CloudTraits: Sendable {
     /// The cloud controller manager's name for this cloud, or nil if it has none.
     public var cloudController: String?
     /// A caveat about the ranges in `access`, or nil if the cloud enforces them exactly.
-    public var accessNote: String?
+    public var accessWarning: String?
     /// Whether a network part that differs from the spec has to be changed. A nil argument means that the part is absent.
     var changesNetworkPart: @Sendable (_ name: String, _ desired: String?, _ observed: String?) -> Bool
 
@@ -75,5 +75,5 @@ public struct CloudTraits: Sendable {
     public var listsHosts: Bool { settingsField == Self.hosts.settingsField }
 
     /// Whether the cloud blocks every address that `access` doesn't list.
-    public var enforcesAccess: Bool { accessNote == nil }
+    public var enforcesAccess: Bool { accessWarning == nil }
 }

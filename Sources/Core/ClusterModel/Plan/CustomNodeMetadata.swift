@@ -25,9 +25,9 @@ extension NodeObservation {
     /// Returns the labels and taints that neither Slipway nor Kubernetes set.
     /// - Parameter design: the desired node, which identifies Slipway's labels and taints if the annotations don't.
     public func marksByHand(besides design: DesiredNode) -> CustomNodeMetadata {
-        func noted(_ annotation: String) -> Set<String> { Set((annotations[annotation] ?? "").split(separator: ",").map(String.init)) }
-        let ownLabels = noted(DesiredNode.labelsAnnotation).union(design.labels.keys)
-        let ownTaints = noted(DesiredNode.taintsAnnotation)
+        func recorded(_ annotation: String) -> Set<String> { Set((annotations[annotation] ?? "").split(separator: ",").map(String.init)) }
+        let ownLabels = recorded(DesiredNode.labelsAnnotation).union(design.labels.keys)
+        let ownTaints = recorded(DesiredNode.taintsAnnotation)
             .union((design.taints + [DesiredNode.startupTaint, DesiredNode.leavingTaint]).map(\.description))
         return CustomNodeMetadata(
             labels: labels.filter {

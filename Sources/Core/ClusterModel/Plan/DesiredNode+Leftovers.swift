@@ -9,16 +9,16 @@ extension DesiredNode {
 
     /// Returns the labels that Slipway set on the node and that are no longer desired.
     public func leftLabels(on node: NodeObservation) -> [String] {
-        noted(Self.labelsAnnotation, on: node).filter { labels[$0] == nil && node.labels[$0] != nil }
+        recorded(Self.labelsAnnotation, on: node).filter { labels[$0] == nil && node.labels[$0] != nil }
     }
 
     /// Returns the taints that Slipway set on the node and that are no longer desired.
     public func leftTaints(on node: NodeObservation) -> [Taint] {
-        let noted = Set(noted(Self.taintsAnnotation, on: node))
-        return node.taints.filter { noted.contains($0.description) && !taints.contains($0) }
+        let recorded = Set(recorded(Self.taintsAnnotation, on: node))
+        return node.taints.filter { recorded.contains($0.description) && !taints.contains($0) }
     }
 
-    private func noted(_ annotation: String, on node: NodeObservation) -> [String] {
+    private func recorded(_ annotation: String, on node: NodeObservation) -> [String] {
         (node.annotations[annotation] ?? "").split(separator: ",").map(String.init)
     }
 }

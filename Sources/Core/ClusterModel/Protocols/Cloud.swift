@@ -219,14 +219,14 @@ public struct MachineRequest: Sendable {
     public var wantedFiles: [String: AssetFile]
     /// Marker files that state that all `wantedFiles` are present, by their path next to one of those. A cloud writes them only after
     /// verifying that.
-    public var wantedNotes: [String: String]
+    public var markerFiles: [String: String]
     /// The cloud settings, for the image and the disk size.
     public var cloud: CloudSpec?
 
     public init(
         cluster: ClusterIdentity, design: DesiredMachine, token: String, tags: [String: String], hostKey: Secret, authorizedKeys: [String],
         toolsCheck: String?,
-        wantedFiles: [String: AssetFile] = [:], wantedNotes: [String: String] = [:], cloud: CloudSpec? = nil
+        wantedFiles: [String: AssetFile] = [:], markerFiles: [String: String] = [:], cloud: CloudSpec? = nil
     ) {
         self.cluster = cluster
         self.design = design
@@ -236,7 +236,7 @@ public struct MachineRequest: Sendable {
         self.authorizedKeys = authorizedKeys
         self.toolsCheck = toolsCheck
         self.wantedFiles = wantedFiles
-        self.wantedNotes = wantedNotes
+        self.markerFiles = markerFiles
         self.cloud = cloud
     }
 

@@ -28,11 +28,11 @@ public struct ClusterState: Codable, Sendable, Equatable {
     /// is removed once it has been updated in place.
     public var rolling: [String: Int]?
     /// The latest restore. It is cleared when the cluster matches its spec again.
-    public var restoring: RestoreNote?
+    public var restoring: RestoreRecord?
     /// The digest of the plan file that was started last, which may be resumed.
     public var begunPlan: String?
     /// The token issuers, or nil if the cluster never had a custom issuer.
-    public var issuers: IssuerNote?
+    public var issuers: IssuerRecord?
 
     public init(lineage: String, uid: String, desired: Cluster) {
         self.lineage = lineage
@@ -45,7 +45,7 @@ public struct ClusterState: Codable, Sendable, Equatable {
         highWater = [:]
         deleting = false
         // A new cluster has no tokens to keep valid, and a cluster whose state is rebuilt already signs as its spec says.
-        issuers = TokenIssuer(desired.spec, uid: uid).map { IssuerNote().signing(as: $0.url) }
+        issuers = TokenIssuer(desired.spec, uid: uid).map { IssuerRecord().signing(as: $0.url) }
     }
 
     public var name: String { desired.name }
@@ -60,7 +60,7 @@ public struct ClusterState: Codable, Sendable, Equatable {
 }
 
 /// A restore in progress. Running the command again resumes it.
-public struct RestoreNote: Codable, Sendable, Equatable {
+public struct RestoreRecord: Codable, Sendable, Equatable {
     /// A unique id, because the same backup may be restored twice on purpose.
     public var id: String
     public var backup: String
@@ -77,7 +77,7 @@ public struct RestoreNote: Codable, Sendable, Equatable {
     }
 
     /// A copy with `isInPlace` set.
-    public var inPlace: RestoreNote {
+    public var inPlace: RestoreRecord {
         var note = self
         note.isInPlace = true
         return note
@@ -133,10 +133,10 @@ public enum StateChange: Codable, Sendable, Equatable {
     /// A rolling update of all machines begins with these high-water marks. Nil means that it finished or was abandoned.
     case rolling([String: Int]?)
     /// A restore begins, or its data is in place. Nil means that it finished.
-    case restoring(RestoreNote?)
+    case restoring(RestoreRecord?)
     /// The plan file with this digest is about to be applied.
     case planBegun(String)
-    case issuers(IssuerNote)
+    case issuers(IssuerRecord)
 }
 
 extension StateChange {

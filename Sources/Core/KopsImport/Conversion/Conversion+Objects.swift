@@ -19,7 +19,7 @@ extension Conversion {
             for key in ["certManager.enabled", "certManager.managed"] { ledger.record(old[key], .carried("the manifests cert-manager")) }
         }
         var texts: [String] = []
-        var owners: [AddonNote.Reference: String] = [:]
+        var owners: [AddonRecord.Reference: String] = [:]
         for object in input.all(.other) {
             let isConfiguration = object.value["apiVersion"]?.text?.contains(".config.k8s.io/") == true
             guard object.version == nil, !isConfiguration, let text = Self.json(object.value) else {

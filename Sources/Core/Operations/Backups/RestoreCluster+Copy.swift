@@ -57,8 +57,8 @@ extension RestoreCluster {
         guard yes else { throw wouldBeCreated(name, "a copy of \(original.record.cluster.name) would be created from", original.record) }
         let secrets = try original.secrets.forCopy(named: name, now: context.run.now(), keepsTokens: desired.spec.hasEndlessTokens)
         var state = ClusterState(lineage: UUID().uuidString.lowercased(), uid: context.run.randomHex(8), desired: desired)
-        state.restoring = RestoreNote(
-            id: RestoreNote.newID(context.run), backup: original.record.id, from: original.record.cluster.name)
+        state.restoring = RestoreRecord(
+            id: RestoreRecord.newID(context.run), backup: original.record.id, from: original.record.cluster.name)
         try await begin(state, secrets: secrets.encoded(), imagesOf: original.record.cluster.name)
         context.say("began cluster \(name) from backup \(original.record.id) of \(original.record.cluster.name)")
     }

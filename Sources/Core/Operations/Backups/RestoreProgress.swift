@@ -6,14 +6,14 @@ enum RestoreProgress: Sendable {
     /// No restore of this backup is in progress.
     case new
     /// The control plane was stopped for the restore, and etcd hasn't served since. `machine` already has the restored data, if any does.
-    case begun(RestoreNote, machine: String?)
+    case begun(RestoreRecord, machine: String?)
     /// Etcd serves the restored data.
-    case inPlace(RestoreNote)
+    case inPlace(RestoreRecord)
 
     /// - Parameters:
     ///   - note: the record of the most recently started restore.
     ///   - asked: the id of the backup to restore now, or nil if the user named none.
-    init(_ note: RestoreNote?, asked: String?, _ machines: ControlPlaneMachines) async throws {
+    init(_ note: RestoreRecord?, asked: String?, _ machines: ControlPlaneMachines) async throws {
         guard let note, asked == nil || asked == note.backup else {
             self = .new
             return

@@ -63,11 +63,11 @@ struct KeeperFiles: Sendable {
     }
 
     func pause(until end: Date, uid: String) async throws { try await write(end, .pause, uid: uid) }
-    func notes(uid: String) async throws -> ClusterNotes? { try await read(ClusterNotes.self, .notes, uid: uid) }
+    func notes(uid: String) async throws -> ClusterMetadata? { try await read(ClusterMetadata.self, .notes, uid: uid) }
 
-    func save(_ notes: ClusterNotes, uid: String) async throws { try await write(notes, .notes, uid: uid) }
+    func save(_ notes: ClusterMetadata, uid: String) async throws { try await write(notes, .notes, uid: uid) }
 
-    func removeNotes() async throws { try await files.remove([path(.notes)]) }
+    func removeMetadata() async throws { try await files.remove([path(.notes)]) }
 
     func resume() async throws { try await files.remove([path(.pause)]) }
 

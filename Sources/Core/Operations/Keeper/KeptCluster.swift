@@ -186,7 +186,7 @@ final class KeptCluster: Sendable {
             if !decided.isSettled { try await files.save(history, uid: state.uid) }
             return try await report(decided.verdict)
         }
-        history.noteHosts(of: state)
+        history.recordFailedHosts(of: state)
         history.begin(repair, at: now)
         try await files.save(history, uid: state.uid)
         try await report(.repairing, repair.title)

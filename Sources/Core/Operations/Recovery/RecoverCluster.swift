@@ -135,17 +135,17 @@ public struct RecoverCluster: Sendable {
             _ = try await context.infrastructure(strict).cloud.observe(cluster)
         }
         var state = rebuilt.state
-        if let noted = old?.issuers {
+        if let recorded = old?.issuers {
             // No machine knows where issuers were published.
-            var note = state.issuerNote
-            note.providers = noted.providers + note.providers.filter { !noted.providers.contains($0) }
-            note.stores = noted.stores
+            var note = state.issuerRecord
+            note.providers = recorded.providers + note.providers.filter { !recorded.providers.contains($0) }
+            note.stores = recorded.stores
             state.issuers = note
         }
         // The cluster's tags were found in this account.
         state.account = try await infrastructure.cloud.account()
         context.sayIfCreated(try await session.rebuild(state, secrets: secrets.encoded()))
-        try await ClusterNotes.update(for: state, in: context.store) { $0.appliedSerial = survey.seen.appliedSerial ?? 0 }
+        try await ClusterMetadata.update(for: state, in: context.store) { $0.appliedSerial = survey.seen.appliedSerial ?? 0 }
         var text = "rebuilt the state of cluster \(name): \(rebuilt.state.machines.count) machines by their tags"
         let taken = [isBundleNewer ? "the spec" : nil, stored?.versionID == secrets.versionID ? nil : "the secrets"].compactMap(\.self).joined(
             separator: " and ")

@@ -63,7 +63,7 @@ public enum StepsBack {
     public static func checkIssuers(of machine: String, _ facts: HostFacts?, state: ClusterState) throws {
         // Before etcd is initialised there are no tokens, and a recovery reads no issuers.
         guard state.etcd.isInitialised else { return }
-        let known: [String] = state.issuerNote.accepted
+        let known: [String] = state.issuerRecord.accepted
         guard let issuer = facts?.settledIssuers.first(where: { !known.contains($0) }) else { return }
         throw SlipwayError(
             .refused, at: Address(.state, state.name), doing: doing,

@@ -15,7 +15,7 @@ extension SpecField {
             outline: FieldOutline(key: key, schema: SchemaPiece.list(of: .object(item)), fields: outlines, isList: true),
             read: { reader, entry, root in
                 guard let entries = reader.list(entry, example: "\(key): [\(example)]") else { return }
-                reader.note(valueAt: entry.path)
+                reader.record(valueAt: entry.path)
                 var items: [Item] = []
                 for line in entries {
                     // An unreadable item stays blank, so that the other items keep their indices.

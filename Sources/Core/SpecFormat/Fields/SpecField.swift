@@ -35,7 +35,7 @@ extension SpecField {
         read = { reader, entry, root in
             guard let value = form.read(&reader, entry) else { return }
             root[keyPath: path] = value
-            reader.note(valueAt: entry.path)
+            reader.record(valueAt: entry.path)
         }
         write = { root, cloud in
             let value = root[keyPath: path]
@@ -54,7 +54,7 @@ extension SpecField {
         read = { reader, entry, root in
             guard let value = form.read(&reader, entry) else { return }
             root[keyPath: path] = value
-            reader.note(valueAt: entry.path)
+            reader.record(valueAt: entry.path)
         }
         write = { root, _ in
             if let value = root[keyPath: path] { return SpecValue.Entry(key: key, value: form.write(value)) }
@@ -190,7 +190,7 @@ extension SpecReader {
     /// Reads a list of mappings. An unreadable item stays blank, so that the other items keep their indices.
     fileprivate mutating func items<Item>(_ fields: [SpecField<Item>], of entry: Entry, blank: Item, example: String) -> [Item]? {
         guard let entries = list(entry, example: "\(entry.path.lastField ?? ""): [\(example)]") else { return nil }
-        note(valueAt: entry.path)
+        record(valueAt: entry.path)
         var items: [Item] = []
         for entry in entries {
             var item = blank

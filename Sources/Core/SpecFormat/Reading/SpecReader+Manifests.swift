@@ -52,7 +52,7 @@ extension SpecReader {
                 content += "---\n"
                 line += 1
             }
-            note(TextPiece(name: text.name, line: line), in: path)
+            record(TextPiece(name: text.name, line: line), in: path)
             content += text.text.hasSuffix("\n") ? text.text : text.text + "\n"
             line += text.text.utf8.count { $0 == UInt8(ascii: "\n") } + (text.text.hasSuffix("\n") ? 0 : 1)
         }

@@ -34,9 +34,9 @@ struct SpecReader {
         if isLost { unreadable.append(path) }
     }
 
-    mutating func note(valueAt path: FieldPath) { values.insert(path) }
+    mutating func record(valueAt path: FieldPath) { values.insert(path) }
 
-    mutating func note(_ piece: TextPiece, in path: FieldPath) { pieces[path, default: []].append(piece) }
+    mutating func record(_ piece: TextPiece, in path: FieldPath) { pieces[path, default: []].append(piece) }
 
     private mutating func wrongType(_ entry: Entry, expected: String, suggestion: String? = nil) {
         report(entry.path, "expected \(expected), found \(Self.describe(entry.node))", suggestion: suggestion)

@@ -89,7 +89,7 @@ extension SpecRules {
 
     mutating func checkAccess() {
         let access = spec.access
-        if let note = cloud.accessNote {
+        if let note = cloud.accessWarning {
             if !access.api.isEmpty { warning(.accessAPI, note) }
             if !access.ssh.isEmpty { warning(.accessSSH, note) }
         }

@@ -28,7 +28,7 @@ final class FileLock: Sendable {
             guard try files.isCurrent(file) else { continue }
             let lock = FileLock(owner: owner, file: file)
             if let free = files.freeBytes(folder.path), free < Self.reserve { ftruncate(file.number, 0) }
-            try lock.noteOwner(folder, files)
+            try lock.writeOwner(folder, files)
             return lock
         }
         throw SlipwayError(.failed, doing: "locking \(folder.lock)", cause: "the lock file keeps being removed", retry: .transient)
@@ -36,7 +36,7 @@ final class FileLock: Sendable {
 
     /// Writes the owner file. The lock is valid without it, as on a full disk, but a previous owner's file is then removed so that it isn't
     /// mistaken for the current one.
-    private func noteOwner(_ folder: ClusterFolder, _ files: FileSystem) throws {
+    private func writeOwner(_ folder: ClusterFolder, _ files: FileSystem) throws {
         let note = try StateCoding.encode(owner) + [UInt8(ascii: "\n")]
         do { try files.replace(folder.owner, note) } catch { try files.remove(folder.owner) }
     }

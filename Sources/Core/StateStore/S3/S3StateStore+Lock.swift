@@ -81,7 +81,7 @@ extension S3StateStore {
             let mine = LockDocument(holder: owner, lease: lease).renewed(context)
             let sentAt = clock()
             guard let etag = try await objects.putOwn(keys.lock, mine.bytes(), if: .matches(etag: found.etag)) else {
-                try refusals.note(found.etag)
+                try refusals.record(found.etag)
                 continue
             }
             return .taken(
@@ -141,7 +141,7 @@ extension S3StateStore {
             let remover = LockInfo.current(operation: "unlock cluster \(cluster)", version: SlipwayVersion.text, context: context)
             free.removedBy = "'slipway unlock' of \(remover.who), process \(remover.pid)"
             guard try await objects.putOwn(keys.lock, free.bytes(), if: .matches(etag: found.etag)) != nil else {
-                try refusals.note(found.etag)
+                try refusals.record(found.etag)
                 continue
             }
             return BrokenLock(holder: document.holder, mayActFor: left > .zero ? left : nil)
@@ -154,7 +154,7 @@ private struct Refusals {
     let cluster: String
     var counts: [String: Int] = [:]
 
-    mutating func note(_ etag: String) throws {
+    mutating func record(_ etag: String) throws {
         counts[etag, default: 0] += 1
         guard counts[etag, default: 0] >= 5 else { return }
         throw SlipwayError(

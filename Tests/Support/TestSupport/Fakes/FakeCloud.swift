@@ -53,7 +53,7 @@ public final class FakeCloud: CloudWithDefaults, LoadBalancerService, VolumeServ
         self.log = log
     }
 
-    private func noted<Stub>(_ entry: String, _ stub: Stub?) throws -> Stub {
+    private func logged<Stub>(_ entry: String, _ stub: Stub?) throws -> Stub {
         log.add("cloud.\(entry)")
         guard let stub else { throw UnexpectedCall("cloud.\(entry)") }
         return stub
@@ -63,7 +63,7 @@ public final class FakeCloud: CloudWithDefaults, LoadBalancerService, VolumeServ
         tags.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value)" }.joined(separator: " ")
     }
 
-    public func preflight(_ spec: Cluster) async throws { try await noted("preflight \(spec.name)", stubs.preflight)(spec) }
+    public func preflight(_ spec: Cluster) async throws { try await logged("preflight \(spec.name)", stubs.preflight)(spec) }
 
     public func checkRights(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String] {
         try await stubs.checkRights?(spec) ?? []
@@ -80,79 +80,79 @@ public final class FakeCloud: CloudWithDefaults, LoadBalancerService, VolumeServ
     }
 
     public func remarks(on spec: Cluster) async throws -> [String] {
-        try await noted("remarks \(spec.name)", stubs.remarks)(spec)
+        try await logged("remarks \(spec.name)", stubs.remarks)(spec)
     }
 
-    public func instanceTypes() async throws -> [InstanceOffer] { try await noted("instanceTypes", stubs.instanceTypes)() }
+    public func instanceTypes() async throws -> [InstanceOffer] { try await logged("instanceTypes", stubs.instanceTypes)() }
 
     public func observe(_ cluster: ClusterIdentity) async throws -> CloudObservation {
-        try await noted("observe \(cluster.name)", stubs.observe)(cluster)
+        try await logged("observe \(cluster.name)", stubs.observe)(cluster)
     }
 
-    public func clusters() async throws -> [ClusterFootprint] { try await noted("clusters", stubs.clusters)() }
+    public func clusters() async throws -> [ClusterFootprint] { try await logged("clusters", stubs.clusters)() }
 
     public func ensureNetwork(_ request: NetworkRequest) async throws -> NetworkRecord {
-        try await noted("ensureNetwork \(request.cluster.name)", stubs.ensureNetwork)(request)
+        try await logged("ensureNetwork \(request.cluster.name)", stubs.ensureNetwork)(request)
     }
 
     public func tagNetwork(_ cluster: ClusterIdentity, tags: [String: String]) async throws {
-        try await noted("tagNetwork \(FakeCloud.text(tags))", stubs.tagNetwork)(cluster, tags)
+        try await logged("tagNetwork \(FakeCloud.text(tags))", stubs.tagNetwork)(cluster, tags)
     }
 
     public func deleteNetwork(_ cluster: ClusterIdentity) async throws {
-        try await noted("deleteNetwork \(cluster.name)", stubs.deleteNetwork)(cluster)
+        try await logged("deleteNetwork \(cluster.name)", stubs.deleteNetwork)(cluster)
     }
 
     public func deleteVolume(_ cluster: ClusterIdentity, id: String) async throws {
-        try await noted("deleteVolume \(id)", stubs.deleteVolume)(cluster, id)
+        try await logged("deleteVolume \(id)", stubs.deleteVolume)(cluster, id)
     }
 
     public func createMachine(_ request: MachineRequest) async throws -> MachineRecord {
-        try await noted("createMachine \(request.name)", stubs.createMachine)(request)
+        try await logged("createMachine \(request.name)", stubs.createMachine)(request)
     }
 
     public func startMachine(_ cluster: ClusterIdentity, name: String) async throws -> MachineRecord {
-        try await noted("startMachine \(name)", stubs.startMachine)(cluster, name)
+        try await logged("startMachine \(name)", stubs.startMachine)(cluster, name)
     }
 
     public func stopMachine(_ cluster: ClusterIdentity, name: String) async throws {
-        try await noted("stopMachine \(name)", stubs.stopMachine)(cluster, name)
+        try await logged("stopMachine \(name)", stubs.stopMachine)(cluster, name)
     }
 
     public func resizeMachine(_ cluster: ClusterIdentity, name: String, instanceType: String) async throws {
-        try await noted("resizeMachine \(name) \(instanceType)", stubs.resizeMachine)(cluster, name, instanceType)
+        try await logged("resizeMachine \(name) \(instanceType)", stubs.resizeMachine)(cluster, name, instanceType)
     }
 
     public func deleteMachine(_ cluster: ClusterIdentity, name: String) async throws {
-        try await noted("deleteMachine \(name)", stubs.deleteMachine)(cluster, name)
+        try await logged("deleteMachine \(name)", stubs.deleteMachine)(cluster, name)
     }
 
     public func tagMachine(_ cluster: ClusterIdentity, name: String, tags: [String: String]) async throws {
-        try await noted("tagMachine \(name) \(FakeCloud.text(tags))", stubs.tagMachine)(cluster, name, tags)
+        try await logged("tagMachine \(name) \(FakeCloud.text(tags))", stubs.tagMachine)(cluster, name, tags)
     }
 
     public func joinEndpoint(_ cluster: ClusterIdentity, machine: String) async throws {
-        try await noted("joinEndpoint \(machine)", stubs.joinEndpoint)(cluster, machine)
+        try await logged("joinEndpoint \(machine)", stubs.joinEndpoint)(cluster, machine)
     }
 
     public func leaveEndpoint(_ cluster: ClusterIdentity, machine: String) async throws {
-        try await noted("leaveEndpoint \(machine)", stubs.leaveEndpoint)(cluster, machine)
+        try await logged("leaveEndpoint \(machine)", stubs.leaveEndpoint)(cluster, machine)
     }
 
     public func targets(_ cluster: ClusterIdentity) async throws -> [String: TargetState] {
         guard let targets = stubs.targets else { return [:] }
-        return try await noted("targets \(cluster.name)", targets)(cluster)
+        return try await logged("targets \(cluster.name)", targets)(cluster)
     }
 
     public func setRoute(_ cluster: ClusterIdentity, podCIDR: IPv4CIDR, machine: String) async throws {
-        try await noted("setRoute \(podCIDR) \(machine)", stubs.setRoute)(cluster, podCIDR, machine)
+        try await logged("setRoute \(podCIDR) \(machine)", stubs.setRoute)(cluster, podCIDR, machine)
     }
 
     public func deleteRoute(_ cluster: ClusterIdentity, podCIDR: IPv4CIDR) async throws {
-        try await noted("deleteRoute \(podCIDR)", stubs.deleteRoute)(cluster, podCIDR)
+        try await logged("deleteRoute \(podCIDR)", stubs.deleteRoute)(cluster, podCIDR)
     }
 
     public func consoleTail(_ cluster: ClusterIdentity, name: String, lines: Int) async throws -> [String] {
-        try await noted("consoleTail \(name)", stubs.consoleTail)(cluster, name, lines)
+        try await logged("consoleTail \(name)", stubs.consoleTail)(cluster, name, lines)
     }
 }

@@ -36,7 +36,7 @@ public final class FakeClusterAccess: ClusterAccess {
         self.log = log
     }
 
-    private func noted<Stub>(_ entry: String, _ stub: Stub?) throws -> Stub {
+    private func logged<Stub>(_ entry: String, _ stub: Stub?) throws -> Stub {
         log.add("api.\(entry)")
         guard let stub else { throw UnexpectedCall("api.\(entry)") }
         return stub
@@ -45,67 +45,67 @@ public final class FakeClusterAccess: ClusterAccess {
     /// Returns the stubbed health. Without a stub, reports the API as unreachable and gives the reason.
     public func health() async -> APIHealth {
         do {
-            return await (try noted("health", stubs.health))()
+            return await (try logged("health", stubs.health))()
         } catch {
             return APIHealth(status: .unreachable, details: ["\(error)"])
         }
     }
 
-    public func version() async throws -> String { try await noted("version", stubs.version)() }
-    public func nodes() async throws -> [NodeObservation] { try await noted("nodes", stubs.nodes)() }
+    public func version() async throws -> String { try await logged("version", stubs.version)() }
+    public func nodes() async throws -> [NodeObservation] { try await logged("nodes", stubs.nodes)() }
     public func nodeChanges(since version: String?) async throws -> NodeChanges? { NodeChanges(version: nil, changed: try await nodes()) }
-    public func pods(namespace: String?) async throws -> [PodObservation] { try await noted("pods", stubs.pods)(namespace) }
+    public func pods(namespace: String?) async throws -> [PodObservation] { try await logged("pods", stubs.pods)(namespace) }
 
-    public func pods(onNode node: String) async throws -> [PodObservation] { try await noted("pods on \(node)", stubs.podsOnNode)(node) }
+    public func pods(onNode node: String) async throws -> [PodObservation] { try await logged("pods on \(node)", stubs.podsOnNode)(node) }
     public func disruptionBudgets() async throws -> [DisruptionBudget] {
-        try await noted("disruptionBudgets", stubs.disruptionBudgets)()
+        try await logged("disruptionBudgets", stubs.disruptionBudgets)()
     }
-    public func evict(_ pod: PodObservation) async throws -> EvictionResult { try await noted("evict \(pod.name)", stubs.evict)(pod) }
-    public func deletePod(_ pod: PodObservation) async throws { try await noted("deletePod \(pod.name)", stubs.deletePod)(pod) }
+    public func evict(_ pod: PodObservation) async throws -> EvictionResult { try await logged("evict \(pod.name)", stubs.evict)(pod) }
+    public func deletePod(_ pod: PodObservation) async throws { try await logged("deletePod \(pod.name)", stubs.deletePod)(pod) }
 
     @discardableResult
     public func patchNode(_ name: String, _ patch: JSONValue) async throws -> NodeObservation? {
-        try await noted("patchNode \(name)", stubs.patchNode)(name, patch)
+        try await logged("patchNode \(name)", stubs.patchNode)(name, patch)
     }
 
-    public func deleteNode(_ name: String) async throws { try await noted("deleteNode \(name)", stubs.deleteNode)(name) }
+    public func deleteNode(_ name: String) async throws { try await logged("deleteNode \(name)", stubs.deleteNode)(name) }
 
     private static func title(_ object: JSONValue) -> String {
         "\(object["kind"]?.text ?? "?")/\(object["metadata"]?["name"]?.text ?? "?")"
     }
 
-    public func apply(_ object: JSONValue) async throws { try await noted("apply \(Self.title(object))", stubs.apply)(object) }
-    public func delete(_ object: JSONValue) async throws { try await noted("delete \(Self.title(object))", stubs.delete)(object) }
+    public func apply(_ object: JSONValue) async throws { try await logged("apply \(Self.title(object))", stubs.apply)(object) }
+    public func delete(_ object: JSONValue) async throws { try await logged("delete \(Self.title(object))", stubs.delete)(object) }
 
     public func forecast(applying object: JSONValue) async throws -> ApplyForecast {
-        try await noted("forecast \(Self.title(object))", stubs.forecast)(object)
+        try await logged("forecast \(Self.title(object))", stubs.forecast)(object)
     }
 
     public func names(of kind: ObjectKind, label: String) async throws -> Set<String>? {
-        try await noted("names of \(kind.kind)", stubs.names)(kind)
+        try await logged("names of \(kind.kind)", stubs.names)(kind)
     }
 
     public func boundVolumes(among nodes: [NodeObservation]) async throws -> [BoundVolume] {
-        try await noted("boundVolumes", stubs.boundVolumes)(nodes)
+        try await logged("boundVolumes", stubs.boundVolumes)(nodes)
     }
 
-    public func rewrite(path: String) async throws { try await noted("rewrite \(path)", stubs.rewrite)(path) }
+    public func rewrite(path: String) async throws { try await logged("rewrite \(path)", stubs.rewrite)(path) }
 
     public func get(_ object: JSONValue) async throws -> JSONValue? {
-        try await noted("get \(Self.title(object))", stubs.getObject)(object)
+        try await logged("get \(Self.title(object))", stubs.getObject)(object)
     }
 
-    public func get(path: String) async throws -> JSONValue? { try await noted("get \(path)", stubs.get)(path) }
+    public func get(path: String) async throws -> JSONValue? { try await logged("get \(path)", stubs.get)(path) }
 
     public func events(kind: String, name: String) async throws -> [String] {
-        try await noted("events \(kind)/\(name)", stubs.events)(kind, name)
+        try await logged("events \(kind)/\(name)", stubs.events)(kind, name)
     }
 
     public func log(of pod: PodObservation, container: String, lines: Int) async throws -> [String] {
-        try await noted("log \(pod.name) \(container)", stubs.log)(pod)
+        try await logged("log \(pod.name) \(container)", stubs.log)(pod)
     }
 
-    public func metrics() async throws -> String { try await noted("metrics", stubs.metrics)() }
+    public func metrics() async throws -> String { try await logged("metrics", stubs.metrics)() }
 
     public func probe(_ request: APIProbeRequest) async throws -> String? { throw UnexpectedCall("api.probe") }
 

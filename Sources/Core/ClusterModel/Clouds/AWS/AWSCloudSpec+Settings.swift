@@ -56,7 +56,7 @@ extension CloudTraits {
         // User data is readable by anyone who may describe instances, and by every process on the instance.
         hostKeysAreSeeds: true, sharesHost: false, alwaysHasEgress: true, borrowsHosts: false,
         hasSpotInstances: true, machinesHaveRoles: true, isCheckedInPreview: true, buildsImageInPreflight: false,
-        cloudController: "aws", accessNote: nil,
+        cloudController: "aws", accessWarning: nil,
         changesNetworkPart: { name, desired, observed in
             if AWSNetworkPart.isOwn(name) { return true }
             // A leftover record misleads users. A leftover subnet does no harm, and may still contain machines.

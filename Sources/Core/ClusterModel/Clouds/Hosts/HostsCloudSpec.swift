@@ -69,6 +69,6 @@ extension CloudTraits {
         zoneExample: "rack-1", machineRangePrefixes: 0...32, reservedAddresses: nil, sharesAPIAddress: false, hostKeysAreSeeds: false,
         sharesHost: false, alwaysHasEgress: true, borrowsHosts: true, hasSpotInstances: false,
         machinesHaveRoles: false, isCheckedInPreview: false, buildsImageInPreflight: false, cloudController: nil,
-        accessNote: "the hosts' own firewalls decide who reaches them: these ranges have no effect",
+        accessWarning: "the hosts' own firewalls decide who reaches them: these ranges have no effect",
         changesNetworkPart: { _, desired, _ in desired != nil })
 }

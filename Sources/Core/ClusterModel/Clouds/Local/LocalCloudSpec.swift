@@ -40,7 +40,7 @@ extension CloudTraits {
         reservedAddresses: 8, sharesAPIAddress: true, hostKeysAreSeeds: false, sharesHost: true, alwaysHasEgress: false,
         borrowsHosts: false, hasSpotInstances: false, machinesHaveRoles: false, isCheckedInPreview: false,
         buildsImageInPreflight: true, cloudController: nil,
-        accessNote: "local machines are only reachable from this host: these ranges have no effect",
+        accessWarning: "local machines are only reachable from this host: these ranges have no effect",
         changesNetworkPart: { _, desired, _ in desired != nil }
     )
 
@@ -48,7 +48,7 @@ extension CloudTraits {
     static let simulated: CloudTraits = {
         var traits = local
         traits.buildsImageInPreflight = false
-        traits.accessNote = "simulated machines are not reachable at all: these ranges have no effect"
+        traits.accessWarning = "simulated machines are not reachable at all: these ranges have no effect"
         return traits
     }()
 

@@ -4,7 +4,7 @@ import ClusterModel
 
 /// A list, stored in a tag, of the items that Slipway added for the user, so that it never removes items added by others. During a change
 /// it holds both old and new items, so a run that resumes after a kill knows everything that may exist, even if the spec has changed.
-struct TagNote: Sendable, Equatable {
+struct TrackedList: Sendable, Equatable {
     /// The items, sorted.
     let items: [String]
     let isSettled: Bool
@@ -41,12 +41,12 @@ struct TagNote: Sendable, Equatable {
 
     private var words: [String] { isSettled ? items : items + [Self.unsettled] }
 
-    func onTheWay(to wanted: [String]) -> TagNote { TagNote(items + wanted + [Self.unsettled]) }
+    func onTheWay(to wanted: [String]) -> TrackedList { TrackedList(items + wanted + [Self.unsettled]) }
 }
 
 extension AWSInventory {
     /// Returns a list stored on the workers' security group, since the network has no tag to spare.
-    func note(_ key: String) -> TagNote { TagNote(key, ec2: groups[.worker]?.tags ?? []) }
+    func note(_ key: String) -> TrackedList { TrackedList(key, ec2: groups[.worker]?.tags ?? []) }
 }
 
 extension NetworkBuilder {
@@ -54,10 +54,10 @@ extension NetworkBuilder {
     func noting(_ key: String, _ wanted: [String], _ work: () async throws -> Void) async throws {
         try await note(key, found.note(key).onTheWay(to: wanted))
         try await work()
-        try await note(key, TagNote(wanted))
+        try await note(key, TrackedList(wanted))
     }
 
-    private func note(_ key: String, _ note: TagNote) async throws {
+    private func note(_ key: String, _ note: TrackedList) async throws {
         guard let id = found.groups[.worker]?.groupId else { return }
         _ = try await aws.send(EC2.CreateTagsRequest(resources: [id], tags: AWSTags.ec2([key: note.ec2Text])))
     }

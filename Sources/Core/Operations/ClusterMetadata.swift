@@ -4,7 +4,7 @@ import StateStore
 
 /// Cluster data stored beside the state file, because earlier releases refuse a state with unknown keys.
 /// Only the holder of the cluster's lock writes it.
-struct ClusterNotes: Codable, Equatable, Sendable {
+struct ClusterMetadata: Codable, Equatable, Sendable {
     /// The serial of the state when this copy of the store last applied a changed spec.
     var appliedSerial: Int?
     /// The release of an upgrade that hasn't finished. Without it, a run that was killed after the last machine would be followed by
@@ -14,11 +14,11 @@ struct ClusterNotes: Codable, Equatable, Sendable {
     var movedFrom: String?
     var movedAt: Date?
 
-    static func read(for state: ClusterState, in store: any StateStore) async throws -> ClusterNotes {
-        try await KeeperFiles(state.name, in: store).notes(uid: state.uid) ?? ClusterNotes()
+    static func read(for state: ClusterState, in store: any StateStore) async throws -> ClusterMetadata {
+        try await KeeperFiles(state.name, in: store).notes(uid: state.uid) ?? ClusterMetadata()
     }
 
-    static func update(for state: ClusterState, in store: any StateStore, _ change: (inout ClusterNotes) -> Void) async throws {
+    static func update(for state: ClusterState, in store: any StateStore, _ change: (inout ClusterMetadata) -> Void) async throws {
         let old = try await read(for: state, in: store)
         var new = old
         change(&new)

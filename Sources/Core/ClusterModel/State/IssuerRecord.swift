@@ -1,5 +1,5 @@
 /// The stored record of a cluster's token issuers.
-public struct IssuerNote: Codable, Sendable, Equatable {
+public struct IssuerRecord: Codable, Sendable, Equatable {
     /// The issuers that every API server accepts, the signing one first. None is ever removed, so no token becomes invalid early. That is
     /// safe, because an issuer is only a name, and the key decides which tokens are valid.
     public var accepted: [String] = [TokenIssuer.inCluster]
@@ -11,14 +11,14 @@ public struct IssuerNote: Codable, Sendable, Equatable {
     public init() {}
 
     /// Returns a copy with `url` as the signing issuer.
-    public func signing(as url: String) -> IssuerNote {
+    public func signing(as url: String) -> IssuerRecord {
         var note = self
         note.accepted = [url] + accepted.filter { $0 != url }
         return note
     }
 
     /// Returns a copy that includes the locations where `issuer` is published.
-    public func publishing(_ issuer: TokenIssuer) -> IssuerNote {
+    public func publishing(_ issuer: TokenIssuer) -> IssuerRecord {
         var note = self
         if !providers.contains(issuer.url) { note.providers.append(issuer.url) }
         if let store = issuer.store?.url, !stores.contains(store) { note.stores.append(store) }
@@ -28,26 +28,26 @@ public struct IssuerNote: Codable, Sendable, Equatable {
 
 extension ClusterState {
     /// The stored `issuers`, or the default if the cluster never had a custom issuer.
-    public var issuerNote: IssuerNote { issuers ?? IssuerNote() }
+    public var issuerRecord: IssuerRecord { issuers ?? IssuerRecord() }
 
     /// Switches the issuer immediately if the cluster has no resources yet, and therefore no tokens to keep valid.
     mutating func signFromTheStart(as spec: ClusterSpec) {
         guard etcd == EtcdMark.none, network == nil, machines.isEmpty, let next = nextIssuer(for: spec) else { return }
-        var note = issuerNote
-        note.accepted = IssuerNote().signing(as: next).accepted
+        var note = issuerRecord
+        note.accepted = IssuerRecord().signing(as: next).accepted
         issuers = note
     }
 
     /// Returns the issuer in `spec` if API servers don't sign as it yet.
     public func nextIssuer(for spec: ClusterSpec) -> String? {
         let wanted = TokenIssuer(spec, uid: uid)?.url ?? TokenIssuer.inCluster
-        return issuerNote.accepted.first == wanted ? nil : wanted
+        return issuerRecord.accepted.first == wanted ? nil : wanted
     }
 
     /// Returns the issuers to configure on API servers now, the signing one first. A new issuer stays last until all servers accept it,
     /// because a server without it would reject the other servers' tokens.
     public func apiIssuers(for spec: ClusterSpec) -> [String] {
-        let accepted = issuerNote.accepted
+        let accepted = issuerRecord.accepted
         guard let next = nextIssuer(for: spec), !accepted.contains(next) else { return accepted }
         return accepted + [next]
     }

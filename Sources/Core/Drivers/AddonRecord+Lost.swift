@@ -1,9 +1,9 @@
 public import Addons
 public import ClusterModel
 
-extension AddonNote {
+extension AddonRecord {
     /// Returns the objects that have been deleted from fully installed add-ons, by add-on. Skips kinds that can't be listed.
-    public static func lostObjects(of notes: [AddonNote], in cluster: any ClusterAccess) async throws -> [String: [Reference]] {
+    public static func lostObjects(of notes: [AddonRecord], in cluster: any ClusterAccess) async throws -> [String: [Reference]] {
         let finished = notes.filter { !$0.digest.isEmpty }
         let kinds = Set(finished.flatMap(\.objects).filter(\.lasts).map(\.objectKind))
         let names = try await kinds.concurrentMap { kind in (kind, try? await cluster.names(of: kind, label: Addon.label)) }
@@ -15,7 +15,7 @@ extension AddonNote {
     }
 }
 
-extension AddonNote.Reference {
+extension AddonRecord.Reference {
     fileprivate var objectKind: ObjectKind { ObjectKind(apiVersion: apiVersion, kind: kind) }
 
     /// Whether the object is expected to persist. Jobs and pods may be deleted once they finish.
