@@ -91,7 +91,7 @@ enum BackupScripts {
 
 extension SimulatedWorld {
     /// The cluster objects that etcd stores.
-    public struct ObjectsOfEtcd: Codable, Sendable, Equatable {
+    public struct EtcdObjects: Codable, Sendable, Equatable {
         var nodes: [NodeObservation]
         var pods: [PodObservation]
         var objects: [String: JSONValue]
@@ -100,8 +100,8 @@ extension SimulatedWorld {
 }
 
 extension SimulatedWorld.Network {
-    var objectsOfEtcd: SimulatedWorld.ObjectsOfEtcd {
-        get { SimulatedWorld.ObjectsOfEtcd(nodes: nodes, pods: pods, objects: objects, applied: appliedObjects) }
+    var objectsOfEtcd: SimulatedWorld.EtcdObjects {
+        get { SimulatedWorld.EtcdObjects(nodes: nodes, pods: pods, objects: objects, applied: appliedObjects) }
         set { (nodes, pods, objects, appliedObjects) = (newValue.nodes, newValue.pods, newValue.objects, newValue.applied) }
     }
 }

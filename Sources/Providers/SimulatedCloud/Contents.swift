@@ -126,7 +126,7 @@ extension SimulatedWorld {
         /// Binaries that reject a flag, as `VERSION/NAME`.
         public var incompatibleBinaries: [String]?
         /// The contents of etcd backups, by name.
-        var copies: [String: SimulatedWorld.ObjectsOfEtcd]?
+        var copies: [String: SimulatedWorld.EtcdObjects]?
         /// Snapshots from before each recent change, which serve lagging reads.
         var earlier: [CloudSnapshot] = []
         var index = ContentsIndex()
