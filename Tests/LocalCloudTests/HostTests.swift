@@ -57,11 +57,11 @@ import Testing
     // MARK: Host requirements
 
     @Test func ipv6OnlyResolverIsReported() async throws {
-        #expect(Uplink.obstacleToNames(resolvConf: "") == nil, "the host itself cannot resolve names either")
-        #expect(Uplink.obstacleToNames(resolvConf: "# nameserver ::1\nnameserver 127.0.0.53\noptions edns0\n") == nil)
-        #expect(Uplink.obstacleToNames(resolvConf: "nameserver fe80::1%eth0\nnameserver\t192.0.2.1\n") == nil)
-        let obstacle = try #require(Uplink.obstacleToNames(resolvConf: "search example\nnameserver ::1\nnameserver fe80::1%eth0\n"))
-        #expect(obstacle.cause == "this host resolves names by IPv6 only (::1, fe80::1%eth0), and machines ask by IPv4")
+        #expect(Uplink.dnsBlocker(resolvConf: "") == nil, "the host itself cannot resolve names either")
+        #expect(Uplink.dnsBlocker(resolvConf: "# nameserver ::1\nnameserver 127.0.0.53\noptions edns0\n") == nil)
+        #expect(Uplink.dnsBlocker(resolvConf: "nameserver fe80::1%eth0\nnameserver\t192.0.2.1\n") == nil)
+        let blocker = try #require(Uplink.dnsBlocker(resolvConf: "search example\nnameserver ::1\nnameserver fe80::1%eth0\n"))
+        #expect(blocker.cause == "this host resolves names by IPv6 only (::1, fe80::1%eth0), and machines ask by IPv4")
 
         try await withFolder { folder in
             var cloud = LocalCloud(root: "\(folder)/root", cacheRoot: "\(folder)/cache")
@@ -99,8 +99,8 @@ import Testing
             // Add a second problem, so that preflight fails before it creates anything.
             cloud.filtersBridges = { false }
             let host = cloud
-            #expect(await host.obstacle(to: AddonSpec.networkPolicies)?.contains("no nft_queue") == true)
-            #expect(await host.obstacle(to: AddonSpec.dns) == nil)
+            #expect(await host.blocker(to: AddonSpec.networkPolicies)?.contains("no nft_queue") == true)
+            #expect(await host.blocker(to: AddonSpec.dns) == nil)
             for isWanted in [true, false] {
                 var spec = Fixtures.cluster()
                 spec.spec.addons = [AddonSpec(name: isWanted ? AddonSpec.networkPolicies : AddonSpec.dns)]
@@ -109,7 +109,7 @@ import Testing
                 #expect(refused?.cause.contains("the kernel module nft_queue") == isWanted)
             }
             cloud.queuesPackets = { true }
-            #expect(await cloud.obstacle(to: AddonSpec.networkPolicies) == nil)
+            #expect(await cloud.blocker(to: AddonSpec.networkPolicies) == nil)
         }
     }
 

@@ -99,13 +99,13 @@ extension ClusterDriver {
     private func waitUntilPodsCanMove(from name: String, state: ClusterState, context: StepContext) async throws {
         let lines = ProgressOnChange(context.progress)
         let deadline = context.run.now().addingTimeInterval(Self.readyTimeout / .seconds(1))
-        while let obstacle = try await obstacles(name, state).first {
+        while let blocker = try await blockers(name, state).first {
             guard context.run.now() < deadline else {
                 throw SlipwayError(
-                    .refused, doing: "checking that the node's pods can move", cause: "\(obstacle.address): \(obstacle.cause)",
-                    hint: "\(obstacle.remedy); then run the same command again; --force-drain skips this check")
+                    .refused, doing: "checking that the node's pods can move", cause: "\(blocker.address): \(blocker.cause)",
+                    hint: "\(blocker.remedy); then run the same command again; --force-drain skips this check")
             }
-            lines.say("waiting: \(obstacle.address): \(obstacle.cause)")
+            lines.say("waiting: \(blocker.address): \(blocker.cause)")
             try await context.run.pause(.seconds(2))
         }
     }

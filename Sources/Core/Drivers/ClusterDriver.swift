@@ -20,7 +20,7 @@ public struct ClusterDriver: Driver {
     private let podNetwork = PodNetworkCheck()
     /// Returns the problems of the control plane and of one machine.
     let problems: @Sendable (_ machine: String) async throws -> [String]
-    let obstacles: DrainCheck
+    let blockers: DrainCheck
 
     /// Finds out why the pods of a machine wouldn't come back after a drain.
     public typealias DrainCheck = @Sendable (_ machine: String, ClusterState) async throws -> [ValidationReport.Problem]
@@ -34,7 +34,7 @@ public struct ClusterDriver: Driver {
     public init(
         api: APIConnection, machines: MachineLogin, images: ImageImport? = nil, cloud: (any Cloud)? = nil, runID: String = "run",
         problems: @escaping @Sendable (_ machine: String) async throws -> [String] = { _ in [] },
-        obstacles: @escaping DrainCheck = { _, _ in [] }
+        blockers: @escaping DrainCheck = { _, _ in [] }
     ) {
         self.api = api
         self.machines = machines
@@ -42,7 +42,7 @@ public struct ClusterDriver: Driver {
         self.cloud = cloud
         self.runID = runID
         self.problems = problems
-        self.obstacles = obstacles
+        self.blockers = blockers
     }
 
     public func perform(_ step: Step, in context: StepContext) async throws -> StepOutcome {

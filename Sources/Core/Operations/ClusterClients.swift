@@ -61,7 +61,7 @@ struct ClusterClients: Sendable {
         for plan: Plan, store: String, storeID: String? = nil, runID: String = "run", backup: RestoredBackup = RestoredBackup(),
         digests: NodeDigests = NodeDigests(), watchesBoots: Bool = true,
         problems: @escaping @Sendable (_ machine: String) async throws -> [String] = { _ in [] },
-        obstacles: @escaping ClusterDriver.DrainCheck = { _, _ in [] },
+        blockers: @escaping ClusterDriver.DrainCheck = { _, _ in [] },
         forget: @escaping @Sendable () async throws -> Void = {}
     ) -> [Action.Kind: any Driver] {
         let (cloud, assets) = (infrastructure.cloud, infrastructure.assets)
@@ -73,7 +73,7 @@ struct ClusterClients: Sendable {
             .machine: machines,
             .etcd: EtcdDriver(login: login, cloud: cloud, backup: backup),
             .cluster: ClusterDriver(
-                api: api, machines: login, images: machines.images, cloud: cloud, runID: runID, problems: problems, obstacles: obstacles),
+                api: api, machines: login, images: machines.images, cloud: cloud, runID: runID, problems: problems, blockers: blockers),
             .record: RecordDriver(cloud: cloud, secretsCache: secretsCache, forget: forget),
         ]
     }

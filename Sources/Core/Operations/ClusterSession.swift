@@ -146,8 +146,8 @@ struct ClusterSession: Sendable {
             if let uploads = await remark(onUploadsOf: plan, for: desired.spec) { plan.warnings.append(uploads) }
         }
         for step in plan.steps where step.action.name == .applyAddon {
-            guard let obstacle = await cloud.obstacle(to: step.address.name) else { continue }
-            plan.warnings.append("\(step.address.name): \(obstacle)")
+            guard let blocker = await cloud.blocker(to: step.address.name) else { continue }
+            plan.warnings.append("\(step.address.name): \(blocker)")
         }
         return try await RunContext.waiting { [plan] in
             try await foreseeing(plan, desired: desired, state: state, seen: seen, drain: drain)
@@ -251,7 +251,7 @@ struct ClusterSession: Sendable {
         let drivers = clients.drivers(
             for: plan, store: context.store.location, storeID: try await context.store.id(), runID: runID, backup: context.backup,
             digests: digests, problems: { try await problems($0, ignoring: ignored, checks: checks) },
-            obstacles: { try await checks.obstacles(toDraining: $0, state: $1) }, forget: { try await forget() })
+            blockers: { try await checks.blockers(toDraining: $0, state: $1) }, forget: { try await forget() })
         let questions = context.approve.map { approve in
             { @Sendable [questions = plan.questions] (step: Step) async -> Bool in
                 guard let question = questions[step.id] else { return true }

@@ -148,8 +148,8 @@ public struct CreateCluster: Sendable {
 
     /// Returns nil if the cloud can't provide egress, in which case the cluster has none.
     private func egress(_ infrastructure: Infrastructure) async -> Bool? {
-        guard let obstacle = await infrastructure.cloud.obstacleToEgress() else { return true }
-        context.say("machines and pods will have no internet access: \(obstacle)")
+        guard let blocker = await infrastructure.cloud.egressBlocker() else { return true }
+        context.say("machines and pods will have no internet access: \(blocker)")
         return nil
     }
 
@@ -169,8 +169,8 @@ public struct CreateCluster: Sendable {
                 context.say("no \(addon.name): it needs Kubernetes 1.\(addon.oldestMinor)")
                 continue
             }
-            if let obstacle = await infrastructure.cloud.obstacle(to: addon.name) {
-                context.say("the cluster gets no \(addon.name): \(obstacle)")
+            if let blocker = await infrastructure.cloud.blocker(to: addon.name) {
+                context.say("the cluster gets no \(addon.name): \(blocker)")
                 continue
             }
             var lacking: ContainerImage?

@@ -63,8 +63,8 @@ struct GuardedCloud: Cloud {
     var issuerService: (any IssuerService)? { base.issuerService.map { GuardedIssuers(base: $0, cloud: self) } }
     /// Not interruptible, because callers would mistake an interrupt for a different account.
     func account() async throws -> String? { try await base.account() }
-    func obstacleToEgress() async -> String? { await base.obstacleToEgress() }
-    func obstacle(to addon: String) async -> String? { await base.obstacle(to: addon) }
+    func egressBlocker() async -> String? { await base.egressBlocker() }
+    func blocker(to addon: String) async -> String? { await base.blocker(to: addon) }
     func consoleTail(_ cluster: ClusterIdentity, name: String, lines: Int) async throws -> [String] {
         try await base.consoleTail(cluster, name: name, lines: lines)
     }

@@ -21,7 +21,7 @@ extension LocalCloud {
         } catch let error as SlipwayError {
             remarks.append("creating a cluster would be refused: \(error.cause)")
         }
-        if spec.spec.network.egress == true, let obstacle = Uplink.obstacleToNames(resolvConf: resolvConf()) {
+        if spec.spec.network.egress == true, let obstacle = Uplink.dnsBlocker(resolvConf: resolvConf()) {
             remarks.append("names outside the cluster will not resolve: \(obstacle.cause); \(obstacle.hint)")
         }
         let machines =

@@ -37,13 +37,13 @@ extension LocalCloud {
         }
         let isNew = (try? records.networks())?.contains { $0.identity.name == spec.name } != true
         // An existing cluster keeps working without DNS, but a new one could never pull its images.
-        if isNew, spec.spec.network.egress == true, let obstacle = Uplink.obstacleToNames(resolvConf: resolvConf()) {
-            missing.append("a resolver for the cluster: \(obstacle.cause)")
-            hints.append("\(obstacle.hint), or set network.egress to false")
+        if isNew, spec.spec.network.egress == true, let blocker = Uplink.dnsBlocker(resolvConf: resolvConf()) {
+            missing.append("a resolver for the cluster: \(blocker.cause)")
+            hints.append("\(blocker.hint), or set network.egress to false")
         }
         // Unenforced network policies would appear to be in effect.
-        if isNew, let obstacle = await obstacleToPolicies(of: spec) {
-            missing.append("the kernel module nft_queue: \(obstacle)")
+        if isNew, let blocker = await networkPolicyBlocker(of: spec) {
+            missing.append("the kernel module nft_queue: \(blocker)")
             hints.append("take \(AddonSpec.networkPolicies) out of addons, or use a host that has the module")
         }
         missing += await missingOfKernel() + missingOfDisk()
@@ -64,22 +64,22 @@ extension LocalCloud {
             hint: hints.isEmpty ? nil : hints.joined(separator: "; "))
     }
 
-    public func obstacleToEgress() async -> String? {
+    public func egressBlocker() async -> String? {
         if getenv("SLIPWAY_LOCAL_EGRESS").map({ String(cString: $0) }) == "false" { return "SLIPWAY_LOCAL_EGRESS says so" }
         let absent = Uplink.programs.filter { Tool.locate($0.0) == nil }.map(\.1)
         if !absent.isEmpty { return "this host lacks the required programs: apt-get install \(absent.joined(separator: " "))" }
-        return Uplink.obstacleToNames(resolvConf: resolvConf()).map { "\($0.cause); \($0.hint)" }
+        return Uplink.dnsBlocker(resolvConf: resolvConf()).map { "\($0.cause); \($0.hint)" }
     }
 
-    public func obstacle(to addon: String) async -> String? {
+    public func blocker(to addon: String) async -> String? {
         guard addon == AddonSpec.networkPolicies, await !queuesPackets() else { return nil }
         return "this host's kernel has no nft_queue, and without it network policies are not enforced"
     }
 
     /// Returns the reason that network policies can't be enforced, if the spec enables them.
-    func obstacleToPolicies(of spec: Cluster) async -> String? {
+    func networkPolicyBlocker(of spec: Cluster) async -> String? {
         guard spec.spec.addons?.contains(where: { $0.name == AddonSpec.networkPolicies }) == true else { return nil }
-        return await obstacle(to: AddonSpec.networkPolicies)
+        return await blocker(to: AddonSpec.networkPolicies)
     }
 
     /// Returns true if nft_queue is built in, loaded or loadable. The kernel loads it when any machine adds a rule that needs it.

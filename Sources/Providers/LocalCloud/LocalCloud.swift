@@ -25,7 +25,7 @@ public struct LocalCloud: CloudWithDefaults, VolumeService {
     var host: @Sendable () throws -> HostCapacity = { try .current() }
     /// See `Uplink.outside`.
     var outside: String?
-    /// Returns this host's resolver configuration; see `Uplink.obstacleToNames`. Overridden in tests.
+    /// Returns this host's resolver configuration; see `Uplink.dnsBlocker`. Overridden in tests.
     var resolvConf: @Sendable () -> String = { ((try? disk.text("/etc/resolv.conf")) ?? nil) ?? "" }
     /// Returns true if br_netfilter passes bridged packets to the firewall. Overridden in tests.
     var filtersBridges: @Sendable () -> Bool = { disk.exists("/proc/sys/net/bridge") }

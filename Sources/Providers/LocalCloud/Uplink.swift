@@ -17,7 +17,7 @@ struct Uplink: Sendable {
 
     /// Returns the reason that external names won't resolve with this `/etc/resolv.conf`, or nil if they will. The program forwards queries
     /// over the IP version that they arrive on, and machines and pods have only IPv4.
-    static func obstacleToNames(resolvConf: String) -> (cause: String, hint: String)? {
+    static func dnsBlocker(resolvConf: String) -> (cause: String, hint: String)? {
         let resolvers = resolvConf.split(separator: "\n").compactMap { line in
             let words = line.split(whereSeparator: \.isWhitespace)
             return words.count > 1 && words[0] == "nameserver" ? String(words[1]) : nil

@@ -49,7 +49,7 @@ extension SimulatedWorld: CloudWithDefaults, LoadBalancerService {
         }
     }
 
-    public func obstacleToEgress() async -> String? { isIsolated ? "nothing is around this cloud" : nil }
+    public func egressBlocker() async -> String? { isIsolated ? "nothing is around this cloud" : nil }
 
     public func ensureNetwork(_ request: NetworkRequest) async throws -> NetworkRecord {
         let parts = try request.spec?.networkParts()

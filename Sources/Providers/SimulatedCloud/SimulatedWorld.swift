@@ -39,7 +39,7 @@ public final class SimulatedWorld: Sendable {
     private let contents: Mutex<Contents>
     private let counts = Mutex<[SimulatedWork: Int]>([:])
     /// The reasons why add-ons can't work here, by add-on name.
-    private let obstacles = Mutex<[String: String]>([:])
+    private let blockers = Mutex<[String: String]>([:])
     /// The instance types without spot capacity, by zone.
     private let soldOut = Mutex<[String: Set<String>]>([:])
     private let failure = Mutex<(@Sendable (String, Bool) -> (any Error)?)?>(nil)
@@ -84,8 +84,8 @@ public final class SimulatedWorld: Sendable {
             isIsolated: other.isIsolated, account: other.owner,
             versions: other.source.versions, run: run ?? other.run, conditions: conditions ?? other.conditions, failpoints: failpoints,
             contents: other.with { $0 }, monitor: monitor ?? other.monitor)
-        let known = other.obstacles.withLock { $0 }
-        obstacles.withLock { $0 = known }
+        let known = other.blockers.withLock { $0 }
+        blockers.withLock { $0 = known }
     }
 
     /// Inspects an in-memory simulator's state, or changes it directly to simulate an accident.
@@ -126,8 +126,8 @@ public final class SimulatedWorld: Sendable {
     public func account() async throws -> String? { owner }
 
     /// Makes the simulator report a blocker for an add-on from now on.
-    public func obstruct(_ addon: String, cause: String) { obstacles.withLock { $0[addon] = cause } }
-    public func obstacle(to addon: String) async -> String? { obstacles.withLock { $0[addon] } }
+    public func obstruct(_ addon: String, cause: String) { blockers.withLock { $0[addon] = cause } }
+    public func blocker(to addon: String) async -> String? { blockers.withLock { $0[addon] } }
 
     /// Sets the instance types that have no spot capacity in a zone, replacing the previous set.
     public func sellOut(_ types: Set<String>, in zone: String) { soldOut.withLock { $0[zone] = types } }

@@ -80,7 +80,7 @@ struct GetInstanceTypes: AsyncParsableCommand {
         let worker = workers.count == 1 ? workers[0] : "\(text(Quantities(NodeReservation.total(.worker)))) and 3.4Mi for each pod"
         let controlPlaneNode = Quantities(NodeReservation.total(.controlPlane))
         let reserved = "A worker reserves \(worker) for its system, a control plane node \(text(controlPlaneNode)).\n"
-        let obstacles = items.compactMap { item in item.obstacle.map { "\(item.name) does not fit: \($0)\n" } }
-        return table.text + "\n" + reserved + obstacles.joined()
+        let blockers = items.compactMap { item in item.obstacle.map { "\(item.name) does not fit: \($0)\n" } }
+        return table.text + "\n" + reserved + blockers.joined()
     }
 }

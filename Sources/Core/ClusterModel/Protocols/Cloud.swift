@@ -36,10 +36,10 @@ public protocol Cloud: Sendable {
     func remarks(onDeleting cluster: ClusterIdentity) async throws -> [String]
 
     /// Returns why machines can't reach addresses outside their cluster, or nil if they can.
-    func obstacleToEgress() async -> String?
+    func egressBlocker() async -> String?
 
     /// Returns why a built-in add-on can't work on this cloud's machines, or nil if it can.
-    func obstacle(to addon: String) async -> String?
+    func blocker(to addon: String) async -> String?
 
     /// Returns the cloud's instance types, smallest first.
     func instanceTypes() async throws -> [InstanceOffer]
@@ -99,8 +99,8 @@ extension CloudWithDefaults {
     public func preflight(_ machines: [DesiredMachine], of spec: Cluster) async throws {}
     public func checkRights(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String] { [] }
     public func account() async throws -> String? { nil }
-    public func obstacleToEgress() async -> String? { nil }
-    public func obstacle(to addon: String) async -> String? { nil }
+    public func egressBlocker() async -> String? { nil }
+    public func blocker(to addon: String) async -> String? { nil }
     public func architecture(of instanceType: String) async throws -> Architecture { .host }
 
     public func observe(_ cluster: ClusterIdentity, only machines: Set<String>) async throws -> CloudObservation {

@@ -24,7 +24,7 @@ struct RollChecks: Sendable {
     }
 
     /// Returns the reasons why a worker's pods wouldn't come back if it were drained now. A test that can't run doesn't block the drain.
-    func obstacles(toDraining machine: String, state: ClusterState) async throws -> [ValidationReport.Problem] {
+    func blockers(toDraining machine: String, state: ClusterState) async throws -> [ValidationReport.Problem] {
         // A broken machine may be the cause of the problems, and then its replacement is the cure.
         guard state.machines[machine]?.role == .worker, !broken.contains(machine) else { return [] }
         let access = try await prober.clients.api.access(state)
