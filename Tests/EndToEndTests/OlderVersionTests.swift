@@ -4,9 +4,9 @@ import Testing
 
 /// Manages a cluster that an older version of Slipway created. `make test-long` builds that version.
 @Suite(
-    "OlderProgramTests", .serialized, .harness("older"),
+    "OlderVersionTests", .serialized, .harness("older"),
     .enabled(if: Setup.mayRun && Setup.environment["SLIPWAY_TEST_OLDER_BINARY"] != nil, "$SLIPWAY_TEST_OLDER_BINARY names no program"))
-struct OlderProgramTests {
+struct OlderVersionTests {
     private static let name = "older"
 
     @Test("a cluster created by the first version is validated, updated, rolled, backed up and deleted")
