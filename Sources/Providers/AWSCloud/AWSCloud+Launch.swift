@@ -53,7 +53,7 @@ extension AWSCloud {
         return prefix + token.suffix(64 - prefix.count)
     }
 
-    private func run(_ request: MachineRequest, token: String, _ account: OnceAccount) async throws -> EC2.Instance? {
+    private func run(_ request: MachineRequest, token: String, _ account: NonRetryingAccount) async throws -> EC2.Instance? {
         let names = AWSNames(cluster: request.cluster)
         guard let settings = request.cloud?.aws else {
             throw SlipwayError(.bug, doing: "creating the machine", cause: "the request has no AWS settings")

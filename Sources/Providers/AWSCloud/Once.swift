@@ -6,10 +6,10 @@ extension AWSCloud {
     /// polls `find` until AWS has had time to list the resource instead of resending, because not every API honors idempotency tokens.
     /// - Parameter make: must send its request through the given account, which doesn't retry.
     func once<Value: Sendable>(
-        find: @Sendable () async throws -> Value?, make: @Sendable (OnceAccount) async throws -> Value?
+        find: @Sendable () async throws -> Value?, make: @Sendable (NonRetryingAccount) async throws -> Value?
     ) async throws -> Value {
         do {
-            return try requireValue(try await make(OnceAccount(aws: aws)), "the created resource")
+            return try requireValue(try await make(NonRetryingAccount(aws: aws)), "the created resource")
         } catch let error where Self.leavesOpen(error) {
             let there = try await context.poll(every: .seconds(2), for: Self.consistency, ridingOut: { _ in }) { try await find() }
             if let there { return there }
@@ -46,7 +46,7 @@ extension AWSCloud {
 }
 
 /// Sends each request once, retrying only if AWS reports that it wasn't carried out.
-struct OnceAccount: Sendable {
+struct NonRetryingAccount: Sendable {
     let aws: AWSAccount
 
     func send<Operation: AWSOperation>(_ request: Operation) async throws -> Operation.Output { try await aws.once(request) }
