@@ -10,7 +10,7 @@ import Testing
 extension MachineTests {
     /// The test's own network namespace, with a web server and a resolver, stands in for the internet. No traffic leaves this host.
     @Test func machinesHaveEgress() async throws {
-        try await Outside.with { outside in
+        try await FakeInternet.with { outside in
             let before = try await HostSnapshot.settled()
             try await World.with(outside: outside.name) { world in
                 let cluster = world.cluster()
@@ -21,7 +21,7 @@ extension MachineTests {
                 _ = try await world.cloud.ensureNetwork(request)
                 let machine = try await world.create(cluster, "a")
                 let fetch = "curl --silent --show-error --max-time 60 http://web.outside.test:8080/page"
-                #expect(try await world.ssh(cluster, machine, fetch) == Outside.page)
+                #expect(try await world.ssh(cluster, machine, fetch) == FakeInternet.page)
                 // Connect as a pod would, from a range that is not routable outside.
                 try await world.ssh(
                     cluster, machine,
@@ -29,7 +29,7 @@ extension MachineTests {
                     ip address add 10.244.7.2/32 dev lo
                     iptables -t nat -A POSTROUTING -s 10.244.7.0/24 ! -d 10.244.0.0/16 -j MASQUERADE
                     """)
-                #expect(try await world.ssh(cluster, machine, "\(fetch) --interface 10.244.7.2") == Outside.page)
+                #expect(try await world.ssh(cluster, machine, "\(fetch) --interface 10.244.7.2") == FakeInternet.page)
                 #expect(try await world.cloud.observe(cluster).network?.parts == ["egress": "open"])
 
                 // Stopping the uplink's process, as a reboot would, takes the network down until it is brought up again.
@@ -37,7 +37,7 @@ extension MachineTests {
                 #expect(try await world.cloud.observe(cluster).network?.isUp == false)
                 request.spec = nil
                 _ = try await world.cloud.ensureNetwork(request)
-                #expect(try await world.ssh(cluster, machine, fetch) == Outside.page)
+                #expect(try await world.ssh(cluster, machine, fetch) == FakeInternet.page)
 
                 spec.network.egress = false
                 request.spec = spec
@@ -52,14 +52,14 @@ extension MachineTests {
 }
 
 /// A network namespace that runs two servers, using this host's programs.
-private struct Outside {
+private struct FakeInternet {
     static let page = "from outside"
 
     let name: String
 
-    static func with(_ body: (Outside) async throws -> Void) async throws {
+    static func with(_ body: (FakeInternet) async throws -> Void) async throws {
         try await withFolder { folder in
-            let outside = Outside(name: "slipway-outside-\(getpid())")
+            let outside = FakeInternet(name: "slipway-outside-\(getpid())")
             try await outside.open(folder)
             do {
                 try await body(outside)
