@@ -46,7 +46,7 @@ struct RandomScenario {
         let stored = try await stage.store.readState("demo")?.desired
         var spec: Cluster?
         if case .create = command { spec = stored ?? Stage.lifelong(controlPlane: dice.pick([1, 3]), on: stage.world.provider) }
-        if [.update(), .roll()].contains(command), let stored, dice.chance(80) { spec = Owner.change(stored, &dice) }
+        if [.update(), .roll()].contains(command), let stored, dice.chance(80) { spec = SpecMutator.change(stored, &dice) }
         let moment = Int.random(in: 1...dice.pick([8, 40, 150, 500]), using: &dice)
         switch Int.random(in: 0..<10, using: &dice) {
         case 0..<3: try await perform(command, spec: spec)

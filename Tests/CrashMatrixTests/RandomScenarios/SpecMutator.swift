@@ -2,7 +2,7 @@ import ClusterModel
 import TestSupport
 
 /// Makes random changes to a spec, as a cluster's owner would.
-enum Owner {
+enum SpecMutator {
     /// Returns the spec with one random change.
     static func change(_ cluster: Cluster, _ dice: inout SeededGenerator) -> Cluster {
         var cluster = cluster
