@@ -75,7 +75,7 @@ struct Download {
                 // A server that overstates the length drops the connection after the complete file.
                 if file.size > 0, file.digest == digest { return }
                 // Reset the retries only after real progress, or a few bytes per attempt would go on forever.
-                if file.size > best.size, Pace.isEnough(file.size - best.size, in: best.at.duration(to: .now)) {
+                if file.size > best.size, TransferRateMonitor.isEnough(file.size - best.size, in: best.at.duration(to: .now)) {
                     best = (file.size, .now)
                     tries.reset()
                 }
@@ -120,7 +120,7 @@ struct Download {
         let clock = ContinuousClock()
         var piece: [UInt8] = []
         var last = clock.now
-        var pace = Pace(requests.patience)
+        var pace = TransferRateMonitor(requests.patience)
         do {
             for try await part in body {
                 piece += part.readableBytesView

@@ -8,7 +8,7 @@ import ProxiedHTTP
 /// Sends GET requests with retries. Calls throw `RequestFailure` or a disk error.
 final class Requests: Sendable {
     let context: RunContext
-    /// How long a response may stay below the minimum rate of `Pace`.
+    /// How long a response may stay below the minimum rate of `TransferRateMonitor`.
     let patience: Duration
     private let clients: HTTPClients
 
@@ -53,7 +53,7 @@ final class Requests: Sendable {
 
     private func collect(_ body: HTTPClientResponse.Body, from url: String, limit: Int) async throws -> [UInt8] {
         var bytes: [UInt8] = []
-        var pace = Pace(patience)
+        var pace = TransferRateMonitor(patience)
         for try await part in body {
             bytes += part.readableBytesView
             guard bytes.count <= limit else {

@@ -1,7 +1,7 @@
 import ClusterModel
 
 /// Distinguishes a slow response from one that only keeps the connection open. Total silence is left to the connection's read timeout.
-struct Pace {
+struct TransferRateMonitor {
     /// The minimum rate in bytes per second. Even a 64 kbit/s link exceeds it for each concurrent download.
     static let least = 1000.0
 
