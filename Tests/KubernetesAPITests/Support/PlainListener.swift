@@ -5,7 +5,7 @@ import NIOPosix
 func withListener(answering answer: String?, _ body: (_ port: Int) async throws -> Void) async throws {
     let listener = try await ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
         .childChannelInitializer { channel in
-            channel.eventLoop.makeCompletedFuture { try channel.pipeline.syncOperations.addHandler(Parrot(answer: answer)) }
+            channel.eventLoop.makeCompletedFuture { try channel.pipeline.syncOperations.addHandler(FixedReplyHandler(answer: answer)) }
         }
         .bind(host: "127.0.0.1", port: 0).get()
     do {
@@ -17,7 +17,7 @@ func withListener(answering answer: String?, _ body: (_ port: Int) async throws 
     try await listener.close().get()
 }
 
-private final class Parrot: ChannelInboundHandler {
+private final class FixedReplyHandler: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
     typealias OutboundOut = ByteBuffer
 
