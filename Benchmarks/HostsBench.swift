@@ -22,7 +22,7 @@ enum HostsBench {
     }
 
     /// All hosts share this machine's CPUs, so one login can take as long as all logins together.
-    private static let patience = Duration.seconds(120)
+    private static let timeout = Duration.seconds(120)
 
     static func run() async throws {
         guard let text = ProcessInfo.processInfo.environment["SLIPWAY_BENCH_HOSTS"] else {
@@ -35,7 +35,7 @@ enum HostsBench {
             guard let address = IPv4Address(name) else { throw Surprise("not an address: \(name)") }
             return HostEndpoint(machine: name, address: address, hostKeyFingerprint: job.fingerprint, identity: identity)
         }
-        let hosts = SSHHosts(options: SSHOptions(connectBudget: patience, connectTimeout: patience, handshakeTimeout: patience))
+        let hosts = SSHHosts(options: SSHOptions(connectBudget: timeout, connectTimeout: timeout, handshakeTimeout: timeout))
         try await withThrowingTaskGroup(of: String.self) { group in
             for endpoint in endpoints {
                 group.addTask { try await perform(job, on: endpoint, through: hosts) }
@@ -49,10 +49,10 @@ enum HostsBench {
     private static func perform(_ job: Job, on host: HostEndpoint, through hosts: SSHHosts) async throws -> String {
         if let upload = job.upload {
             let content = HostFileContent.file(path: upload.path, sha256: upload.sha256)
-            try await hosts.upload(content, to: "\(upload.folder)/\(host.machine)", mode: 0o644, on: host, timeout: patience)
+            try await hosts.upload(content, to: "\(upload.folder)/\(host.machine)", mode: 0o644, on: host, timeout: timeout)
             return "sent\t\(host.machine)"
         }
-        let result = try await hosts.run(job.command, on: host, input: [], timeout: patience)
+        let result = try await hosts.run(job.command, on: host, input: [], timeout: timeout)
         guard result.exitStatus == 0 else { throw Surprise("\(host.machine) exited with status \(result.exitStatus): \(result.errorText)") }
         return "output\t\(host.machine)\t\(result.text.trimmingCharacters(in: .newlines))"
     }

@@ -58,7 +58,7 @@ import Testing
         let rules = try await account.send(EC2.DescribeSecurityGroupsRequest(groupIds: [group])).securityGroups.first?.ipPermissions
         #expect(rules?.first?.ipRanges == [EC2.IpRange(cidrIp: "192.0.2.0/24", description: "x")] && rules?.first?.toPort == 22)
         // Delete everything in order, after one premature attempt to delete the VPC.
-        let early = await #expect(throws: AWSError.self) { try await account.send(EC2.DeleteVpcRequest(vpcId: vpc), patience: .zero) }
+        let early = await #expect(throws: AWSError.self) { try await account.send(EC2.DeleteVpcRequest(vpcId: vpc), maxWait: .zero) }
         #expect(early?.code == "DependencyViolation" && early?.isTransient == true)
         _ = try await account.send(EC2.DisassociateRouteTableRequest(associationId: association))
         _ = try await account.send(EC2.DeleteRouteRequest(destinationCidrBlock: "0.0.0.0/0", routeTableId: table))

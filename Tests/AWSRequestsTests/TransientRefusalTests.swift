@@ -18,7 +18,7 @@ import Testing
         init<Operation: AWSOperation>(_ operation: Operation) {
             service = Operation.service
             yes = FakeTransport.yes(Operation.self)
-            send = { _ = try await $0.send(operation, patience: $1) }
+            send = { _ = try await $0.send(operation, maxWait: $1) }
         }
     }
 
@@ -83,15 +83,15 @@ import Testing
             let operation = rule.operations.min() ?? "EC2.DescribeVpcs"
             let sender = try #require(Self.senders[operation])
             let code = try #require(rule.codes.min())
-            #expect(rule.patience >= .seconds(10) && rule.patience <= .seconds(300) && !rule.reason.isEmpty)
-            for patience in [nil, Duration.seconds(5), .zero] {
+            #expect(rule.maxWait >= .seconds(10) && rule.maxWait <= .seconds(300) && !rule.reason.isEmpty)
+            for maxWait in [nil, Duration.seconds(5), .zero] {
                 let clock = TestClock()
                 let start = clock.now
                 let transport = FakeTransport { _, _ in FakeTransport.error(sender.service, 400, code, rule.mentioning ?? "no") }
                 let error = await #expect(throws: AWSError.self) {
-                    try await sender.send(try Sample.account(transport, clock), patience)
+                    try await sender.send(try Sample.account(transport, clock), maxWait)
                 }
-                let wanted = patience ?? TransientRefusal.of(Self.error(operation, code, rule))?.patience ?? .zero
+                let wanted = maxWait ?? TransientRefusal.of(Self.error(operation, code, rule))?.maxWait ?? .zero
                 #expect(error?.waited == (wanted > .zero ? wanted : nil), "\(operation) \(code)")
                 #expect(clock.now.timeIntervalSince(start) >= wanted / .seconds(1) - 0.001)
                 #expect(error?.operation == operation && error?.requestID == "R")

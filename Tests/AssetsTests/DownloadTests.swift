@@ -21,7 +21,7 @@ import Testing
     /// Runs `work` against a server on which `misbehave` handles requests for the file. Other requests get normal responses.
     func serving(
         _ misbehave: @escaping Misbehaviour, context: RunContext = .hurried, idle: Duration = .seconds(30),
-        patience: Duration = .seconds(60),
+        slowTimeout: Duration = .seconds(60),
         largest: Int = Download.largest,
         _ work: (HTTPMirror, LoopbackServer, _ seen: @Sendable () -> [AssetProgress]) async throws -> Void
     ) async throws {
@@ -35,7 +35,7 @@ import Testing
         defer { server.stop() }
         let seen = Mutex<[AssetProgress]>([])
         let mirror = HTTPMirror(
-            url: server.url, cache: AssetCache(root: cache.path), context: context, idle: idle, patience: patience,
+            url: server.url, cache: AssetCache(root: cache.path), context: context, idle: idle, slowTimeout: slowTimeout,
             largest: largest, progress: { event in seen.withLock { $0.append(event) } })
         do {
             try await work(mirror, server, { seen.withLock { $0 } })
@@ -282,7 +282,7 @@ import Testing
             if request.count == 1 { answer.pace = (bytes: 10, seconds: 0.05) }
             return answer
         }
-        try await serving(stingy, patience: .seconds(5)) { (mirror, server, seen) async throws -> Void in
+        try await serving(stingy, slowTimeout: .seconds(5)) { (mirror, server, seen) async throws -> Void in
             try await expectWhole(mirror)
             #expect(starts(server).count >= 2 && starts(server)[1] > 0, "the download resumes")
             #expect(seen().contains { if case .retrying(let cause) = $0.kind { cause.contains("the server is too slow") } else { false } })
@@ -296,7 +296,7 @@ import Testing
             answer.pace = (bytes: 10, seconds: 0.05)
             return answer
         }
-        try await serving(stingy, patience: .seconds(2)) { (mirror, server, _) async throws -> Void in
+        try await serving(stingy, slowTimeout: .seconds(2)) { (mirror, server, _) async throws -> Void in
             let error = await failure { try await mirror.binary(.kubelet, version: Sample.version) }
             #expect(error?.code == .unreachable && error?.cause.contains("the server is too slow") == true, "\(error?.cause ?? "")")
             #expect(starts(server).count == 4 && starts(server) == starts(server).sorted())
@@ -307,7 +307,7 @@ import Testing
             return answer
         }
         defer { server.stop() }
-        let mirror = HTTPMirror(url: server.url, cache: AssetCache(root: cache.path), context: .hurried, patience: .seconds(2))
+        let mirror = HTTPMirror(url: server.url, cache: AssetCache(root: cache.path), context: .hurried, slowTimeout: .seconds(2))
         let error = await failure { try await mirror.newestVersion() }
         await mirror.close()
         #expect(error?.cause.contains("the server is too slow") == true && server.requests.count == 4, "\(error?.cause ?? "")")

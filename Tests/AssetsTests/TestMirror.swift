@@ -85,11 +85,11 @@ func failure(_ work: () async throws -> some Any) async -> SlipwayError? {
 extension HTTPMirror {
     convenience init(
         url: String, name: String? = nil, cache: AssetCache, context: RunContext = .live, idle: Duration = .seconds(30),
-        patience: Duration = .seconds(60), largest: Int = Download.largest, progress: @escaping @Sendable (AssetProgress) -> Void = { _ in }
+        slowTimeout: Duration = .seconds(60), largest: Int = Download.largest, progress: @escaping @Sendable (AssetProgress) -> Void = { _ in }
     ) {
         self.init(
             name: name ?? url, addresses: .mirror(url), architecture: .amd64, cache: cache, context: context, idle: idle,
-            patience: patience,
+            slowTimeout: slowTimeout,
             largest: largest, progress: progress)
     }
 

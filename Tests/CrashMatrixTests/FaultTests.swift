@@ -6,7 +6,7 @@ import Testing
 /// Runs the scenarios on a cloud whose calls fail at random or return stale data.
 @Suite(.serialized) struct FaultTests {
     /// The maximum number of times that a user would run the command.
-    private static let patience = 40
+    private static let maxRuns = 40
 
     /// One call in five fails, in one of four ways. Rolls make many more calls, so only one in ten fails there.
     @Test(arguments: Scenario.tried)
@@ -45,7 +45,7 @@ import Testing
     ) async throws -> Int {
         try await beginning.stage(conditions: conditions) { stage in
             var last: (any Error)?
-            for run in 1...Self.patience {
+            for run in 1...Self.maxRuns {
                 do {
                     try await stage.repeating(scenario)
                     let next = stage.next()
@@ -58,8 +58,8 @@ import Testing
                     try await stage.clock.context.sleep(.seconds(10))
                 }
             }
-            Issue.record("\(scenario), \(label): not done after \(Self.patience) runs: \(last.map { "\($0)" } ?? "")")
-            return Self.patience
+            Issue.record("\(scenario), \(label): not done after \(Self.maxRuns) runs: \(last.map { "\($0)" } ?? "")")
+            return Self.maxRuns
         }
     }
 }

@@ -56,11 +56,11 @@ import Testing
         try await scenario([(Self.nodes, [Self.none])], serverIdentity: \.displacedServer) { _, server in
             var endpoint = try await TestCertificates.shared.endpoint(port: server.port, host: "demo-control-plane-a-1")
             endpoint.connectsTo = IPv4Address(rawValue: 0x7F00_0001)
-            let client = try KubernetesClient(endpoint: endpoint, limits: .patient)
+            let client = try KubernetesClient(endpoint: endpoint, limits: .longTimeouts)
             #expect(try await client.nodes().isEmpty)
             await client.close()
             endpoint.url = "https://another:\(server.port)"
-            let stranger = try KubernetesClient(endpoint: endpoint, limits: .patient)
+            let stranger = try KubernetesClient(endpoint: endpoint, limits: .longTimeouts)
             let error = await #expect(throws: SlipwayError.self) { try await stranger.nodes() }
             #expect(error?.code == .unreachable)
             await stranger.close()
@@ -98,7 +98,7 @@ import Testing
         let port = try ReservedPort()
         defer { withExtendedLifetime(port) {} }
         let client = try KubernetesClient(
-            endpoint: certificates.endpoint(port: Int(port.number), host: host), limits: .patient, context: sleeps.context)
+            endpoint: certificates.endpoint(port: Int(port.number), host: host), limits: .longTimeouts, context: sleeps.context)
         let error = await #expect(throws: SlipwayError.self) { try await client.version() }
         await client.close()
         expectUnreachable(error, "connection refused", retry: .transient)
@@ -109,7 +109,7 @@ import Testing
     @Test func connectsByHostName() async throws {
         try await scenario([("GET /version", [.json(Recorded.version)])]) { _, server in
             let client = try KubernetesClient(
-                endpoint: try await TestCertificates.shared.endpoint(port: server.port, host: "localhost"), limits: .patient)
+                endpoint: try await TestCertificates.shared.endpoint(port: server.port, host: "localhost"), limits: .longTimeouts)
             let version = try? await client.version()
             await client.close()
             #expect(version == "v1.20.2")
@@ -118,7 +118,7 @@ import Testing
 
     @Test func serverWithoutTLSIsRejected() async throws {
         try await withListener(answering: "HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\n\r\n") { port in
-            let client = try KubernetesClient(endpoint: try await TestCertificates.shared.endpoint(port: port), limits: .patient)
+            let client = try KubernetesClient(endpoint: try await TestCertificates.shared.endpoint(port: port), limits: .longTimeouts)
             let error = await #expect(throws: SlipwayError.self) { try await client.version() }
             await client.close()
             expectUnreachable(error, "does not speak TLS", retry: .permanent)
@@ -140,7 +140,7 @@ import Testing
     @Test func survivesARestartOfTheServer() async throws {
         let certificates = try await TestCertificates.shared
         let port = try ReservedPort()
-        let client = try KubernetesClient(endpoint: certificates.endpoint(port: Int(port.number)), limits: .patient)
+        let client = try KubernetesClient(endpoint: certificates.endpoint(port: Int(port.number)), limits: .longTimeouts)
         for _ in 1...2 {
             let script = Script()
             script.plan("GET /version", [.json(Recorded.version)])

@@ -8,7 +8,7 @@ import Testing
     private static let none = MockResponse.json(Recorded.list([]))
 
     private func nodesFailure(
-        _ answers: [MockResponse], limits: KubernetesClient.Limits = .patient, sleeps: Sleeps = Sleeps()
+        _ answers: [MockResponse], limits: KubernetesClient.Limits = .longTimeouts, sleeps: Sleeps = Sleeps()
     ) async throws -> SlipwayError {
         var failure: SlipwayError?
         try await scenario([(Self.nodes, answers)], limits: limits, sleeps: sleeps) { client, _ in
@@ -104,7 +104,7 @@ import Testing
     }
 
     @Test func responseSizeIsLimited() async throws {
-        var limits = KubernetesClient.Limits.patient
+        var limits = KubernetesClient.Limits.longTimeouts
         limits.maxResponseSize = 10_000
         let padding = String(repeating: " ", count: 10_001)
         let error = try await nodesFailure([.json(Recorded.list([]) + padding)], limits: limits)

@@ -45,7 +45,7 @@ import Testing
         let port = Int(reserved.number)
         let sleeps = Sleeps()
         let client = try KubernetesClient(
-            endpoint: try await TestCertificates.shared.endpoint(port: port), limits: .patient, context: sleeps.context)
+            endpoint: try await TestCertificates.shared.endpoint(port: port), limits: .longTimeouts, context: sleeps.context)
         let health = await client.health()
         await client.close()
         #expect(

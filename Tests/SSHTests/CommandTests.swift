@@ -92,7 +92,7 @@ extension SSHTests {
         }
 
         @Test func `Output beyond the limit stops the script`() async throws {
-            try await TestServer.with(options: .patient { $0.outputLimit = 1 << 20 }) { server, hosts in
+            try await TestServer.with(options: .longTimeouts { $0.outputLimit = 1 << 20 }) { server, hosts in
                 let error = try await #require(throws: SlipwayError.self) {
                     try await hosts.run(
                         "\(tellProcess(in: "\(server.folder)/pid")); echo note >&2; exec cat /dev/zero", on: server.endpoint)

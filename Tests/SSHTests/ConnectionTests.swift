@@ -61,7 +61,7 @@ extension SSHTests {
             try await TestServer.with { server, _ in
                 await server.stop()
                 let transport = CountingTransport()
-                let hosts = SSHHosts(options: .patient(), transport: transport)
+                let hosts = SSHHosts(options: .longTimeouts(), transport: transport)
                 let call = Task { try await hosts.run("echo up", on: server.endpoint, timeout: .seconds(300)) }
                 #expect(await eventually { transport.failures > 0 })
                 try await server.start()
@@ -86,7 +86,7 @@ extension SSHTests {
         }
 
         @Test func `An unresponsive open connection is replaced`() async throws {
-            try await TestServer.with(options: .patient { $0.handshakeTimeout = .seconds(5) }) { server, hosts in
+            try await TestServer.with(options: .longTimeouts { $0.handshakeTimeout = .seconds(5) }) { server, hosts in
                 _ = try await hosts.run(Self.tellSession(in: server.folder), on: server.endpoint)
                 let session = try #require(process(in: "\(server.folder)/session"))
                 kill(session, SIGSTOP)
@@ -96,7 +96,7 @@ extension SSHTests {
         }
 
         @Test func `A closed port is unreachable once the connect budget is spent`() async throws {
-            try await TestServer.with(options: .patient { $0.connectBudget = .seconds(2) }) { server, hosts in
+            try await TestServer.with(options: .longTimeouts { $0.connectBudget = .seconds(2) }) { server, hosts in
                 await server.stop()
                 let start = ContinuousClock.now
                 let error = try await #require(throws: SlipwayError.self) {
@@ -111,7 +111,7 @@ extension SSHTests {
         }
 
         @Test func `The call's timeout also limits connection attempts`() async throws {
-            try await TestServer.with(options: .patient { $0.connectBudget = .seconds(600) }) { server, hosts in
+            try await TestServer.with(options: .longTimeouts { $0.connectBudget = .seconds(600) }) { server, hosts in
                 await server.stop()
                 let start = ContinuousClock.now
                 let error = try await #require(throws: SlipwayError.self) {
@@ -150,7 +150,7 @@ extension SSHTests {
 
         @Test func `Keep-alives detect a host that vanishes during a script without output`() async throws {
             try await TestNamespace.with { namespace in
-                let options = SSHOptions.patient {
+                let options = SSHOptions.longTimeouts {
                     $0.keepAliveInterval = .seconds(2)
                     $0.deadPeerTimeout = .seconds(2)
                 }
@@ -205,7 +205,7 @@ extension SSHTests {
         }
 
         @Test func `An idle connection is closed`() async throws {
-            try await TestServer.with(options: .patient { $0.idleLimit = .milliseconds(300) }) { server, hosts in
+            try await TestServer.with(options: .longTimeouts { $0.idleLimit = .milliseconds(300) }) { server, hosts in
                 _ = try await hosts.run("true", on: server.endpoint)
                 #expect(await eventually { await server.sessions.isEmpty })
                 #expect(try await hosts.run("echo next", on: server.endpoint).text == "next\n")
@@ -214,7 +214,7 @@ extension SSHTests {
 
         @Test func `Keep-alives are sent when there is no other traffic`() async throws {
             let settings = ["LogLevel DEBUG3"]
-            try await TestServer.with(settings: settings, options: .patient { $0.keepAliveInterval = .seconds(2) }) { server, hosts in
+            try await TestServer.with(settings: settings, options: .longTimeouts { $0.keepAliveInterval = .seconds(2) }) { server, hosts in
                 @Sendable func count() -> Int { server.log.components(separatedBy: "keepalive@libssh2.org").count }
                 _ = try await hosts.run("true", on: server.endpoint)
                 #expect(await eventually { count() > 1 }, "while idle")
@@ -238,7 +238,7 @@ extension SSHTests {
                 let descriptors = Self.descriptors
                 for _ in 0..<200 { _ = try await hosts.run("true", on: server.endpoint) }
                 for number in 0..<40 {
-                    let others = SSHHosts(options: .patient())
+                    let others = SSHHosts(options: .longTimeouts())
                     switch number % 4 {
                     case 0:
                         _ = try await others.run("true", on: server.endpoint)

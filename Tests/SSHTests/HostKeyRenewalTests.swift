@@ -86,7 +86,7 @@ extension SSHTests {
 
                 let both = server.endpoint(accepting: [machine.seed.fingerprint, own])
                 let activate = HostKeyRenewal.activateScript(key, root: machine.root, reload: reload)
-                let other = SSHHosts(options: .patient())
+                let other = SSHHosts(options: .longTimeouts())
                 let activated = try await other.run(activate, on: both)
                 #expect(activated.exitStatus == 0, "\(activated.errorText)")
                 let pinned = server.endpoint(accepting: [own])
@@ -97,7 +97,7 @@ extension SSHTests {
                 await other.close()
 
                 // The machine no longer presents the initial key, so that key can't be used to impersonate it.
-                let late = SSHHosts(options: .patient())
+                let late = SSHHosts(options: .longTimeouts())
                 let refused = try await #require(throws: SlipwayError.self) { try await late.run("true", on: seeded) }
                 #expect(refused.code == .refused && refused.cause.contains(own))
                 #expect(try machine.privateKeys() == ["etc/ssh/ssh_host_ed25519_key"])
@@ -116,7 +116,7 @@ extension SSHTests {
                 await late.close()
                 await server.stop()
                 try await server.start()
-                let last = SSHHosts(options: .patient())
+                let last = SSHHosts(options: .longTimeouts())
                 #expect(try await last.run("echo yes", on: pinned).text == "yes\n")
                 await last.close()
             }

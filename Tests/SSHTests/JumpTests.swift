@@ -68,7 +68,7 @@ extension SSHTests {
 
         @Test func `A jump host that refuses to forward is reported`() async throws {
             try await withJumpHost(settings: ["AllowTcpForwarding no"]) { _, target, endpoint, _ in
-                let hosts = SSHHosts(options: .patient { $0.connectBudget = .seconds(15) })
+                let hosts = SSHHosts(options: .longTimeouts { $0.connectBudget = .seconds(15) })
                 let error = try await #require(throws: SlipwayError.self) { try await hosts.run("true", on: endpoint) }
                 #expect(error.code == .unreachable && error.retry == .transient)
                 #expect(error.cause.contains("gate cannot connect to \(target.address) port \(target.port)"), "\(error.cause)")
@@ -153,7 +153,7 @@ extension SSHTests {
             try #require(listen(silent.descriptor, 0) == 0)
             let filler = try RawSocket.connected(to: silent.port)
             defer { withExtendedLifetime((silent, filler)) {} }
-            try await TestServer.with(options: .patient { $0.connectTimeout = .seconds(1) }) { server, hosts in
+            try await TestServer.with(options: .longTimeouts { $0.connectTimeout = .seconds(1) }) { server, hosts in
                 var lost = server.endpoint
                 lost.port = silent.port
                 lost.personal = PersonalLogin()
@@ -192,7 +192,7 @@ extension SSHTests {
                 // The tunnel leads to the host's own sshd.
                 var through = target.endpoint
                 through.port = try #require(port)
-                let client = SSHHosts(options: .patient())
+                let client = SSHHosts(options: .longTimeouts())
                 let bytes = noise(5 << 20)
                 let result = try await client.run("cat", on: through, input: bytes, timeout: .seconds(300))
                 #expect(result.output == bytes)

@@ -23,7 +23,7 @@ nonisolated(nonsending) func eventually(within seconds: Int = 300, _ condition: 
 extension SSHOptions {
     /// Returns options with timeouts so long that a busy machine can't trigger them.
     /// - Parameter change: Shortens the timeouts that the test waits for.
-    static func patient(_ change: (inout SSHOptions) -> Void = { _ in }) -> SSHOptions {
+    static func longTimeouts(_ change: (inout SSHOptions) -> Void = { _ in }) -> SSHOptions {
         var options = SSHOptions(connectBudget: .seconds(120), connectTimeout: .seconds(60), handshakeTimeout: .seconds(60))
         change(&options)
         return options

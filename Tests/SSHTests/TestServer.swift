@@ -145,7 +145,7 @@ actor TestServer {
     /// Runs `body` with a server, then closes the connections and stops the server.
     static func with<Value>(
         hostKeys: [String] = ["ed25519"], userKey: String = "ed25519", settings: [String] = [], configuration: String? = nil,
-        namespace: TestNamespace? = nil, options: SSHOptions = .patient(),
+        namespace: TestNamespace? = nil, options: SSHOptions = .longTimeouts(),
         _ body: (TestServer, SSHHosts) async throws -> Value
     ) async throws -> Value {
         try await withTemporaryFolder { folder in

@@ -6,13 +6,13 @@ public import ClusterModel
 public struct AddonOwnership: Sendable {
     let name: String
     let state: ClusterState
-    let cluster: PatientAccess
+    let cluster: RetryingAccess
 
     /// - Parameter state: The state whose spec decides which objects are wanted.
     public init(name: String, state: ClusterState, access: any ClusterAccess, run: RunContext) {
         self.name = name
         self.state = state
-        cluster = PatientAccess(access: access, run: run)
+        cluster = RetryingAccess(access: access, run: run)
     }
 
     /// Checks that the add-on may apply the objects. It can adopt objects that Kubernetes created or that another add-on no longer wants,

@@ -52,9 +52,9 @@ extension ClusterDriver {
     ) async throws {
         let lines = ProgressOnChange(context.progress)
         let start = context.run.now()
-        let grace = try await PatientAccess(access: cluster, run: context.run).pods(of: workload).map(\.gracePeriod.value).max()
+        let grace = try await RetryingAccess(access: cluster, run: context.run).pods(of: workload).map(\.gracePeriod.value).max()
         guard let grace else { return }
-        let timeout = Self.goingPatience + .seconds(grace)
+        let timeout = Self.deletionTimeout + .seconds(grace)
         let areGone = try await context.run.poll(every: .milliseconds(500), for: timeout, acts: true, ridingOut: { lines.say($0.cause) }) {
             () async throws -> Bool? in
             let pods = try await cluster.pods(of: workload)

@@ -4,14 +4,14 @@ import ClusterModel
 
 extension ClusterDriver {
     /// The timeout for an object to disappear after it is deleted.
-    static let goingPatience: Duration = .seconds(180)
+    static let deletionTimeout: Duration = .seconds(180)
 
     func applyAddon(
         _ step: Step, digest: String, for version: KubernetesVersion?, state: ClusterState, cluster access: any ClusterAccess,
         context: StepContext
     ) async throws -> StepOutcome {
         let name = step.address.name
-        let cluster = PatientAccess(access: access, run: context.run)
+        let cluster = RetryingAccess(access: access, run: context.run)
         guard let addon = state.desired.spec.wantedAddons.first(where: { $0.name == name }) else {
             throw SlipwayError(
                 .refused, doing: "installing the add-on", cause: "this version of Slipway does not support it", hint: "use a newer Slipway")
@@ -62,7 +62,7 @@ extension ClusterDriver {
         _ step: Step, state: ClusterState, cluster access: any ClusterAccess, context: StepContext
     ) async throws -> StepOutcome {
         let name = step.address.name
-        let cluster = PatientAccess(access: access, run: context.run)
+        let cluster = RetryingAccess(access: access, run: context.run)
         guard let note = try await note(of: name, state: state, cluster: cluster) else { return .unchanged }
         let ownership = AddonOwnership(name: name, state: state, access: access, run: context.run)
         try await remove(note.objects, named: step.deletes, ownership: ownership, context: context)
@@ -80,7 +80,7 @@ extension ClusterDriver {
         }
     }
 
-    private func note(of name: String, state: ClusterState, cluster: PatientAccess) async throws -> AddonRecord? {
+    private func note(of name: String, state: ClusterState, cluster: RetryingAccess) async throws -> AddonRecord? {
         try await cluster.get(path: AddonRecord.path(of: name)).flatMap { AddonRecord($0, cluster: state.identity) }
     }
 
@@ -109,7 +109,7 @@ extension ClusterDriver {
     }
 
     /// Kubelet waits up to five minutes before it retries a pod that crashed or lacked its image. A new pod uses the loaded image at once.
-    private func restartPodsWaitingForImages(state: ClusterState, cluster: PatientAccess, context: StepContext) async throws {
+    private func restartPodsWaitingForImages(state: ClusterState, cluster: RetryingAccess, context: StepContext) async throws {
         let loaded = Set((state.desired.spec.images ?? []).map(\.name))
         let input = try AddonInput(state.desired, of: state, for: state.heldVersion)
         for object in try state.desired.spec.wantedAddons.flatMap({ try $0.objects(input) }) {
@@ -137,7 +137,7 @@ extension ClusterDriver {
             for object in try other.objects(input) where object["kind"] == "Namespace" {
                 guard let namespace = object["metadata"]?["name"]?.text, used.contains(namespace) else { continue }
                 try await waitUntilGone(object, state: state, cluster: cluster, context: context)
-                let access = PatientAccess(access: cluster, run: context.run)
+                let access = RetryingAccess(access: cluster, run: context.run)
                 if try await access.get(object) == nil { try await access.apply(object) }
             }
         }
@@ -148,7 +148,7 @@ extension ClusterDriver {
         _ object: JSONValue, replacing present: Set<AddonRecord.Reference>, state: ClusterState, cluster access: any ClusterAccess,
         context: StepContext
     ) async throws {
-        let cluster = PatientAccess(access: access, run: context.run)
+        let cluster = RetryingAccess(access: access, run: context.run)
         if object["kind"] == "Namespace" { try await waitUntilGone(object, state: state, cluster: access, context: context) }
         let reference = AddonRecord.Reference(object)
         if reference.isReplaceable, present.contains(reference), try await cluster.forecast(applying: object).isFixed {
@@ -166,7 +166,7 @@ extension ClusterDriver {
         let reference = AddonRecord.Reference(object)
         let title = reference.title
         let lines = ProgressOnChange(context.progress)
-        let isGone = try await context.run.poll(every: .milliseconds(500), for: Self.goingPatience, ridingOut: { lines.say($0.cause) }) {
+        let isGone = try await context.run.poll(every: .milliseconds(500), for: Self.deletionTimeout, ridingOut: { lines.say($0.cause) }) {
             () async throws -> Bool? in
             guard try await cluster.get(object)?["metadata"]?["deletionTimestamp"] != nil else { return true }
             lines.say("the old \(title) is still being deleted")
@@ -174,7 +174,7 @@ extension ClusterDriver {
         }
         guard isGone == nil else { return }
         throw SlipwayError(
-            .failed, doing: "waiting for the old \(title) to be deleted", cause: "the object still existed after \(Self.goingPatience)",
+            .failed, doing: "waiting for the old \(title) to be deleted", cause: "the object still existed after \(Self.deletionTimeout)",
             hint: "check its finalizers: "
                 + "\(state.kubectl) get \(reference.kind.lowercased()) \(reference.option)\(reference.name) -o yaml")
     }

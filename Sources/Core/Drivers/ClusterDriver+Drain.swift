@@ -5,10 +5,10 @@ import Planning
 
 extension ClusterDriver {
     /// The timeout for the pool's other nodes to become ready before a node is cordoned.
-    private static let availabilityPatience: Duration = .seconds(120)
+    private static let availabilityTimeout: Duration = .seconds(120)
     private static let drainPause: Duration = .milliseconds(500)
     /// The number of seconds that a drain tolerates an unresponsive API.
-    private static let silencePatience = 120.0
+    private static let apiOutageTimeout = 120.0
 
     // MARK: Taints and cordons
 
@@ -51,7 +51,7 @@ extension ClusterDriver {
     ) async throws {
         let lines = ProgressOnChange(context.progress)
         let enough = try await context.run.poll(
-            every: .seconds(1), for: Self.availabilityPatience, ridingOut: { lines.say($0.cause) }
+            every: .seconds(1), for: Self.availabilityTimeout, ridingOut: { lines.say($0.cause) }
         ) { () -> Bool? in
             try await watch.refresh(from: cluster, state: state)
             guard let ready = await watch.availableNodes(in: pool, besides: name), ready < least else { return true }
@@ -146,7 +146,7 @@ extension ClusterDriver {
                 case .delete(let pods):
                     for pod in pods { context.progress("\(pod.title) can't be evicted: deleting it, because of --force-drain") }
                     _ = try await pods.concurrentMap { pod in
-                        try await PatientAccess(access: cluster, run: context.run).delete(pod.reference)
+                        try await RetryingAccess(access: cluster, run: context.run).delete(pod.reference)
                     }
                 case .forceDelete(let stuck): try await forceDelete(stuck, cluster: cluster, context: context)
                 case .giveUp(let left): throw try await gaveUp(left, options: options, state: state, cluster: cluster)
@@ -165,7 +165,7 @@ extension ClusterDriver {
                 lines.say(drain.progress(snapshot.pods))
             } catch let error as SlipwayError where error.retry == .transient {
                 // Tolerate an API server restart.
-                guard context.run.now().timeIntervalSince(lastAnswer) < Self.silencePatience else { throw error }
+                guard context.run.now().timeIntervalSince(lastAnswer) < Self.apiOutageTimeout else { throw error }
                 lines.say(error.cause)
             }
             try await context.run.pause(Self.drainPause)

@@ -5,7 +5,7 @@ extension ClusterDriver {
     /// The annotation that holds the add-on digest a hook ran for, so that a resumed run recognizes a running or finished hook.
     private static let annotation = "slipway.dev/digest"
     /// The timeout for a hook that has no running pod.
-    private static let hookPatience: Duration = .seconds(180)
+    private static let hookTimeout: Duration = .seconds(180)
 
     /// Runs a chart's hooks in order, each to completion.
     /// - Returns: The hooks that were deleted after they succeeded.
@@ -14,7 +14,7 @@ extension ClusterDriver {
         _ moment: ChartHook.Moment, of objects: [JSONValue], upgrade: Bool, digest: String, state: ClusterState,
         cluster access: any ClusterAccess, context: StepContext
     ) async throws -> [AddonRecord.Reference] {
-        let cluster = PatientAccess(access: access, run: context.run)
+        let cluster = RetryingAccess(access: access, run: context.run)
         let hooks = ChartHook.all(in: objects, moment, upgrade: upgrade)
         for hook in hooks {
             guard hook.runsToItsEnd else {
@@ -49,7 +49,7 @@ extension ClusterDriver {
         var standstill: Duration = .zero
         var getsOn = true
         repeat {
-            let ended = try await context.run.poll(every: .milliseconds(500), for: Self.hookPatience, ridingOut: { _ in }) {
+            let ended = try await context.run.poll(every: .milliseconds(500), for: Self.hookTimeout, ridingOut: { _ in }) {
                 () async throws -> HookProgress? in
                 let progress = try await cluster.get(hook).map(HookProgress.init)
                 return progress == .runs ? nil : progress ?? (goesByItself ? .succeeded : .failed)
@@ -60,8 +60,8 @@ extension ClusterDriver {
                 pod.name == reference.name || pod.controller?.kind == "Job" && pod.controller?.name == reference.name
             }
             let isAtWork = pods.contains { $0.phase == "Running" && $0.waiting == nil }
-            standstill = isAtWork ? .zero : standstill + Self.hookPatience
-            getsOn = isAtWork || standstill < Self.pullPatience && pods.contains(where: \.mayRunYet)
+            standstill = isAtWork ? .zero : standstill + Self.hookTimeout
+            getsOn = isAtWork || standstill < Self.pullTimeout && pods.contains(where: \.mayRunYet)
         } while progress == .runs && getsOn
         throw await SlipwayError(
             .failed, doing: "waiting for the chart hook \(reference.title) to finish",

@@ -109,7 +109,7 @@ extension ClusterDriver {
         for _ in 1...2 {
             try await context.run.pause(.seconds(1))
             var areBack: Bool?
-            for round in 1...max(1, Int(Self.pullPatience / Self.readyTimeout)) where areBack == nil {
+            for round in 1...max(1, Int(Self.pullTimeout / Self.readyTimeout)) where areBack == nil {
                 if round > 1, (try? await areStarting(moved, cluster: cluster)) == false { break }
                 areBack = try await context.run.poll(every: .seconds(2), for: Self.readyTimeout, ridingOut: { lines.say($0.cause) }) {
                     () async throws -> Bool? in

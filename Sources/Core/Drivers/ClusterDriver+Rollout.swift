@@ -4,11 +4,11 @@ import Synchronization
 
 extension ClusterDriver {
     /// The timeout for failing pods that make no progress, and the interval at which all pods are inspected.
-    private static let podPatience: Duration = .seconds(180)
+    private static let podTimeout: Duration = .seconds(180)
     /// The Kubernetes default for a Deployment's `progressDeadlineSeconds`.
     private static let progressDeadline = 600
     /// The timeout for pods that are pulling images, which allows for a slow connection.
-    static let pullPatience: Duration = .seconds(900)
+    static let pullTimeout: Duration = .seconds(900)
     /// The number of DaemonSet polls for each listing of nodes and pods, which is expensive.
     private static let pollsPerListing = 10
 
@@ -21,7 +21,7 @@ extension ClusterDriver {
         let namespace = object["metadata"]?["namespace"]?.text ?? "default"
         // Int32.max means no deadline, and a short deadline doesn't make pods start faster.
         let given = object["spec"]?["progressDeadlineSeconds"]?.number ?? Self.progressDeadline
-        let deadline = max(Self.podPatience, .seconds(given < Int32.max ? given : Self.progressDeadline))
+        let deadline = max(Self.podTimeout, .seconds(given < Int32.max ? given : Self.progressDeadline))
         let record = Mutex(RolloutRecord())
         let isSet = reference.kind == "DaemonSet"
         let polls = Mutex(0)
@@ -30,7 +30,7 @@ extension ClusterDriver {
         var mayStand = deadline
         var fewestPulling = Int.max
         repeat {
-            let round = min(Self.podPatience, mayStand - standstill)
+            let round = min(Self.podTimeout, mayStand - standstill)
             let isDone = try await context.run.poll(every: .milliseconds(500), for: round, ridingOut: { lines.say($0.cause) }) {
                 () async throws -> Bool? in
                 guard let there = try await cluster.get(object) else { return nil }
@@ -58,7 +58,7 @@ extension ClusterDriver {
             // Recreated pods pull again, so only a new minimum counts as progress.
             if pulling < fewestPulling, fewestPulling < Int.max { standstill = .zero }
             fewestPulling = min(fewestPulling, pulling)
-            mayStand = pulling > 0 ? max(deadline, Self.pullPatience) : deadline
+            mayStand = pulling > 0 ? max(deadline, Self.pullTimeout) : deadline
         } while standstill < mayStand
         var said: [String] = []
         for pod in pods.prefix(3) { said += try await cluster.events(kind: "Pod", name: pod.name).suffix(5) }

@@ -227,11 +227,11 @@ public struct ClusterDriver: Driver {
 
     /// Polls the node until it meets the condition. Returns nil on timeout.
     private func observe(
-        for patience: Duration, _ what: String, _ name: String, cluster: any ClusterAccess, context: StepContext,
+        for timeout: Duration, _ what: String, _ name: String, cluster: any ClusterAccess, context: StepContext,
         until condition: @Sendable (NodeObservation) -> Bool
     ) async throws -> NodeObservation? {
         let lines = ProgressOnChange(context.progress)
-        return try await context.run.poll(every: .milliseconds(500), for: patience, ridingOut: { lines.say($0.cause) }) {
+        return try await context.run.poll(every: .milliseconds(500), for: timeout, ridingOut: { lines.say($0.cause) }) {
             () async throws -> NodeObservation? in
             guard let node = try await find(name, cluster) else {
                 lines.say("waiting for the node to register")

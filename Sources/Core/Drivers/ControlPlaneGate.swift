@@ -9,7 +9,7 @@ struct ControlPlaneGate {
     let state: ClusterState
 
     /// The timeout for the other nodes to become healthy. They may have just started.
-    private static let patience: Duration = .seconds(180)
+    private static let timeout: Duration = .seconds(180)
 
     /// Waits until the node can safely restart. Returns immediately if nothing is at risk: on a worker, on the only control plane node, on
     /// a node whose etcd is broken, or when quorum is already lost.
@@ -21,7 +21,7 @@ struct ControlPlaneGate {
         let own = try await sick([.etcd, .apiserver], on: machine)
         guard !own.contains(.etcd) else { return }
         let lines = ProgressOnChange(context.progress)
-        let isReady = try await context.run.poll(every: .seconds(1), for: Self.patience, ridingOut: { lines.say($0.cause) }) {
+        let isReady = try await context.run.poll(every: .seconds(1), for: Self.timeout, ridingOut: { lines.say($0.cause) }) {
             () async throws -> Bool? in
             guard let problem = try await problem(isBroken: !own.isEmpty) else { return true }
             lines.say("waiting: \(problem)")

@@ -3,7 +3,7 @@ import ClusterModel
 
 extension EtcdDriver {
     /// The timeout for a learner to catch up.
-    private static let patience: Duration = .seconds(180)
+    private static let timeout: Duration = .seconds(180)
 
     // MARK: Joining
 
@@ -186,7 +186,7 @@ extension EtcdDriver {
         let lines = ProgressOnChange(context.progress)
         let endpoint = try await login.endpoint(voter, state: state)
         let done = try await context.run.poll(
-            every: .milliseconds(500), for: Self.patience, acts: true, ridingOut: { lines.say($0.cause) }
+            every: .milliseconds(500), for: Self.timeout, acts: true, ridingOut: { lines.say($0.cause) }
         ) { () async throws -> Bool? in
             let result = try await login.hosts.run(script, on: endpoint, timeout: .seconds(30))
             if result.exitStatus == 0 { return true }
@@ -197,7 +197,7 @@ extension EtcdDriver {
         }
         guard done == nil else { return }
         throw SlipwayError(
-            .failed, doing: doing, cause: "etcd refused it for \(Self.patience)",
+            .failed, doing: doing, cause: "etcd refused it for \(Self.timeout)",
             hint: "slipway ssh \(state.name) \(voter) -- journalctl -u etcd -n 50", log: await login.unitLog(.etcd, on: voter, state: state)
         )
     }
@@ -215,11 +215,11 @@ extension EtcdDriver {
     ) async throws {
         let lines = ProgressOnChange(context.progress)
         let done = try await context.run.poll(
-            every: .milliseconds(200), for: Self.patience, ridingOut: { lines.say($0.cause) }
+            every: .milliseconds(200), for: Self.timeout, ridingOut: { lines.say($0.cause) }
         ) { try await condition() ? true : nil }
         guard done == nil else { return }
         throw SlipwayError(
-            .failed, doing: "joining etcd", cause: "the member was not \(what) within \(Self.patience)",
+            .failed, doing: "joining etcd", cause: "the member was not \(what) within \(Self.timeout)",
             hint: "slipway ssh \(state.name) \(name) -- journalctl -u etcd -n 50; then run the same command again",
             log: await login.unitLog(.etcd, on: name, state: state))
     }

@@ -107,11 +107,11 @@ extension EtcdDriver {
         try await login.run(ServiceStart.startScript(NodeService.etcd.unit), on: seat, state: state, doing: "starting etcd")
         let lines = ProgressOnChange(context.progress)
         let healthy = try await context.run.poll(
-            every: .milliseconds(200), for: ServiceStart.patience, ridingOut: { lines.say($0.cause) }
+            every: .milliseconds(200), for: ServiceStart.timeout, ridingOut: { lines.say($0.cause) }
         ) { try await allHealthy([seat], state: state) ? true : nil }
         guard healthy == nil else { return }
         throw SlipwayError(
-            .failed, doing: "restoring etcd", cause: "etcd was not healthy within \(ServiceStart.patience)",
+            .failed, doing: "restoring etcd", cause: "etcd was not healthy within \(ServiceStart.timeout)",
             hint: "slipway ssh \(state.name) \(seat) -- journalctl -u etcd -n 50; then run the same command again",
             log: await login.unitLog(.etcd, on: seat, state: state))
     }
@@ -121,7 +121,7 @@ extension EtcdDriver {
         context.progress("uploading the snapshot to \(seat)")
         try await login.hosts.upload(
             .file(path: file.path, sha256: file.sha256), to: EtcdBackup.path(snapshot), mode: 0o600, on: login.endpoint(seat, state: state),
-            timeout: MachineDriver.uploadPatience(file.size))
+            timeout: MachineDriver.uploadTimeout(file.size))
     }
 
     /// Checks right before the restore that no other control plane machine has started, because it would continue with the old data.

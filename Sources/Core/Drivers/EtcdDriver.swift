@@ -53,7 +53,7 @@ public struct EtcdDriver: Driver {
     }
 
     /// The timeout for a write to the network's tag to become visible.
-    static let tagPatience = Duration.seconds(60)
+    static let tagTimeout = Duration.seconds(60)
 
     /// Checks that both the state and the network's tag still say that etcd is initialising. Waits if the tag is older, because the cloud
     /// may return stale values. An initialised tag is final, so it fails immediately.
@@ -61,7 +61,7 @@ public struct EtcdDriver: Driver {
         guard state.etcd == expected else { throw refusal(state.etcd, tag: try await tag(of: state)) }
         let lines = ProgressOnChange(context.progress)
         let seen = try await context.run.poll(
-            every: .milliseconds(500), for: Self.tagPatience, ridingOut: { lines.say($0.cause) }
+            every: .milliseconds(500), for: Self.tagTimeout, ridingOut: { lines.say($0.cause) }
         ) { () -> EtcdMark? in
             let tag = try await tag(of: state)
             if tag == expected { return tag }
@@ -93,13 +93,13 @@ public struct EtcdDriver: Driver {
         let lines = ProgressOnChange(context.progress)
         let first = OneShotScript(ServiceStart.joinScript(NodeService.etcd.unit))
         let healthy = try await context.run.poll(
-            every: .milliseconds(100), for: ServiceStart.patience, ridingOut: { lines.say($0.cause) }
+            every: .milliseconds(100), for: ServiceStart.timeout, ridingOut: { lines.say($0.cause) }
         ) {
             try await allHealthy(names, joining: first.take(), state: state) ? true : nil
         }
         guard healthy == nil else { return }
         throw SlipwayError(
-            .failed, doing: "forming etcd", cause: "not all members were healthy within \(ServiceStart.patience)",
+            .failed, doing: "forming etcd", cause: "not all members were healthy within \(ServiceStart.timeout)",
             hint: "slipway ssh \(state.name) \(names.first ?? "") -- journalctl -u etcd -n 50; then run the same command again",
             log: await login.unitLog(.etcd, on: names.first, state: state))
     }

@@ -115,7 +115,7 @@ public struct ImageImport: Sendable {
         try await RunContext.waiting {
             try await login.hosts.upload(
                 .file(path: file.path, sha256: file.sha256), to: path, mode: 0o644, on: endpoint,
-                timeout: MachineDriver.uploadPatience(file.size))
+                timeout: MachineDriver.uploadTimeout(file.size))
         }
         // Containerd 2 would otherwise stream the archive through its transfer service, which takes twice as long.
         let isLegacy = state.machines[machine].flatMap(state.version(of:))?.usesSystemPackages ?? true

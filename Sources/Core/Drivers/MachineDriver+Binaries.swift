@@ -80,7 +80,7 @@ extension MachineDriver {
             try await RunContext.waiting {
                 try await login.hosts.upload(
                     .file(path: file.path, sha256: file.sha256), to: placement.path, mode: 0o755, on: endpoint,
-                    timeout: MachineDriver.uploadPatience(file.size))
+                    timeout: MachineDriver.uploadTimeout(file.size))
             }
         }
         return staged
@@ -149,7 +149,7 @@ extension MachineDriver {
             let name = file.count == 1 ? placement.binary.name : placement.binary.upstream.rawValue
             context.progress("the machine fetches \(name) (\(index + 1) of \(files.count))")
             let script = BinaryFetch.script(file.map { ($0.origin, $0.placement.path) })
-            let result = try await RunContext.waiting { try await login.hosts.run(script, on: endpoint, timeout: Self.fetchPatience) }
+            let result = try await RunContext.waiting { try await login.hosts.run(script, on: endpoint, timeout: Self.fetchTimeout) }
             if result.exitStatus == BinaryFetch.isOutOfReach {
                 // If one upstream is unreachable, the others probably are too. Don't wait for each to time out.
                 context.progress("the machine cannot reach \(origin.url): uploading its binaries from this host")
@@ -167,7 +167,7 @@ extension MachineDriver {
     }
 
     /// The timeout for a machine to download one file.
-    private static let fetchPatience: Duration = .seconds(900)
+    private static let fetchTimeout: Duration = .seconds(900)
 
     /// Returns the spec's asset source for the machine's architecture.
     func assets(for machine: String, state: ClusterState) async throws -> any AssetSource {

@@ -6,9 +6,9 @@ import PKI
 /// during which the machine generates its own.
 extension MachineDriver {
     /// The timeout for the first boot to finish once SSH is up.
-    private static let firstBootPatience: Duration = .seconds(900)
+    private static let firstBootTimeout: Duration = .seconds(900)
     /// The timeout for sshd to serve the new key.
-    private static let reloadPatience: Duration = .seconds(60)
+    private static let reloadTimeout: Duration = .seconds(60)
 
     /// Returns whether the pinned key is still the one that the machine was created with.
     func needsOwnHostKey(_ machine: String, state: ClusterState) async throws -> Bool {
@@ -57,7 +57,7 @@ extension MachineDriver {
         // The script waits for the first boot to finish before it generates the key.
         let result = try await RunContext.waiting {
             try await login.run(
-                HostKeyRenewal.stageScript(), on: machine, state: state, doing: "creating its host key", timeout: Self.firstBootPatience)
+                HostKeyRenewal.stageScript(), on: machine, state: state, doing: "creating its host key", timeout: Self.firstBootTimeout)
         }
         guard let key = HostKeyRenewal.key(in: result.text),
             HostKeyRenewal.fingerprint(of: key) != state.machines[machine]?.hostKeyFingerprint
@@ -82,7 +82,7 @@ extension MachineDriver {
         endpoint.acceptedFingerprints = [fingerprint]
         let lines = ProgressOnChange(context.progress)
         let result = try await context.run.poll(
-            every: .milliseconds(500), for: Self.reloadPatience, ridingOut: { lines.say($0.cause) }
+            every: .milliseconds(500), for: Self.reloadTimeout, ridingOut: { lines.say($0.cause) }
         ) { [endpoint] () -> HostResult? in
             do {
                 return try await login.hosts.run(HostKeyRenewal.proofScript(), on: endpoint, timeout: .seconds(20))
@@ -95,7 +95,7 @@ extension MachineDriver {
         guard let result else {
             throw failure(
                 machine, doing: "verifying its host key",
-                "the machine did not serve the new key within \(Self.reloadPatience)" + (lines.last.map { ": \($0)" } ?? ""))
+                "the machine did not serve the new key within \(Self.reloadTimeout)" + (lines.last.map { ": \($0)" } ?? ""))
         }
         guard result.exitStatus == 0, HostKeyRenewal.key(in: result.text) == key else {
             throw failure(

@@ -3,7 +3,7 @@ import ClusterModel
 
 extension MachineDriver {
     /// The timeout for the whole installation, including pauses between retries.
-    private static let installPatience: Duration = .seconds(900)
+    private static let installTimeout: Duration = .seconds(900)
 
     /// Installs the packages that the check found missing, if the machine has an installer. The package repository may have been
     /// unreachable during the first boot.
@@ -17,7 +17,7 @@ extension MachineDriver {
             let endpoint = try await login.endpoint(machine, state: await context.state())
             let installer = MachineRequest.packageInstaller
             let installed = try await login.hosts.run(
-                "[ ! -x \(installer) ] || \(installer) \(packages.shellWords)", on: endpoint, timeout: Self.installPatience)
+                "[ ! -x \(installer) ] || \(installer) \(packages.shellWords)", on: endpoint, timeout: Self.installTimeout)
             log = (installed.text + installed.errorText).split(separator: "\n").suffix(15).map(String.init)
             checked = try await login.hosts.run(check, on: endpoint, timeout: .seconds(20))
         }

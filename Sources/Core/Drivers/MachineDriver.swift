@@ -17,9 +17,9 @@ public struct MachineDriver: Driver {
     private let watch: BootWatch?
 
     /// Returns the timeout from a machine's start to its first login.
-    static func bootPatience(_ instanceType: String?) -> Duration { .seconds(instanceType?.contains("metal") == true ? 1200 : 180) }
+    static func bootTimeout(_ instanceType: String?) -> Duration { .seconds(instanceType?.contains("metal") == true ? 1200 : 180) }
     /// Returns the timeout for uploading a file of `size` bytes.
-    static func uploadPatience(_ size: Int) -> Duration { .seconds(120) + SlowLine.time(for: size) }
+    static func uploadTimeout(_ size: Int) -> Duration { .seconds(120) + SlowLine.time(for: size) }
 
     /// - Parameters:
     ///   - cloud: The machines' cloud. Nil acts like a cloud that has no endpoint, keeps host keys private and is never queried.
@@ -118,11 +118,11 @@ public struct MachineDriver: Driver {
     ) async throws -> HostResult {
         let endpoint = try await login.endpoint(machine, state: state)
         let lines = ProgressOnChange(context.progress)
-        let patience = MachineDriver.bootPatience(state.machines[machine]?.instanceType)
+        let timeout = MachineDriver.bootTimeout(state.machines[machine]?.instanceType)
         // Record that the machine is running now, so that a later stop is recognized quickly.
         _ = try await RunContext.waiting { await hasEnded(machine, state: state, context: context) }
         let result = try await context.run.poll(
-            every: .milliseconds(200), for: patience,
+            every: .milliseconds(200), for: timeout,
             ridingOut: { error in
                 lines.say(error.cause)
                 guard await hasEnded(machine, state: state, context: context) else { return }
@@ -136,7 +136,7 @@ public struct MachineDriver: Driver {
         }
         guard let result else {
             throw SlipwayError(
-                .unreachable, doing: "logging in", cause: "no login at \(endpoint.address) within \(patience)",
+                .unreachable, doing: "logging in", cause: "no login at \(endpoint.address) within \(timeout)",
                 hint: "is the machine running? slipway get machines \(state.name)",
                 log: await watch?.lastWords(machine, of: state.identity) ?? [])
         }

@@ -64,7 +64,7 @@ public struct MachineLogin: Sendable {
     }
 
     /// The timeout for a cloud route to take effect.
-    private static let routePatience: Duration = .seconds(60)
+    private static let routeTimeout: Duration = .seconds(60)
 
     /// Waits until a control plane node can ping the machine's pod bridge.
     func waitUntilReachable(_ machine: String, podCIDR: IPv4CIDR, state: ClusterState, context: StepContext) async throws {
@@ -74,7 +74,7 @@ public struct MachineLogin: Sendable {
         // gone but still in the state.
         let observers = controlPlane.filter { $0 != machine } + controlPlane.filter { $0 == machine }
         let lines = ProgressOnChange(context.progress)
-        let isReached = try await context.run.poll(every: .milliseconds(500), for: Self.routePatience) { () async throws -> Bool? in
+        let isReached = try await context.run.poll(every: .milliseconds(500), for: Self.routeTimeout) { () async throws -> Bool? in
             var failure: (any Error)?
             for observer in observers {
                 do {
@@ -94,7 +94,7 @@ public struct MachineLogin: Sendable {
         guard isReached == nil else { return }
         throw SlipwayError(
             .failed, at: Address(.host, machine), doing: "waiting until the control plane reaches its pods",
-            cause: "nothing at \(bridge) answered within \(Self.routePatience)",
+            cause: "nothing at \(bridge) answered within \(Self.routeTimeout)",
             hint: "check that the cloud routes \(podCIDR) to this machine: slipway get machines \(state.name)")
     }
 }

@@ -10,9 +10,9 @@ struct ServiceStart {
     var endpoint: (any LoadBalancerService)?
 
     /// The timeout for a service to become healthy.
-    static let patience: Duration = .seconds(180)
+    static let timeout: Duration = .seconds(180)
     /// The timeout for a cloud's endpoint to start routing to a machine.
-    static let endpointPatience: Duration = .seconds(600)
+    static let endpointTimeout: Duration = .seconds(600)
 
     func start(_ services: [NodeService], on machine: String, state: ClusterState, context: StepContext) async throws -> StepOutcome {
         if services.contains(.etcd) { try await refuseEmptyEtcd(on: machine, state: state) }
@@ -35,7 +35,7 @@ struct ServiceStart {
         try await endpoint.joinEndpoint(state.identity, machine: machine)
         try await startUnits(services, on: machine, state: state, context: context)
         let lines = ProgressOnChange(context.progress)
-        let isRouted = try await context.run.poll(every: .seconds(3), for: Self.endpointPatience, ridingOut: { lines.say($0.cause) }) {
+        let isRouted = try await context.run.poll(every: .seconds(3), for: Self.endpointTimeout, ridingOut: { lines.say($0.cause) }) {
             if try await endpoint.endpointRoutes(state.identity, to: machine) { return true }
             lines.say("waiting for the API endpoint to route to the machine")
             return nil
@@ -43,7 +43,7 @@ struct ServiceStart {
         guard isRouted == nil else { return }
         throw SlipwayError(
             .failed, doing: "joining the API's endpoint",
-            cause: "the endpoint did not route to the machine within \(Self.endpointPatience)",
+            cause: "the endpoint did not route to the machine within \(Self.endpointTimeout)",
             hint: "slipway ssh \(state.name) \(machine) -- journalctl -u \(NodeService.apiserver.rawValue) -n 50",
             log: await login.unitLog(.apiserver, on: machine, state: state))
     }
@@ -94,7 +94,7 @@ struct ServiceStart {
         let lines = ProgressOnChange(context.progress)
         let first = OneShotScript(joining)
         let healthy = try await context.run.poll(
-            every: .milliseconds(50), for: ServiceStart.patience, ridingOut: { lines.say($0.cause) }
+            every: .milliseconds(50), for: ServiceStart.timeout, ridingOut: { lines.say($0.cause) }
         ) { () async throws -> Bool? in
             let sick = try await login.hosts.run(first.take() + script, on: endpoint, timeout: .seconds(60)).text.split(
                 whereSeparator: \.isWhitespace)
@@ -106,7 +106,7 @@ struct ServiceStart {
         let sick = try await login.hosts.run(script, on: endpoint, timeout: .seconds(60)).text.split(whereSeparator: \.isWhitespace)
         guard let first = sick.first.flatMap({ NodeService(rawValue: String($0)) }) else { return }
         throw SlipwayError(
-            .failed, doing: "starting \(first.rawValue)", cause: "the service was not healthy within \(ServiceStart.patience)",
+            .failed, doing: "starting \(first.rawValue)", cause: "the service was not healthy within \(ServiceStart.timeout)",
             hint: "slipway ssh \(state.name) \(machine) -- journalctl -u \(first.rawValue) -n 50",
             log: await login.unitLog(first, on: machine, state: state))
     }
@@ -124,7 +124,7 @@ struct ServiceStart {
             "systemctl reset-failed \(unit) 2>/dev/null; \(Self.startScript(unit))", on: machine, state: state, doing: "starting etcd")
         let controlPlane = state.machines.controlPlane.filter { $0.address != nil }.map(\.name)
         let lines = ProgressOnChange(context.progress)
-        let hasQuorum = try await context.run.poll(every: .seconds(1), for: Self.patience, ridingOut: { lines.say($0.cause) }) {
+        let hasQuorum = try await context.run.poll(every: .seconds(1), for: Self.timeout, ridingOut: { lines.say($0.cause) }) {
             () async throws -> Bool? in
             var without: [String] = []
             for name in controlPlane {
@@ -138,7 +138,7 @@ struct ServiceStart {
         }
         guard hasQuorum == nil else { return .changed }
         throw SlipwayError(
-            .refused, doing: "starting etcd", cause: "after \(Self.patience): \(lines.last ?? "no quorum yet")",
+            .refused, doing: "starting etcd", cause: "after \(Self.timeout): \(lines.last ?? "no quorum yet")",
             hint:
                 "start the other members, and check: slipway ssh \(state.name) \(machine) -- journalctl -u etcd -n 50; if most are lost "
                 + "for good: slipway restore cluster \(state.name)",

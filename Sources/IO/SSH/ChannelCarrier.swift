@@ -41,7 +41,7 @@ final class ChannelCarrier {
     private var isOfUse: Bool {
         guard channels.isEmpty else { return true }
         // Closing the session is the only way to cancel a pending open.
-        if let opening { return opening.request.isWaiting || Deadline.now < opening.since + Gateway.patience }
+        if let opening { return opening.request.isWaiting || Deadline.now < opening.since + Gateway.hangTimeout }
         return !isRetired && Deadline.now < lastUse + options.idleLimit
     }
 

@@ -10,7 +10,7 @@ final class Gateway: Sendable {
     /// The interval at which callers that wait for a channel call `addSessionIfNeeded`.
     static let tick: Duration = .milliseconds(200)
     /// The time after which an open is considered hung.
-    static let patience: Duration = .seconds(1)
+    static let hangTimeout: Duration = .seconds(1)
 
     private enum Phase: Equatable {
         case loggingIn
@@ -22,7 +22,7 @@ final class Gateway: Sendable {
         var servesSoon: Bool {
             switch self {
             case .free: true
-            case .opening(let since): Deadline.now < since + Gateway.patience
+            case .opening(let since): Deadline.now < since + Gateway.hangTimeout
             case .loggingIn, .retired: false
             }
         }

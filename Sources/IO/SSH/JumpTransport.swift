@@ -16,10 +16,10 @@ final class JumpTransport: SSHTransport {
         let isHeard: Bool = heard.withLock { $0.contains(key) }
         var tried: Deadline?
         guard host.personal != nil, !isHeard else {
-            return try reach(host, options, waiter, until: deadline, patience: nil, tried: &tried)
+            return try reach(host, options, waiter, until: deadline, hostTimeout: nil, tried: &tried)
         }
         do {
-            let descriptor = try reach(host, options, waiter, until: deadline, patience: options.connectTimeout, tried: &tried)
+            let descriptor = try reach(host, options, waiter, until: deadline, hostTimeout: options.connectTimeout, tried: &tried)
             heard.withLock { _ = $0.insert(key) }
             return descriptor
         } catch {
@@ -34,7 +34,7 @@ final class JumpTransport: SSHTransport {
     ///   - hostTimeout: How long a jump host may try to reach the host, or nil to try until the deadline.
     ///   - tried: Set to the time of the attempt on the host itself, if one was made.
     private func reach(
-        _ host: HostEndpoint, _ options: SSHOptions, _ waiter: Waiter, until deadline: Deadline, patience: Duration?,
+        _ host: HostEndpoint, _ options: SSHOptions, _ waiter: Waiter, until deadline: Deadline, hostTimeout: Duration?,
         tried: inout Deadline?
     ) throws -> Int32 {
         guard var jumpHost = host.via.last else {
@@ -54,7 +54,7 @@ final class JumpTransport: SSHTransport {
         guard socketpair(AF_UNIX, Int32(kind), 0, &ends) == 0 else { throw TransportFailure(reason: SystemFailure.text(errno)) }
         let request = ChannelRequest(address: host.address, port: host.port, socket: ends[1], wakeUp: waiter.wakeUp)
         do {
-            try awaitChannel(gateway(for: command, options: options), for: request, command, waiter, until: deadline, patience: patience)
+            try awaitChannel(gateway(for: command, options: options), for: request, command, waiter, until: deadline, hostTimeout: hostTimeout)
             return ends[0]
         } catch {
             tried = request.begun
@@ -90,7 +90,7 @@ final class JumpTransport: SSHTransport {
 
     private func awaitChannel(
         _ gateway: Gateway, for request: ChannelRequest, _ command: RemoteCommand, _ waiter: Waiter, until deadline: Deadline,
-        patience: Duration?
+        hostTimeout: Duration?
     ) throws {
         let untilAnswered = Waiter(
             wakeUp: waiter.wakeUp,
@@ -101,7 +101,7 @@ final class JumpTransport: SSHTransport {
         gateway.submit(request)
         while true {
             if let outcome = request.outcome { return try outcome.get() }
-            if let patience, let begun = request.begun, Deadline.now >= begun + patience { throw DeadlinePassed() }
+            if let hostTimeout, let begun = request.begun, Deadline.now >= begun + hostTimeout { throw DeadlinePassed() }
             guard Deadline.now < deadline else {
                 guard let login = gateway.unfinishedLogin else { throw DeadlinePassed() }
                 throw command.unreachable(login.reason, attempts: login.attempts, within: command.timeout)

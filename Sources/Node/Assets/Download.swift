@@ -120,7 +120,7 @@ struct Download {
         let clock = ContinuousClock()
         var piece: [UInt8] = []
         var last = clock.now
-        var pace = TransferRateMonitor(requests.patience)
+        var pace = TransferRateMonitor(requests.slowTimeout)
         do {
             for try await part in body {
                 piece += part.readableBytesView

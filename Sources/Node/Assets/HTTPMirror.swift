@@ -27,7 +27,7 @@ public final class HTTPMirror: ClosableAssetSource {
     ///   - largest: The maximum file size in bytes.
     init(
         name: String, addresses: Addresses, isOfficial: Bool = false, architecture: Architecture = .host, cache: AssetCache = AssetCache(),
-        context: RunContext = .live, idle: Duration = .seconds(30), patience: Duration = .seconds(60),
+        context: RunContext = .live, idle: Duration = .seconds(30), slowTimeout: Duration = .seconds(60),
         proxies: ProxySettings = ProxySettings(), largest: Int = Download.largest,
         progress: @escaping @Sendable (AssetProgress) -> Void = { _ in }
     ) {
@@ -39,7 +39,7 @@ public final class HTTPMirror: ClosableAssetSource {
         archives = UnpackedArchives(cache)
         self.progress = progress
         self.largest = largest
-        requests = Requests(context: context, idle: idle, patience: patience, proxies: proxies)
+        requests = Requests(context: context, idle: idle, slowTimeout: slowTimeout, proxies: proxies)
         downloads = Downloads(cache, requests)
     }
 

@@ -9,7 +9,7 @@ import ProxiedHTTP
 final class Requests: Sendable {
     let context: RunContext
     /// How long a response may stay below the minimum rate of `TransferRateMonitor`.
-    let patience: Duration
+    let slowTimeout: Duration
     private let clients: HTTPClients
 
     /// The deadline for a response to begin. A stalled connection hits the read timeout long before.
@@ -18,10 +18,10 @@ final class Requests: Sendable {
 
     /// - Parameter idle: How long a server may send nothing.
     init(
-        context: RunContext, idle: Duration = .seconds(30), patience: Duration = .seconds(60), proxies: ProxySettings = ProxySettings()
+        context: RunContext, idle: Duration = .seconds(30), slowTimeout: Duration = .seconds(60), proxies: ProxySettings = ProxySettings()
     ) {
         self.context = context
-        self.patience = patience
+        self.slowTimeout = slowTimeout
         var configuration = HTTPClient.Configuration(
             // `get` follows redirects itself, so that none can silently downgrade from TLS.
             redirectConfiguration: .disallow,
@@ -53,7 +53,7 @@ final class Requests: Sendable {
 
     private func collect(_ body: HTTPClientResponse.Body, from url: String, limit: Int) async throws -> [UInt8] {
         var bytes: [UInt8] = []
-        var pace = TransferRateMonitor(patience)
+        var pace = TransferRateMonitor(slowTimeout)
         for try await part in body {
             bytes += part.readableBytesView
             guard bytes.count <= limit else {

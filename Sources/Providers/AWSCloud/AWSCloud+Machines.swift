@@ -156,8 +156,8 @@ extension AWSCloud {
         for state: String, _ instance: EC2.Instance, _ cluster: ClusterIdentity, _ isThere: @Sendable @escaping (EC2.Instance) -> Bool
     ) async throws -> EC2.Instance {
         let id = instance.instanceId ?? ""
-        let patience = Self.patience(for: instance.instanceType)
-        let reached = try await context.poll(every: .seconds(2), for: patience, ridingOut: { _ in }) {
+        let stateTimeout = Self.stateTimeout(for: instance.instanceType)
+        let reached = try await context.poll(every: .seconds(2), for: stateTimeout, ridingOut: { _ in }) {
             () async throws -> EC2.Instance? in
             let seen = try await AWSInventory.missing("InvalidInstanceID.NotFound") {
                 try await self.aws.pages(EC2.DescribeInstancesRequest(instanceIds: [id])).flatMap(\.reservations).flatMap(\.instances).first
@@ -172,7 +172,7 @@ extension AWSCloud {
         }
         guard let reached else {
             throw SlipwayError(
-                .failed, doing: "waiting until it is \(state)", cause: "timed out after \(patience)", hint: "run it again",
+                .failed, doing: "waiting until it is \(state)", cause: "timed out after \(stateTimeout)", hint: "run it again",
                 retry: .transient)
         }
         return reached

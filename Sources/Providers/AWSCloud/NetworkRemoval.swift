@@ -168,8 +168,8 @@ struct NetworkRemoval: Sendable {
                 let policies = profile.ownPolicies.items
                 if !policies.isEmpty {
                     // A role outside any profile may already be deleted, so don't wait for it to propagate like a new one.
-                    let patience: Duration? = profile.roles.isEmpty ? Duration.zero : nil
-                    try await cloud.unlessDone("NoSuchEntity") { _ = try await cloud.detach(policies, from: name, patience: patience) }
+                    let maxWait: Duration? = profile.roles.isEmpty ? Duration.zero : nil
+                    try await cloud.unlessDone("NoSuchEntity") { _ = try await cloud.detach(policies, from: name, maxWait: maxWait) }
                 }
                 for its in profile.roles {
                     try await cloud.unlessDone("NoSuchEntity") {
@@ -184,7 +184,7 @@ struct NetworkRemoval: Sendable {
             if role == .controlPlane { try await permissions(of: name) }
             // A killed run can leave a role without its profile. Policies that users added are theirs to remove, as AWS's error explains.
             do {
-                try await deleteRole(name, patience: role == .controlPlane ? Duration.zero : nil)
+                try await deleteRole(name, maxWait: role == .controlPlane ? Duration.zero : nil)
             } catch let error as AWSError where error.code == "DeleteConflict" && role == .controlPlane {
                 // A run may have been killed before recording the keeper's policies. Waiting won't remove them, so only the second try
                 // waits.
@@ -194,8 +194,8 @@ struct NetworkRemoval: Sendable {
         }
     }
 
-    private func deleteRole(_ name: String, patience: Duration? = nil) async throws {
-        try await cloud.unlessDone("NoSuchEntity") { _ = try await aws.send(IAM.DeleteRoleRequest(roleName: name), patience: patience) }
+    private func deleteRole(_ name: String, maxWait: Duration? = nil) async throws {
+        try await cloud.unlessDone("NoSuchEntity") { _ = try await aws.send(IAM.DeleteRoleRequest(roleName: name), maxWait: maxWait) }
     }
 
     /// Revokes all add-on and backup policies, including any that a killed run never recorded.

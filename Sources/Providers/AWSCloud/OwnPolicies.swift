@@ -29,8 +29,8 @@ extension NetworkBuilder {
 extension AWSCloud {
     /// Detaches the policies, skipping unattached ones: a caller who wasn't allowed to attach a policy may not be allowed to detach it.
     /// - Returns: all policies that were attached beforehand.
-    func detach(_ policies: [String], from role: String, patience: Duration? = nil) async throws -> [String] {
-        let pages = try await aws.pages(IAM.ListAttachedRolePoliciesRequest(roleName: role), patience: patience)
+    func detach(_ policies: [String], from role: String, maxWait: Duration? = nil) async throws -> [String] {
+        let pages = try await aws.pages(IAM.ListAttachedRolePoliciesRequest(roleName: role), maxWait: maxWait)
         let attached: [String] = pages.flatMap(\.attachedPolicies).compactMap(\.policyArn)
         for arn in policies where attached.contains(arn) {
             try await unlessDone("NoSuchEntity") { _ = try await aws.send(IAM.DetachRolePolicyRequest(policyArn: arn, roleName: role)) }

@@ -10,7 +10,7 @@ extension HostsCloud {
                 var endpoint = try await logins.endpoint(of: line, claimedKey: first)
                 endpoint.acceptedFingerprints = keys
                 // The claim file is world-readable, so no sudo password has to be sent to an unidentified host.
-                let answer = try await logins.ssh.run("cat \(HostReceipt.path)", on: endpoint, timeout: Self.patience)
+                let answer = try await logins.ssh.run("cat \(HostReceipt.path)", on: endpoint, timeout: Self.responseTimeout)
                 guard answer.exitStatus == 0, let receipt = try HostSurvey("receipt \(answer.text)").receipt else { return nil }
                 return members.first { cluster.token(of: $0.design.name) == receipt.token }?.hostKey.map { (line.address, $0) }
             } catch is SlipwayError {

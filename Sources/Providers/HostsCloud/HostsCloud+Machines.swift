@@ -4,7 +4,7 @@ import Templates
 
 extension HostsCloud {
     /// A long timeout, because a claim may have to install packages.
-    private static let claimPatience: Duration = .seconds(900)
+    private static let claimTimeout: Duration = .seconds(900)
 
     /// Claims the machine's host, or resumes an interrupted claim.
     /// - Throws: `.refused` if the host has another owner or can't be a node.
@@ -22,7 +22,7 @@ extension HostsCloud {
         let values = [("RECEIPT", try receipt.line), ("TAGS", try tags.line), ("MISSING", request.toolsCheck ?? ":")]
         let result = try await attempt(
             HostTemplates.claimScript, on: host, token: receipt.token, NodeFootprint(design.role).environment + values,
-            timeout: Self.claimPatience)
+            timeout: Self.claimTimeout)
         if result.exitStatus == 77, let other = try HostSurvey("receipt \(result.text)").receipt {
             throw HostReport.Finding.owned(other).refusal(of: host)
         }

@@ -75,7 +75,7 @@ extension HostsCloud {
     private func answer(of host: HostSpec) async throws -> Result<HostSurvey, SlipwayError> {
         do {
             return .success(
-                try HostSurvey(await run(HostTemplates.surveyScript, on: host, doing: "checking who owns it", timeout: Self.patience)))
+                try HostSurvey(await run(HostTemplates.surveyScript, on: host, doing: "checking who owns it", timeout: Self.responseTimeout)))
         } catch let error as SlipwayError {
             await logins.recordFailure(of: host, claimedKey: claimedKey(of: host), hasResponded: heard.contains(host.address), error)
             return .failure(error)

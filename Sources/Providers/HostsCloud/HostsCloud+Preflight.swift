@@ -23,7 +23,7 @@ extension HostsCloud: HostChecking {
         }
         let claimed = members.values.filter { $0.address != nil }.sorted { $0.design.name < $1.design.name }
         try await survey(claimed.map(\.host))
-        preflighted = (hosts: Set(claimed.map(\.host.address)), until: ContinuousClock.now + Self.patience)
+        preflighted = (hosts: Set(claimed.map(\.host.address)), until: ContinuousClock.now + Self.responseTimeout)
         let silent = silentHosts
         let errors = claimed.filter { inventory.listed[$0.host.address] != nil }.compactMap { silent[$0.host.address] }
         // A changed host key or a wrong password is not an outage and won't clear by itself.
@@ -201,7 +201,7 @@ extension HostsCloud: HostChecking {
         let probe = ReachProbe(peers: peers, tunnel: inventory.network.connectsPods ? inventory.settings.tunnel : nil)
         let listening = try await peers.filter { !$0.isNew }.concurrentMap(atOnce: Self.atOnce) { peer in
             let ports = try? await self.attempt(
-                "ss -Hltn | awk '{ sub(/.*:/, \"\", $4); print $4 }'", on: peer.host, timeout: Self.patience)
+                "ss -Hltn | awk '{ sub(/.*:/, \"\", $4); print $4 }'", on: peer.host, timeout: Self.responseTimeout)
             return (peer.address, Set((ports?.text ?? "").split(separator: "\n").compactMap { Int($0) }))
         }
         let ports = Dictionary(listening, uniquingKeysWith: { first, _ in first })

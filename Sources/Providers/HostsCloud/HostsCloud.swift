@@ -6,7 +6,7 @@ import Templates
 /// There is no cloud API: the spec and the state list the hosts, and each host records its own owner.
 public actor HostsCloud: CloudWithDefaults {
     /// How long a host may take to respond before it counts as unreachable.
-    static let patience: Duration = .seconds(15)
+    static let responseTimeout: Duration = .seconds(15)
     /// The concurrency limit. A jump host opens connections one at a time, and the last host must still respond in time.
     static let atOnce = 64
 
@@ -74,7 +74,7 @@ public actor HostsCloud: CloudWithDefaults {
     func claimedKey(of host: HostSpec) -> String? { claimedKeys[host.address] }
 
     func root(on host: HostSpec, timeout: Duration) async throws -> HostEndpoint {
-        try await logins.root(on: host, claimedKey: claimedKey(of: host), timeout: min(timeout, Self.patience))
+        try await logins.root(on: host, claimedKey: claimedKey(of: host), timeout: min(timeout, Self.responseTimeout))
     }
 
     /// Runs a script with `host-common.sh` prepended.

@@ -49,7 +49,7 @@ extension LocalCloud {
             _ = try existingMachine(cluster, name, doing: doing)
             try await withMachineLock(cluster, name) {
                 let machine = try existingMachine(cluster, name, doing: doing)
-                try await MachineProcesses(cgroups: try Cgroups.current(), cgroup: names.machine(name)).stop(patience: stopPatience)
+                try await MachineProcesses(cgroups: try Cgroups.current(), cgroup: names.machine(name)).stop(timeout: stopTimeout)
                 try await withClusterLock(cluster) {
                     try await LocalNetwork(try existingNetwork(cluster, doing: doing)).disconnect(machine)
                 }

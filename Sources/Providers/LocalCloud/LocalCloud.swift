@@ -20,7 +20,7 @@ public struct LocalCloud: CloudWithDefaults, VolumeService {
     let cacheRoot: String
     let progress: @Sendable (String) -> Void
     /// How long a machine may take to shut down before it is killed.
-    var stopPatience: Duration = .seconds(30)
+    var stopTimeout: Duration = .seconds(30)
     /// Returns the host's capacity. Overridden in tests.
     var host: @Sendable () throws -> HostCapacity = { try .current() }
     /// See `Uplink.outside`.

@@ -13,10 +13,10 @@ struct MachineProcesses: Sendable {
         get throws { try cgroups.leader(cgroup) }
     }
 
-    /// Signals the machine to power off, and kills it if it is still running after `patience`.
-    func stop(patience: Duration) async throws {
+    /// Signals the machine to power off, and kills it if it is still running after `timeout`.
+    func stop(timeout: Duration) async throws {
         let clock = ContinuousClock()
-        let deadline = clock.now + patience
+        let deadline = clock.now + timeout
         if let leader = try leader {
             Glibc.kill(leader.pid, Self.powerOff)
             while clock.now < deadline, try self.leader?.pid == leader.pid {

@@ -138,7 +138,7 @@ struct AWSCluster: Sendable {
         let old = try await machines("control-plane")
         try await store.slipway("set", "cluster", Self.name, "spec.controlPlane.instanceType=t3.large").expect(0)
         // A slow response on a busy host isn't a failure. A deleted machine never responds.
-        let probe = try await APIProbe.during(Self.name, on: harness, in: world, patience: 15) {
+        let probe = try await APIProbe.during(Self.name, on: harness, in: world, timeout: 15) {
             try await store.slipway("rolling-update", "cluster", Self.name, "--yes").expect(0)
         }
         try check(probe.failed == 0, "\(probe.failed) requests to the API failed")

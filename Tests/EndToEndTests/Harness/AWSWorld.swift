@@ -91,7 +91,7 @@ final class AWSWorld: Sendable {
     /// Runs a program from PATH that can reach the API and resolve the mock's names, such as a load balancer's.
     func run(
         _ program: String, _ arguments: [String], input: [UInt8] = [], environment added: [String: String] = [:],
-        limit: Duration = patience, meanwhile: (RunningProgram) async throws -> Void = { _ in }
+        limit: Duration = defaultTimeout, meanwhile: (RunningProgram) async throws -> Void = { _ in }
     ) async throws -> ProgramResult {
         // The final exec keeps the process ID, so signals reach the program itself.
         let script = "mount -n --bind \"$1\" /etc/hosts; shift; exec \"$@\""

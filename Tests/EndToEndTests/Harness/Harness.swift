@@ -96,7 +96,7 @@ final class Harness: Sendable {
     /// Runs a program from PATH.
     func run(
         _ program: String, _ arguments: [String], input: [UInt8] = [], environment added: [String: String] = [:],
-        limit: Duration = patience, meanwhile: (RunningProgram) async throws -> Void = { _ in }
+        limit: Duration = defaultTimeout, meanwhile: (RunningProgram) async throws -> Void = { _ in }
     ) async throws -> ProgramResult {
         let path = program.hasPrefix("/") ? program : try unwrap(Setup.find(program), "there is no \(program) on PATH")
         return try await Program.run(
@@ -200,7 +200,7 @@ final class Harness: Sendable {
                 environment: [
                     "PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "\(folder)/home", "KUBECONFIG": "\(folder)/kubeconfig",
                     "SLIPWAY_LOCAL_ROOT": root, "SLIPWAY_KEY_FILE": "\(folder)/key",
-                ], outputsIn: "\(folder)/outputs", limit: patience)
+                ], outputsIn: "\(folder)/outputs", limit: defaultTimeout)
             print("    deleted leftover cluster \(cluster.name): \(deleted.status)")
             try deleted.expect(0)
         }

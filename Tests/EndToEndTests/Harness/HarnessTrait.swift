@@ -38,7 +38,7 @@ func withHarness(_ name: String = #function, _ body: (Harness) async throws -> V
     } catch {
         harness.say("== \(title): FAILED after \(text(seconds(since: start)))")
         // The suite's tests share clusters, so each remaining test would time out too.
-        if ContinuousClock.now - start >= patience { harness.breakage.withLock { $0 = "\(title) timed out on the shared cluster" } }
+        if ContinuousClock.now - start >= defaultTimeout { harness.breakage.withLock { $0 = "\(title) timed out on the shared cluster" } }
         await harness.collect(title)
         throw error
     }

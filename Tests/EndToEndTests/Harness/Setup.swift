@@ -67,7 +67,7 @@ func unwrap<Value>(_ value: Value?, _ sentence: @autoclosure () -> String) throw
 }
 
 /// The default timeout. It is generous, because the host may be busy.
-let patience = Duration.seconds(600)
+let defaultTimeout = Duration.seconds(600)
 
 func seconds(since start: ContinuousClock.Instant) -> Double { (ContinuousClock.now - start) / .seconds(1) }
 
@@ -76,7 +76,7 @@ func text(_ seconds: Double) -> String { String(format: "%.1f s", seconds) }
 /// Polls until `condition` returns a value. Slow conditions are polled less often, about a quarter of the time, to leave the CPU to
 /// whatever is being waited for.
 func until<Value>(
-    within limit: Duration = patience, every pause: Duration = .milliseconds(250), _ sentence: @autoclosure () -> String,
+    within limit: Duration = defaultTimeout, every pause: Duration = .milliseconds(250), _ sentence: @autoclosure () -> String,
     _ condition: () async throws -> Value?
 ) async throws -> Value {
     let deadline = ContinuousClock.now + limit

@@ -49,7 +49,7 @@ extension Store {
             guard node.milliCPUs != cpu || node.memory != memory else { return nil }
             return "\(node.name), a \(node.type), offers \(node.milliCPUs)m and \(node.memory) bytes instead of \(cpu)m and \(memory)"
         }
-        let deadline = ContinuousClock.now + patience
+        let deadline = ContinuousClock.now + defaultTimeout
         while true {
             let nodes = try await nodes(cluster)
             let differences = try nodes.compactMap(difference)

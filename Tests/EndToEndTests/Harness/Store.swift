@@ -19,7 +19,7 @@ struct Store: Sendable {
 
     /// Runs a program from PATH where it can reach the clusters.
     func run(
-        _ program: String, _ arguments: [String], input: [UInt8] = [], limit: Duration = patience,
+        _ program: String, _ arguments: [String], input: [UInt8] = [], limit: Duration = defaultTimeout,
         meanwhile: (RunningProgram) async throws -> Void = { _ in }
     ) async throws -> ProgramResult {
         if let world {
@@ -43,7 +43,7 @@ struct Store: Sendable {
     /// Runs Slipway and logs the duration.
     @discardableResult
     func slipway(
-        _ arguments: String..., input: [UInt8] = [], limit: Duration = patience,
+        _ arguments: String..., input: [UInt8] = [], limit: Duration = defaultTimeout,
         meanwhile: (RunningProgram) async throws -> Void = { _ in }
     ) async throws -> ProgramResult {
         let result = try await run(harness.binary, arguments, input: input, limit: limit, meanwhile: meanwhile)

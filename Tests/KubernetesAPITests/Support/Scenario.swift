@@ -7,7 +7,7 @@ import Testing
 /// Runs `body` with a scripted server and a client for it, and always shuts both down. The test fails if a request is unexpected or a
 /// planned response is unused.
 func scenario(
-    _ plans: [(String, [MockResponse])] = [], limits: KubernetesClient.Limits = .patient, sleeps: Sleeps = Sleeps(),
+    _ plans: [(String, [MockResponse])] = [], limits: KubernetesClient.Limits = .longTimeouts, sleeps: Sleeps = Sleeps(),
     serverIdentity: any KeyPath<TestCertificates, TestCertificates.Leaf> & Sendable = \.server,
     clientIdentity: any KeyPath<TestCertificates, TestCertificates.Leaf> & Sendable = \.client,
     sourceLocation: SourceLocation = #_sourceLocation,
@@ -40,7 +40,7 @@ func scenario(
 
 extension KubernetesClient.Limits {
     /// Timeouts long enough that a busy machine never causes a failure.
-    static let patient = KubernetesClient.Limits(connect: .seconds(1200), call: .seconds(1200))
+    static let longTimeouts = KubernetesClient.Limits(connect: .seconds(1200), call: .seconds(1200))
     /// Short timeouts, for tests that wait for them to expire.
     static let hasty = KubernetesClient.Limits(connect: .seconds(30), call: .seconds(10))
 }

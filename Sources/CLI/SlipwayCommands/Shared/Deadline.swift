@@ -4,7 +4,7 @@ import Foundation
 /// Enforces `--timeout`. Like Ctrl-C, it first requests an orderly stop, and later exits immediately. The journal makes both safe.
 struct Deadline: Sendable {
     /// How long running steps get to finish before the process exits.
-    static let patience = Duration.seconds(30)
+    static let gracePeriod = Duration.seconds(30)
 
     private let task: Task<Void, Never>
 
@@ -14,7 +14,7 @@ struct Deadline: Sendable {
                 try await Task.sleep(for: timeout.duration)
                 say("--timeout \(timeout) expired: waiting for running steps to finish")
                 interrupt.request()
-                try await Task.sleep(for: Deadline.patience)
+                try await Task.sleep(for: Deadline.gracePeriod)
             } catch {
                 return
             }

@@ -15,7 +15,7 @@ public struct RecoverCluster: Sendable {
     /// Added to the serial, because a bundle predates the last state and the new serial must exceed every earlier one.
     private static let serialsLeftOut = 1000
     /// How long restarted machines may take to respond, and after that their API.
-    private static let wakingPatience: Duration = .seconds(120)
+    private static let startupTimeout: Duration = .seconds(120)
 
     private let context: OperationContext
     private let request: RecoveryRequest
@@ -167,7 +167,7 @@ public struct RecoverCluster: Sendable {
         let state = rebuilt.state
         let seen = try await clients.closing { () -> Observation? in
             if survey.isWaking {
-                let awake = try await context.run.poll(every: .seconds(2), for: Self.wakingPatience) { () -> Observation? in
+                let awake = try await context.run.poll(every: .seconds(2), for: Self.startupTimeout) { () -> Observation? in
                     let seen = try? await clients.observe(state)
                     return seen?.cluster.api.status == .ready ? seen : nil
                 }
@@ -316,7 +316,7 @@ public struct RecoverCluster: Sendable {
             bastion: seen.machines.first { $0.role == .bastion && $0.status == .running })
         var answers: [String: RecoveryBundleReader.ReadResult]?
         if isWaking {
-            answers = try await context.run.poll(every: .seconds(2), for: Self.wakingPatience) {
+            answers = try await context.run.poll(every: .seconds(2), for: Self.startupTimeout) {
                 () -> [String: RecoveryBundleReader.ReadResult]? in
                 let answers = await reading.answers(of: controlPlane)
                 let isSilent = answers.values.allSatisfy { if case .silent = $0 { true } else { false } }

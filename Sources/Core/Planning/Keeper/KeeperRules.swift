@@ -30,7 +30,7 @@ public struct KeeperRules: Sendable {
     /// The seconds between observations. A machine counts as gone or stopped after two consecutive observations agree.
     public static let interval: TimeInterval = 15
     /// The seconds that a running machine gets to recover on its own.
-    static let patience: TimeInterval = 600
+    static let gracePeriod: TimeInterval = 600
     /// The hourly limit for starts of one machine, and for replacements of hung machines across the cluster.
     static let hourlyLimit = 3
     /// The number of failed passes after which an operator is needed.
@@ -159,7 +159,7 @@ public struct KeeperRules: Sendable {
     }
 
     private func ofHung(_ machine: KeeperObservation.Machine) -> KeeperVerdict {
-        guard watch.age(of: machine, at: now) >= Self.patience, !history.unfinished.contains(where: { $0.kind == .hung }) else {
+        guard watch.age(of: machine, at: now) >= Self.gracePeriod, !history.unfinished.contains(where: { $0.kind == .hung }) else {
             return .waiting("\(text([machine])); it is replaced after ten minutes, one at a time")
         }
         guard replaced(.hung, in: nil) < Self.hourlyLimit else {
@@ -170,7 +170,7 @@ public struct KeeperRules: Sendable {
 
     /// Leaves a machine that accepts logins to an operator, who can diagnose it and may already be working on it.
     private func ofNotReady(_ machine: KeeperObservation.Machine) -> KeeperVerdict {
-        guard watch.age(of: machine, at: now) >= Self.patience else { return .waiting(text([machine])) }
+        guard watch.age(of: machine, at: now) >= Self.gracePeriod else { return .waiting(text([machine])) }
         return .needsPerson("\(text([machine])), but answers logins; see: \(validate)")
     }
 

@@ -32,7 +32,7 @@ extension S3StateStore {
     private func timeStillHeld(_ found: S3Object, _ document: LockDocument, cluster: String) -> Duration? {
         guard document.status == .held, document.process?.isDead != true else { return nil }
         let age: Duration = sightings.age(of: found.etag, cluster: cluster, now: clock())
-        let left: Duration = timeLeft(found, document) ?? Self.patience(.seconds(document.lease)) - age
+        let left: Duration = timeLeft(found, document) ?? Self.leeway(.seconds(document.lease)) - age
         return left > .zero ? left : nil
     }
 
@@ -60,8 +60,8 @@ extension S3StateStore {
             }
             guard left > .zero else { throw held(document, endsIn: endsIn, cluster: cluster) }
             // Back off as the wait grows, with jitter so that waiters don't poll in step.
-            let patience = min(4, 1 + (clock() - began) / .seconds(20))
-            let pause = Self.pollInterval * (patience * Double.random(in: 0.5..<1.5))
+            let leeway = min(4, 1 + (clock() - began) / .seconds(20))
+            let pause = Self.pollInterval * (leeway * Double.random(in: 0.5..<1.5))
             try await context.pause(min(pause, left))
         }
     }
@@ -105,12 +105,12 @@ extension S3StateStore {
 
     /// Returns how long other processes wait for a lock that isn't renewed. It is longer than the holder's lease, because the service
     /// counts in whole seconds and on several machines.
-    private static func patience(_ lease: Duration) -> Duration { lease + lease / 10 + .seconds(2) }
+    private static func leeway(_ lease: Duration) -> Duration { lease + lease / 10 + .seconds(2) }
 
     /// Returns the time until the lock expires, using only the service's timestamps.
     private func timeLeft(_ object: S3Object, _ document: LockDocument) -> Duration? {
         guard let modified = object.modified, let answered = object.answered else { return nil }
-        return Self.patience(.seconds(document.lease)) - .seconds(answered.timeIntervalSince(modified))
+        return Self.leeway(.seconds(document.lease)) - .seconds(answered.timeIntervalSince(modified))
     }
 
     private func held(_ document: LockDocument, endsIn: Duration?, cluster: String) -> SlipwayError {
@@ -135,7 +135,7 @@ extension S3StateStore {
                 throw failure(.refused, "its id is not \(id); it is held by \(document.holder)", "specify exactly that id")
             }
             let isDead = document.process?.isDead == true
-            let left = isDead ? .zero : max(.zero, timeLeft(found, document) ?? Self.patience(.seconds(document.lease)))
+            let left = isDead ? .zero : max(.zero, timeLeft(found, document) ?? Self.leeway(.seconds(document.lease)))
             var free = document.renewed(context)
             free.status = .free
             let remover = LockInfo.current(operation: "unlock cluster \(cluster)", version: SlipwayVersion.text, context: context)

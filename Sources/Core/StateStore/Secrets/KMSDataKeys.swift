@@ -14,7 +14,7 @@ final class KMSDataKeys: DataKeys {
 
     private static let timeout = Duration.seconds(20)
     /// The retry limit. It is short because the session holds a lock while it waits for KMS.
-    private static let patience = Duration.seconds(20)
+    private static let maxWait = Duration.seconds(20)
 
     /// - Parameter transport: A custom transport, or nil to use the network.
     init(environment: [String: String], context: RunContext, transport: (any AWSTransport)? = nil) {
@@ -63,7 +63,7 @@ final class KMSDataKeys: DataKeys {
 
     private func send<Operation: AWSOperation>(_ request: Operation, key: String, doing: String) async throws -> Operation.Output {
         do {
-            return try await account(for: key).send(request, patience: Self.patience)
+            return try await account(for: key).send(request, maxWait: Self.maxWait)
         } catch let error as AWSError {
             // The caller reports errors that are specific to the data key.
             if Self.refusals.contains(error.code) { throw error }

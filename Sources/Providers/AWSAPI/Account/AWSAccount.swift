@@ -83,20 +83,20 @@ public final class AWSAccount: Sendable {
     }
 
     /// Sends a request and returns its response.
-    /// - Parameter patience: the longest time to wait out a `TransientRefusal`. Nil uses that error's own limit, at most five minutes.
+    /// - Parameter maxWait: the longest time to wait out a `TransientRefusal`. Nil uses that error's own limit, at most five minutes.
     /// - Throws: `AWSError` if the service rejects the request; `SlipwayError` if there are no credentials or no readable response, in
     ///   which case it is unknown whether the request took effect.
-    public func send<Operation: AWSOperation>(_ request: Operation, patience: Duration? = nil) async throws -> Operation.Output {
-        try await send(request, once: false, patience: patience)
+    public func send<Operation: AWSOperation>(_ request: Operation, maxWait: Duration? = nil) async throws -> Operation.Output {
+        try await send(request, once: false, maxWait: maxWait)
     }
 
     /// Sends a non-idempotent request. It is retried only after a response that shows it was not carried out.
-    public func once<Operation: AWSOperation>(_ request: Operation, patience: Duration? = nil) async throws -> Operation.Output {
-        try await send(request, once: true, patience: patience)
+    public func once<Operation: AWSOperation>(_ request: Operation, maxWait: Duration? = nil) async throws -> Operation.Output {
+        try await send(request, once: true, maxWait: maxWait)
     }
 
     private func send<Operation: AWSOperation>(
-        _ request: Operation, once: Bool, patience: Duration?
+        _ request: Operation, once: Bool, maxWait: Duration?
     ) async throws -> Operation.Output {
         let service = Operation.service
         let client = try client(of: service)
@@ -119,7 +119,7 @@ public final class AWSAccount: Sendable {
                     error.advice = await check.advice(on: error, of: service, in: region, chain: chain)
                     throw error
                 }
-                let limit = min(refusal.patience, patience ?? refusal.patience)
+                let limit = min(refusal.maxWait, maxWait ?? refusal.maxWait)
                 guard waited < limit else {
                     if waited > .zero { error.waited = waited }
                     throw error
@@ -139,11 +139,11 @@ public final class AWSAccount: Sendable {
 
     /// Returns all pages of a response.
     /// - Throws: the errors of `send`, and `.failed` if a page names itself as the next page.
-    public func pages<Operation: AWSPagedOperation>(_ request: Operation, patience: Duration? = nil) async throws -> [Operation.Output] {
+    public func pages<Operation: AWSPagedOperation>(_ request: Operation, maxWait: Duration? = nil) async throws -> [Operation.Output] {
         var pages: [Operation.Output] = []
         var request = request
         while true {
-            let page = try await send(request, patience: patience)
+            let page = try await send(request, maxWait: maxWait)
             pages.append(page)
             guard let next = request.next(after: page) else { return pages }
             guard next != request else {

@@ -6,7 +6,7 @@ struct TransientRefusal: Sendable, Equatable {
     var codes: Set<String>
     /// Text that the message must contain, ignoring case. Used when the code alone is ambiguous.
     var mentioning: String?
-    var patience: Duration
+    var maxWait: Duration
     /// The explanation shown to the user.
     var reason: String
 
@@ -24,12 +24,12 @@ struct TransientRefusal: Sendable, Equatable {
     }
 
     private init(
-        _ service: String, _ operations: [String], _ codes: Set<String>, mentioning: String? = nil, for patience: Duration, _ reason: String
+        _ service: String, _ operations: [String], _ codes: Set<String>, mentioning: String? = nil, for maxWait: Duration, _ reason: String
     ) {
         self.operations = Set(operations.map { "\(service).\($0)" })
         self.codes = codes
         self.mentioning = mentioning
-        self.patience = patience
+        self.maxWait = maxWait
         self.reason = reason
     }
 
@@ -157,7 +157,7 @@ struct TransientRefusal: Sendable, Equatable {
             for: .seconds(120), "AWS is throttling the account's requests"),
     ]
 
-    private static func everywhere(_ codes: Set<String>, for patience: Duration, _ reason: String) -> TransientRefusal {
-        TransientRefusal("", [], codes, for: patience, reason)
+    private static func everywhere(_ codes: Set<String>, for maxWait: Duration, _ reason: String) -> TransientRefusal {
+        TransientRefusal("", [], codes, for: maxWait, reason)
     }
 }

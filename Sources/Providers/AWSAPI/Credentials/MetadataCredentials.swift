@@ -57,7 +57,7 @@ struct InstanceCredentials: CredentialSource {
     let transport: any AWSTransport
 
     /// A short timeout, because the metadata address never responds outside EC2.
-    private static let patience = Duration.seconds(1)
+    private static let timeout = Duration.seconds(1)
     private static let path = "/latest/meta-data/iam/security-credentials/"
 
     func credentials() async throws -> AWSCredentials? {
@@ -68,11 +68,11 @@ struct InstanceCredentials: CredentialSource {
         let server = base.hasSuffix("/") ? String(base.dropLast()) : base
         let asked = HTTPMessage(
             method: "PUT", url: server + "/latest/api/token", headers: [("x-aws-ec2-metadata-token-ttl-seconds", "21600")])
-        guard let token = try? await transport.send(asked, within: Self.patience), token.status == 200 else { return nil }
+        guard let token = try? await transport.send(asked, within: Self.timeout), token.status == 200 else { return nil }
         let headers = [(name: "x-aws-ec2-metadata-token", value: String(decoding: token.body, as: UTF8.self))]
         func get(_ path: String) async throws -> AWSHTTPResponse {
             do {
-                return try await transport.send(HTTPMessage(method: "GET", url: server + path, headers: headers), within: Self.patience)
+                return try await transport.send(HTTPMessage(method: "GET", url: server + path, headers: headers), within: Self.timeout)
             } catch let failure as TransportFailure {
                 throw CredentialChain.error("the machine's metadata service at \(server): \(failure)", hint: nil)
             }

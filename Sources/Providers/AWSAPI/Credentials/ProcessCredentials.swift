@@ -6,7 +6,7 @@ import SystemPackage
 /// Credentials printed by an external program, such as a password manager's helper.
 enum ProcessCredentials {
     /// A long timeout, because the program may wait for the user to touch a security key.
-    private static let patience = Duration.seconds(120)
+    private static let timeout = Duration.seconds(120)
 
     private struct Answer: Decodable {
         var Version: Int
@@ -43,8 +43,8 @@ enum ProcessCredentials {
                     return result.standardOutput
                 }
                 group.addTask {
-                    try await Task.sleep(for: patience)
-                    throw CredentialChain.error("\(place) did not finish within \(patience)", hint: "is it waiting for input?")
+                    try await Task.sleep(for: timeout)
+                    throw CredentialChain.error("\(place) did not finish within \(timeout)", hint: "is it waiting for input?")
                 }
                 defer { group.cancelAll() }
                 guard let output = try await group.next() else { throw CancellationError() }

@@ -1,0 +1,30 @@
+import Addons
+import ClusterModel
+
+/// Retries API calls that fail transiently. An add-on takes dozens of calls, so retrying only the whole step might never succeed.
+struct RetryingAccess {
+    let access: any ClusterAccess
+    let run: RunContext
+
+    func get(path: String) async throws -> JSONValue? { try await retrying { try await access.get(path: path) } }
+    func get(_ object: JSONValue) async throws -> JSONValue? { try await retrying { try await access.get(object) } }
+    func pods(of workload: AddonRecord.Reference) async throws -> [PodObservation] {
+        try await retrying { try await access.pods(of: workload) }
+    }
+    func forecast(applying object: JSONValue) async throws -> ApplyForecast {
+        try await retrying { try await access.forecast(applying: object) }
+    }
+    func apply(_ object: JSONValue) async throws { try await retrying { try await access.apply(object) } }
+    func delete(_ object: JSONValue) async throws { try await retrying { try await access.delete(object) } }
+
+    private func retrying<Value: Sendable>(_ call: () async throws -> Value) async throws -> Value {
+        for _ in 1...4 {
+            do {
+                return try await call()
+            } catch let error as SlipwayError where error.retry == .transient {
+                try await run.pause(.milliseconds(500))
+            }
+        }
+        return try await call()
+    }
+}
