@@ -11,7 +11,7 @@ import Testing
         ("corp/ana%", "corp:2Fana:25"), ("jörg@example.com", "jörg@example.com"),
     ])
     func userNameIsBoundVerbatim(_ name: String, _ part: String) throws {
-        let addon = try #require(Addon.people(AccessSpec(people: [PersonSpec(name: name, role: .edit)])))
+        let addon = try #require(Addon.people(AccessSpec(people: [UserSpec(name: name, role: .edit)])))
         let network = NetworkSpec(podCIDR: SpecDefaults.podCIDR, serviceCIDR: SpecDefaults.serviceCIDR)
         let input = AddonInput(version: SupportedVersions.example, network: network, workers: 1, resolvesOutside: true)
         let binding = try #require(try addon.objects(input).first)

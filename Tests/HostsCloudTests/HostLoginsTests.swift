@@ -17,11 +17,11 @@ private final class Sudoers: HostAccess {
     var promptCount: Int { questions.withLock { $0 } }
 
     func logins(typing password: String?) -> HostLogins {
-        let person = Sample.person(password: {
+        let localUser = Sample.localUser(password: {
             self.questions.withLock { $0 += 1 }
             return password.map { Secret($0) }
         })
-        return HostLogins(ssh: self, person: person)
+        return HostLogins(ssh: self, localUser: localUser)
     }
 
     func run(_ script: String, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
@@ -46,7 +46,7 @@ extension HostLogins {
 }
 
 @Suite struct HostLoginsTests {
-    private static func sudo(_ logins: HostLogins, _ number: Int, as user: String) async throws -> PersonalLogin.Sudo? {
+    private static func sudo(_ logins: HostLogins, _ number: Int, as user: String) async throws -> UserLogin.Sudo? {
         try await logins.root(on: Sample.host(number, user: user), claimedKey: nil, timeout: .seconds(1)).personal?.sudo
     }
 
@@ -55,7 +55,7 @@ extension HostLogins {
         let logins = hosts.logins(typing: "right")
         let users = ["root", "free", "ana", "ana"]
         let found = try await [0, 1, 2, 3].concurrentMap { try await Self.sudo(logins, $0 + 1, as: users[$0]) }
-        let expected: [PersonalLogin.Sudo?] = [nil, .withoutPassword, .password(Secret("right")), .password(Secret("right"))]
+        let expected: [UserLogin.Sudo?] = [nil, .withoutPassword, .password(Secret("right")), .password(Secret("right"))]
         #expect(found == expected)
         #expect(hosts.promptCount == 1)
         #expect(hosts.gotPassword == [Sample.address(3), Sample.address(4)])
@@ -84,7 +84,7 @@ extension HostLogins {
     @Test(.timeLimit(.minutes(20)), arguments: [false, true])
     func unreachableHostIsRetriedInBackground(hasResponded: Bool) async throws {
         let memory: Duration = hasResponded ? .seconds(3600) : .zero
-        let logins = HostLogins(ssh: PlayedHosts(), person: Sample.person(), silenceMemory: memory)
+        let logins = HostLogins(ssh: PlayedHosts(), localUser: Sample.localUser(), silenceMemory: memory)
         let silence = SlipwayError(.unreachable, doing: "connecting", cause: "silent")
         let error = await #expect(throws: SlipwayError.self) {
             try await logins.logIn(to: Sample.host(1), rightAfter: silence, hasResponded: hasResponded)
@@ -108,7 +108,7 @@ extension HostLogins {
             questions.add(name)
             return .failure(SlipwayError(.unreachable, doing: "finding the jump host", cause: "no such name"))
         })
-        let logins = HostLogins(ssh: PlayedHosts(), person: Sample.person(), silenceMemory: .seconds(3600), lookup: lookup)
+        let logins = HostLogins(ssh: PlayedHosts(), localUser: Sample.localUser(), silenceMemory: .seconds(3600), lookup: lookup)
         let reached: [Bool] = try await Array(1...20).concurrentMap { (number: Int) async -> Bool in
             let endpoint = try? await logins.endpoint(of: Self.behindGate(number), claimedKey: nil)
             return endpoint != nil
@@ -127,7 +127,7 @@ extension HostLogins {
             answers.add(name)
             return .success(Sample.address(9))
         })
-        let logins = HostLogins(ssh: PlayedHosts(), person: Sample.person(), silenceMemory: .seconds(3600), lookup: lookup)
+        let logins = HostLogins(ssh: PlayedHosts(), localUser: Sample.localUser(), silenceMemory: .seconds(3600), lookup: lookup)
         await #expect(throws: CancellationError.self) {
             try await interrupt.cancelling { _ = try await logins.endpoint(of: Self.behindGate(1), claimedKey: nil) }
         }

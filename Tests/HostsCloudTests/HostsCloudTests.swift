@@ -31,14 +31,14 @@ private final class Site: Sendable {
         let found = HostInventory((desired ?? known.desired).spec, state: known)
         var inventory = try #require(found)
         inventory.forgetsSilentHosts = forgetting
-        return HostsCloud(inventory, logins: HostLogins(ssh: hosts, person: Sample.person())) { text in
+        return HostsCloud(inventory, logins: HostLogins(ssh: hosts, localUser: Sample.localUser())) { text in
             self.sayings.withLock { $0.append(text) }
         }
     }
 
     /// Returns the cloud that a create uses before any state is stored.
     func cloud(forNew cluster: Cluster) throws -> HostsCloud {
-        HostsCloud(try #require(HostInventory(cluster.spec)), logins: HostLogins(ssh: hosts, person: Sample.person())) { _ in }
+        HostsCloud(try #require(HostInventory(cluster.spec)), logins: HostLogins(ssh: hosts, localUser: Sample.localUser())) { _ in }
     }
 
     func claim(_ design: DesiredMachine, in cloud: HostsCloud) async throws {

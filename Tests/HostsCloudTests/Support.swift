@@ -65,7 +65,7 @@ enum Sample {
     }
 
     /// Returns an operator with no keys and no known hosts.
-    static func person(password: @escaping @Sendable () async throws -> Secret? = { nil }) -> Operator {
+    static func localUser(password: @escaping @Sendable () async throws -> Secret? = { nil }) -> Operator {
         Operator(home: nil, agent: nil, knownHosts: [], readKey: { _ in Secret("key") }, sudoPassword: password)
     }
 

@@ -295,7 +295,7 @@ import Testing
     @Test func userRoleBindingsFollowSpec() async throws {
         try await Harness.withCluster { harness in
             var cluster = try await harness.state().desired
-            cluster.spec.access.people = [PersonSpec(name: "ana@example.com", role: .edit), PersonSpec(name: "ben", role: .admin)]
+            cluster.spec.access.people = [UserSpec(name: "ana@example.com", role: .edit), UserSpec(name: "ben", role: .admin)]
             try await harness.update(cluster)
             let binding = try await objects(harness)["ClusterRoleBinding/slipway:person:ana@example.com"]
             #expect(binding?["roleRef"]?["name"] == "edit" && binding?["subjects"]?.elements.first?["name"] == "ana@example.com")
@@ -308,7 +308,7 @@ import Testing
             #expect(unknown?.code == .notFound && unknown?.hint?.contains("ana@example.com, ben") == true)
             await #expect(throws: SlipwayError.self) { try await access.kubeconfig("demo", ttl: .seconds(60), for: .issuer) }
             cluster.spec.access.oidc = OIDCSpec(issuer: "https://login.example.com", clientID: "kubernetes")
-            cluster.spec.access.groups = [PersonSpec(name: "web team"), PersonSpec(name: "ops", role: .admin)]
+            cluster.spec.access.groups = [UserSpec(name: "web team"), UserSpec(name: "ops", role: .admin)]
             try await harness.update(cluster)
             let bindings = try await objects(harness)
             let names = { (name: String) in bindings["ClusterRoleBinding/slipway:\(name)"]?["subjects"]?.elements.map { $0["name"] } }

@@ -156,7 +156,7 @@ extension SSHTests {
             try await TestServer.with(options: .longTimeouts { $0.connectTimeout = .seconds(1) }) { server, hosts in
                 var lost = server.endpoint
                 lost.port = silent.port
-                lost.personal = PersonalLogin()
+                lost.personal = UserLogin()
                 if isBehindJumpHost { lost.via = [server.endpoint] }
                 let error = try await #require(throws: SlipwayError.self) { try await hosts.run("true", on: lost) }
                 #expect(error.code == .unreachable && error.retry == .transient)
@@ -169,7 +169,7 @@ extension SSHTests {
             try await TestServer.with { server, _ in
                 await server.stop()
                 var own = server.endpoint
-                own.personal = PersonalLogin()
+                own.personal = UserLogin()
                 own.via = [own]
                 let hosts = SSHHosts(options: SSHOptions(connectBudget: .seconds(300), connectTimeout: .milliseconds(50)))
                 let start = ContinuousClock.now

@@ -7,7 +7,7 @@ import Testing
 @testable import SSH
 
 extension SSHTests {
-    @Suite struct PersonalLogins {
+    @Suite struct UserLogins {
         private func tool(_ arguments: String...) async throws {
             let result = try await Subprocess.run(.name("env"), arguments: Arguments(arguments), output: .discarded)
             try #require(result.terminationStatus.isSuccess, "\(arguments)")
@@ -36,7 +36,7 @@ extension SSHTests {
         @Test func `A precondition runs before scripts and uploads, on the same connection`() async throws {
             try await TestServer.with { server, hosts in
                 var endpoint = server.endpoint
-                endpoint.personal = PersonalLogin()
+                endpoint.personal = UserLogin()
                 endpoint.precondition = "word=checked; cat"
                 let passed = try await hosts.run("echo $word; cat", on: endpoint, input: Array("input".utf8), timeout: .seconds(300))
                 #expect(passed.text == "checked\ninput")
@@ -55,7 +55,7 @@ extension SSHTests {
         }
 
         @Test func `The sudo password is sent as the first line of input, never in a command`() {
-            let sudo = PersonalLogin.Sudo.password(Secret("open sesame"))
+            let sudo = UserLogin.Sudo.password(Secret("open sesame"))
             let script = RemoteScript("true", timeout: .seconds(1), token: "0123", sudo: sudo)
             #expect(script.command.hasPrefix("exec sudo -k -S -p '' /bin/sh -c "))
             #expect(script.command.contains("head -c 10)") && !script.command.contains("sesame"))
@@ -67,7 +67,7 @@ extension SSHTests {
             try await TestServer.with { server, hosts in
                 let shown = server.hostKeys[0].fingerprint
                 var endpoint = server.endpoint(accepting: [])
-                endpoint.personal = PersonalLogin()
+                endpoint.personal = UserLogin()
                 let unknown = try await #require(throws: SlipwayError.self) { try await hosts.run("true", on: endpoint) }
                 #expect(unknown.code == .refused)
                 #expect(unknown.cause == "its host key is not known: it presents \(shown)")
@@ -92,22 +92,22 @@ extension SSHTests {
                 try await withAgent(holding: [stranger, server.userKey], in: server.folder) { socket in
                     var endpoint = server.endpoint
                     endpoint.identity = Secret("")
-                    endpoint.personal = PersonalLogin(agent: socket)
+                    endpoint.personal = UserLogin(agent: socket)
                     let unnamed = try await hosts.run("echo yes", on: endpoint)
                     #expect(unnamed.text == "yes\n")
 
                     try await tool("ssh-keygen", "-q", "-p", "-P", "", "-N", "a passphrase", "-f", server.userKey.path)
                     endpoint.identity = server.userKey.secret
-                    endpoint.personal = PersonalLogin(agent: socket, namedIdentity: server.userKey.path)
+                    endpoint.personal = UserLogin(agent: socket, namedIdentity: server.userKey.path)
                     let named = try await hosts.run("echo yes", on: endpoint)
                     #expect(named.text == "yes\n")
 
-                    endpoint.personal = PersonalLogin(namedIdentity: server.userKey.path)
+                    endpoint.personal = UserLogin(namedIdentity: server.userKey.path)
                     let locked = try await #require(throws: SlipwayError.self) { try await hosts.run("true", on: endpoint) }
                     #expect(locked.cause.contains("passphrase") && locked.cause.contains("no agent"))
 
                     endpoint.identity = stranger.secret
-                    endpoint.personal = PersonalLogin(agent: socket, namedIdentity: stranger.path)
+                    endpoint.personal = UserLogin(agent: socket, namedIdentity: stranger.path)
                     let refused = try await #require(throws: SlipwayError.self) { try await hosts.run("true", on: endpoint) }
                     #expect(refused.code == .failed && refused.retry == .permanent)
                     #expect(refused.cause == "it rejects the login as root with \(stranger.path)")

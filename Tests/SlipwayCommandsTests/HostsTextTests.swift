@@ -54,7 +54,7 @@ import Testing
 
     @Test func eachHopIsVerifiedByItsOwnKeys() throws {
         var host = endpoint(2, user: "ana")
-        host.personal = PersonalLogin(namedIdentity: "/keys/ana")
+        host.personal = UserLogin(namedIdentity: "/keys/ana")
         let words = HostShell(way: [endpoint(1, user: "jump"), host]).arguments([], hasTerminal: false)
         let checks = words.filter { $0.hasPrefix("KnownHostsCommand=") }
         let proxies = words.filter { $0.hasPrefix("ProxyCommand=") }

@@ -506,8 +506,8 @@ import Testing
         newer.desired.spec.addons = [AddonSpec(name: AddonSpec.dns)]
         // In real use, manifest files are read before the spec is stored.
         newer.desired.spec.manifests = [ManifestSpec(name: "shop", files: ["shop.yaml"], content: "a: b\n")]
-        newer.desired.spec.access.people = [PersonSpec(name: "ana")]
-        newer.desired.spec.access.groups = [PersonSpec(name: "web team")]
+        newer.desired.spec.access.people = [UserSpec(name: "ana")]
+        newer.desired.spec.access.groups = [UserSpec(name: "web team")]
         newer.desired.spec.access.oidc = OIDCSpec(
             issuer: "https://login.example.com", clientID: "kubernetes", certificateAuthority: "-----BEGIN CERTIFICATE-----")
         newer.desired.spec.network.egress = true

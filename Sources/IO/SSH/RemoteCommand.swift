@@ -54,7 +54,7 @@ struct RemoteScript {
     let prologue: [UInt8]
     let markers: ScriptMarkers
 
-    init(_ script: String, timeout: Duration, token: String, sudo: PersonalLogin.Sudo? = nil) {
+    init(_ script: String, timeout: Duration, token: String, sudo: UserLogin.Sudo? = nil) {
         markers = ScriptMarkers(token: token)
         let travelling = Array("\(script)\n#\(token)".utf8)
         prologue = (sudo?.input ?? []) + travelling
@@ -94,9 +94,9 @@ struct RemoteScript {
     static func remoteSeconds(_ timeout: Duration) -> Int64 { max(0, timeout.components.seconds) + 10 }
 
     /// Returns a command that stops the process group that `timeout` leads. It needs sudo if the script runs as root.
-    static func termination(of leader: Int32, sudo: PersonalLogin.Sudo? = nil) -> String { shell("kill -TERM \(leader)", sudo: sudo) }
+    static func termination(of leader: Int32, sudo: UserLogin.Sudo? = nil) -> String { shell("kill -TERM \(leader)", sudo: sudo) }
 
-    private static func shell(_ lines: String, sudo: PersonalLogin.Sudo?) -> String {
+    private static func shell(_ lines: String, sudo: UserLogin.Sudo?) -> String {
         let prefix = sudo?.commandPrefix ?? ""
         return "exec \(prefix)/bin/sh -c \(lines.shellQuoted)"
     }

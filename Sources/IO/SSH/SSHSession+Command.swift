@@ -9,7 +9,7 @@ extension SSHSession {
     /// The state of a script that is being run.
     final class RunningCommand {
         let script: RemoteScript
-        let sudo: PersonalLogin.Sudo?
+        let sudo: UserLogin.Sudo?
         let input: InputReader
         var output: MarkedStream
         var errorOutput: MarkedStream

@@ -1,6 +1,6 @@
 internal import ClusterModel
 
-extension PersonalLogin.Sudo {
+extension UserLogin.Sudo {
     /// The sudo prefix for a command. `-k` makes sudo read the password even if it is cached, so the script never receives it.
     var commandPrefix: String {
         switch self {

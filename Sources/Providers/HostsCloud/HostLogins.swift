@@ -13,14 +13,14 @@ public actor HostLogins {
     }
 
     nonisolated let ssh: any HostAccess
-    private let person: Operator
+    private let localUser: Operator
     /// How long a failure is cached. A command contacts each host many times, so it waits for an unreachable host only once and then
     /// retries in the background at this interval.
     private let silenceMemory: Duration
     private var endpoints: [Way: HostEndpoint] = [:]
     private var jumpHosts: [JumpHostSpec: HostEndpoint] = [:]
     /// Sudo results, including failures, because more attempts with a wrong password could lock the account.
-    private var sudo: [Way: Result<PersonalLogin.Sudo?, SlipwayError>] = [:]
+    private var sudo: [Way: Result<UserLogin.Sudo?, SlipwayError>] = [:]
     private var sudoTurns: [Way: SerialQueue] = [:]
     private var silences: [Way: (error: SlipwayError, until: ContinuousClock.Instant)] = [:]
     private let lookup: NameLookup
@@ -29,15 +29,15 @@ public actor HostLogins {
     private let asking = SerialQueue()
     private var password: Secret??
 
-    public init(ssh: any HostAccess, person: Operator, silenceMemory: Duration = .seconds(30)) {
-        self.init(ssh: ssh, person: person, silenceMemory: silenceMemory, lookup: NameLookup())
+    public init(ssh: any HostAccess, localUser: Operator, silenceMemory: Duration = .seconds(30)) {
+        self.init(ssh: ssh, localUser: localUser, silenceMemory: silenceMemory, lookup: NameLookup())
     }
 
-    init(ssh: any HostAccess, person: Operator, silenceMemory: Duration, lookup: NameLookup) {
+    init(ssh: any HostAccess, localUser: Operator, silenceMemory: Duration, lookup: NameLookup) {
         self.ssh = ssh
         self.lookup = lookup
         self.silenceMemory = silenceMemory
-        self.person = person
+        self.localUser = localUser
     }
 
     /// Returns the host's endpoint without connecting to it.
@@ -115,10 +115,10 @@ public actor HostLogins {
     private func endpoint(_ hop: JumpHostSpec) async throws -> HostEndpoint {
         let port = hop.port ?? HostLogin.defaultPort
         let pins =
-            if let key = hop.hostKey { [key] } else { await KnownHosts.fingerprints(of: hop.address, port: port, in: person.knownHosts) }
+            if let key = hop.hostKey { [key] } else { await KnownHosts.fingerprints(of: hop.address, port: port, in: localUser.knownHosts) }
         // A cancelled search finds no keys, and that result must not be cached.
         try Task.checkCancellation()
-        let (key, login) = try person.key(hop.identity)
+        let (key, login) = try localUser.key(hop.identity)
         let resolved = try await address(of: hop.address)
         var endpoint = HostEndpoint(
             machine: hop.address, address: resolved, port: UInt16(clamping: port),
@@ -145,8 +145,8 @@ public actor HostLogins {
 
     /// Determines how to become root. A password is sent only if sudo needs one, because it would otherwise reach the script's stdin. It is
     /// verified on its own first.
-    private func findSudo(on host: HostEndpoint, timeout: Duration) async throws -> Result<PersonalLogin.Sudo?, SlipwayError> {
-        func refusal(_ cause: String, _ hint: String) -> Result<PersonalLogin.Sudo?, SlipwayError> {
+    private func findSudo(on host: HostEndpoint, timeout: Duration) async throws -> Result<UserLogin.Sudo?, SlipwayError> {
+        func refusal(_ cause: String, _ hint: String) -> Result<UserLogin.Sudo?, SlipwayError> {
             .failure(SlipwayError(.refused, at: Address(.host, host.machine), doing: Self.becomingRoot, cause: cause, hint: hint))
         }
         let rule = "put this line into /etc/sudoers.d/\(host.user.replacing(".", with: "_")): \(host.user) ALL=(ALL) NOPASSWD: ALL"
@@ -175,7 +175,7 @@ public actor HostLogins {
     }
 
     private func askForPassword() async throws {
-        if password == nil { password = .some(try await person.sudoPassword()) }
+        if password == nil { password = .some(try await localUser.sudoPassword()) }
     }
 }
 

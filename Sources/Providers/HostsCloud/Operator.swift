@@ -27,12 +27,12 @@ public struct Operator: Sendable {
     }
 
     /// Returns the named key, or else the first readable one of OpenSSH's default keys. The key is empty if there is none.
-    func key(_ named: String?) throws -> (key: Secret, login: PersonalLogin) {
+    func key(_ named: String?) throws -> (key: Secret, login: UserLogin) {
         guard let named else {
             let usual = ["id_ed25519", "id_ecdsa"].lazy.compactMap { name in home.flatMap { try? readKey("\($0)/.ssh/\(name)") } }
-            return (usual.first ?? Secret([]), PersonalLogin(agent: agent))
+            return (usual.first ?? Secret([]), UserLogin(agent: agent))
         }
         let path = named.hasPrefix("~/") ? (home ?? "~") + named.dropFirst() : named
-        return (try readKey(path), PersonalLogin(agent: agent, namedIdentity: path))
+        return (try readKey(path), UserLogin(agent: agent, namedIdentity: path))
     }
 }

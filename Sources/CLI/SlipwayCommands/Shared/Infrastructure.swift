@@ -20,7 +20,7 @@ extension Infrastructure {
         case .aws: cloud = try AWSCloud(settings: AWSSettings(), region: place.region, say: say)
         case .local: cloud = LocalCloud(progress: say)
         case .hosts:
-            let logins = HostLogins(ssh: ssh, person: Operator(Surroundings.current))
+            let logins = HostLogins(ssh: ssh, localUser: Operator(Surroundings.current))
             cloud = HostsCloud(HostInventory(), logins: logins, say: say)
             ofHosts = { inventory in
                 let cloud = HostsCloud(inventory, logins: logins, say: say)

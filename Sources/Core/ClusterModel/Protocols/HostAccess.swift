@@ -49,7 +49,7 @@ public struct HostEndpoint: Sendable, Equatable {
     /// The jump hosts, in connection order. Each is verified and logged in to like any other host, but its own `via` is ignored.
     public var via: [HostEndpoint] = []
     /// The user's own login settings. Nil on machines that Slipway created, where it logs in as root with the cluster's key.
-    public var personal: PersonalLogin?
+    public var personal: UserLogin?
     /// Shell code that runs as root before every script and upload, and calls `exit` if this is the wrong host.
     public var precondition: String?
 
@@ -81,7 +81,7 @@ public struct HostEndpoint: Sendable, Equatable {
 
 /// Settings for logging in to the user's own host with the user's own keys. `HostEndpoint.identity` may then be empty or have a passphrase.
 /// Without accepted fingerprints, the login fails and reports the key that the host presented.
-public struct PersonalLogin: Sendable, Equatable {
+public struct UserLogin: Sendable, Equatable {
     /// How scripts become root.
     public enum Sudo: Sendable, Equatable {
         case withoutPassword

@@ -179,13 +179,13 @@ public struct AccessSpec: Codable, Sendable, Equatable {
     /// Additional keys that may log in to the machines, in `authorized_keys` format.
     public var sshPublicKeys: [String]
     /// The users of the Kubernetes API. Holders of the cluster's secrets have access regardless.
-    public var people: [PersonSpec]?
+    public var people: [UserSpec]?
     /// The OIDC groups whose members may use the API.
-    public var groups: [PersonSpec]?
+    public var groups: [UserSpec]?
     /// The external identity provider, if there is one.
     public var oidc: OIDCSpec?
 
-    public init(api: [IPv4CIDR] = [], ssh: [IPv4CIDR] = [], sshPublicKeys: [String] = [], people: [PersonSpec]? = nil) {
+    public init(api: [IPv4CIDR] = [], ssh: [IPv4CIDR] = [], sshPublicKeys: [String] = [], people: [UserSpec]? = nil) {
         self.api = api
         self.ssh = ssh
         self.sshPublicKeys = sshPublicKeys

@@ -43,7 +43,7 @@ public struct KeeperRules: Sendable {
 
     public static func verdict(on observation: KeeperObservation, watch: FaultTracker, history: KeeperHistory, now: Date) -> KeeperVerdict {
         let rules = KeeperRules(observation: observation, watch: watch, history: history.settled(by: observation), now: now)
-        if let verdict = rules.ofCluster ?? rules.ofPersons { return verdict }
+        if let verdict = rules.ofCluster ?? rules.operatorVerdict { return verdict }
         return observation.makesMachines ? rules.ofStorm ?? rules.ofWorkers : rules.ofHosts
     }
 
@@ -69,7 +69,7 @@ public struct KeeperRules: Sendable {
     }
 
     /// The verdict if a repair would take over or disturb an operator's work.
-    private var ofPersons: KeeperVerdict? {
+    private var operatorVerdict: KeeperVerdict? {
         guard observation.isSpecApplied else { return .needsPerson("the stored spec was not applied; see: \(update)") }
         for pool in observation.pools {
             let own = history.unfinished.filter { $0.pool == pool }

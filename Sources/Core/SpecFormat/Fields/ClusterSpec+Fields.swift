@@ -164,11 +164,11 @@ extension AccessSpec {
         SpecField("ssh", \.ssh, .ranges, "A range that may reach the machines' SSH port."),
         SpecField("sshPublicKeys", \.sshPublicKeys, .lines, "A key that may log in to the machines, in authorized_keys form."),
         SpecField(
-            "people", listOf: \.people, blank: PersonSpec(name: ""), PersonSpec.fields(of: "person", "ana"), name: \.name,
+            "people", listOf: \.people, blank: UserSpec(name: ""), UserSpec.fields(of: "person", "ana"), name: \.name,
             words: { $0.role.rawValue },
             example: "{name: ana, role: edit}", without: nil),
         SpecField(
-            "groups", listOf: \.groups, blank: PersonSpec(name: ""), PersonSpec.fields(of: "group", "developers"), name: \.name,
+            "groups", listOf: \.groups, blank: UserSpec(name: ""), UserSpec.fields(of: "group", "developers"), name: \.name,
             words: { $0.role.rawValue }, example: "{name: developers, role: edit}", without: nil),
         SpecField(
             "oidc", \.oidc, blank: OIDCSpec(issuer: "", clientID: ""), OIDCSpec.fields,
@@ -176,12 +176,12 @@ extension AccessSpec {
     ]
 }
 
-extension PersonSpec {
-    fileprivate static func fields(of kind: String, _ example: String) -> [SpecField<PersonSpec>] {
+extension UserSpec {
+    fileprivate static func fields(of kind: String, _ example: String) -> [SpecField<UserSpec>] {
         [
             SpecField("name", \.name, .text, required: "name: \(example)", "The \(kind), as the API's audit log shows it."),
             SpecField(
-                "role", \.role, .choice("role"), "What they may do in all namespaces. Default: \(PersonSpec(name: "").role.rawValue)."),
+                "role", \.role, .choice("role"), "What they may do in all namespaces. Default: \(UserSpec(name: "").role.rawValue)."),
         ]
     }
 }

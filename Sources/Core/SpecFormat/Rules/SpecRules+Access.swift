@@ -4,21 +4,21 @@ import ClusterModel
 extension SpecRules {
     private mutating func checkUsers() {
         var seen: Set<String> = []
-        for (index, person) in (spec.access.people ?? []).enumerated() {
+        for (index, user) in (spec.access.people ?? []).enumerated() {
             let path = FieldPath.people.index(index).field("name")
-            if !Self.isPerson(person.name) {
+            if !Self.isValidUserName(user.name) {
                 error(
-                    path, "\(TerminalText.quoted(person.name)) is not a valid user name",
+                    path, "\(TerminalText.quoted(user.name)) is not a valid user name",
                     "printable characters without a colon, 128 at most"
                 )
-            } else if !seen.insert(person.name).inserted {
-                error(path, "\(TerminalText.quoted(person.name)) is named twice", "name each user once")
+            } else if !seen.insert(user.name).inserted {
+                error(path, "\(TerminalText.quoted(user.name)) is named twice", "name each user once")
             }
         }
     }
 
     /// Whether certificates, roles and logs accept the name unchanged. Colons are reserved for Kubernetes' own users and for OIDC users.
-    private static func isPerson(_ name: String) -> Bool {
+    private static func isValidUserName(_ name: String) -> Bool {
         !name.isEmpty && name.utf8.count <= 128 && name.first != " " && name.last != " "
             && name.unicodeScalars.allSatisfy { scalar in
                 scalar == " " || scalar != ":" && !scalar.properties.isWhitespace && !TerminalText.isCommand(scalar)

@@ -10,7 +10,7 @@ extension Addon {
             ? nil : Addon(name: usersName, images: { _ in [] }) { _ in bindings.joined(separator: "---\n") }
     }
 
-    private static func binding(of person: PersonSpec, byIssuer: Bool) -> String {
+    private static func binding(of person: UserSpec, byIssuer: Bool) -> String {
         let names = byIssuer ? [person.name, OIDCSpec.prefix + person.name] : [person.name]
         return binding(named: "person:\(objectName(person.name))", to: person.role, subjects: names.map { ("User", $0) })
     }
@@ -21,14 +21,14 @@ extension Addon {
     }
 
     /// Returns one binding per role, because group names aren't valid object names.
-    private static func bindings(ofGroups groups: [PersonSpec]) -> [String] {
-        PersonSpec.Role.allCases.compactMap { role in
+    private static func bindings(ofGroups groups: [UserSpec]) -> [String] {
+        UserSpec.Role.allCases.compactMap { role in
             let subjects = groups.filter { $0.role == role }.map { ("Group", OIDCSpec.prefix + $0.name) }
             return subjects.isEmpty ? nil : binding(named: "groups:\(role.rawValue)", to: role, subjects: subjects)
         }
     }
 
-    private static func binding(named name: String, to role: PersonSpec.Role, subjects: [(kind: String, name: String)]) -> String {
+    private static func binding(named name: String, to role: UserSpec.Role, subjects: [(kind: String, name: String)]) -> String {
         let subjects = subjects.map { "{apiGroup: rbac.authorization.k8s.io, kind: \($0.kind), name: \(quoted($0.name))}" }
         return """
             apiVersion: rbac.authorization.k8s.io/v1
@@ -45,7 +45,7 @@ extension Addon {
     }
 }
 
-extension PersonSpec.Role {
+extension UserSpec.Role {
     /// The matching built-in ClusterRole. Kubernetes' own `admin` role covers only namespaces.
     fileprivate var clusterRole: String { self == .admin ? "cluster-admin" : rawValue }
 }

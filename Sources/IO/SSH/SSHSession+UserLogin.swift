@@ -15,7 +15,7 @@ extension SSHSession {
 
     /// Logs in with the user's own keys.
     /// - Throws: `SlipwayError` if no key is accepted, `ConnectionFailure`, `DeadlinePassed` or the waiter's error.
-    func logIn(as personal: PersonalLogin, _ command: RemoteCommand, _ waiter: Waiter, until deadline: Deadline) throws {
+    func logIn(as personal: UserLogin, _ command: RemoteCommand, _ waiter: Waiter, until deadline: Deadline) throws {
         // A hung agent can't be interrupted, so skip it if the configured key works without it.
         let needsAgent = personal.namedIdentity == nil || (try? SSHIdentity(host.identity)) == nil
         var agent: SSHAgent?
@@ -52,7 +52,7 @@ extension SSHSession {
         }
     }
 
-    private func chooseKeys(_ personal: PersonalLogin, _ agent: SSHAgent?) -> KeyChoice {
+    private func chooseKeys(_ personal: UserLogin, _ agent: SSHAgent?) -> KeyChoice {
         var choice = KeyChoice()
         let own = SSHIdentity.publicHalf(of: host.identity)
         let ownName = personal.namedIdentity ?? "the key \(own?.fingerprint ?? "file")"

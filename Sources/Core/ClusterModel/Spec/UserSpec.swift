@@ -1,5 +1,5 @@
 /// A named user of the cluster, or a group of users.
-public struct PersonSpec: Codable, Sendable, Hashable {
+public struct UserSpec: Codable, Sendable, Hashable {
     public enum Role: String, Codable, Sendable, CaseIterable {
         case admin, edit, view
     }
