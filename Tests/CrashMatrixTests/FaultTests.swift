@@ -32,7 +32,7 @@ import Testing
         }
     }
 
-    private func picture(_ scenario: Scenario, _ beginning: Stage.StartingPoint) async throws -> Picture {
+    private func picture(_ scenario: Scenario, _ beginning: Stage.StartingPoint) async throws -> EndState {
         try await beginning.stage { stage in
             try await stage.perform(scenario)
             return try await stage.next().picture(scenario)
@@ -41,7 +41,7 @@ import Testing
 
     /// Repeats the command until it succeeds, and returns the number of runs.
     private func runsUntilDone(
-        _ scenario: Scenario, _ beginning: Stage.StartingPoint, _ conditions: Conditions, wanted: Picture, _ label: String
+        _ scenario: Scenario, _ beginning: Stage.StartingPoint, _ conditions: Conditions, wanted: EndState, _ label: String
     ) async throws -> Int {
         try await beginning.stage(conditions: conditions) { stage in
             var last: (any Error)?

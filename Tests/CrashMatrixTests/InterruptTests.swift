@@ -27,7 +27,7 @@ import Testing
         }
     }
 
-    private func interrupt(at number: Int, _ scenario: Scenario, beginning: Stage.StartingPoint, wanted: Picture) async throws -> [String] {
+    private func interrupt(at number: Int, _ scenario: Scenario, beginning: Stage.StartingPoint, wanted: EndState) async throws -> [String] {
         let interrupt = Interrupt()
         let passed = Mutex(0)
         let failpoints = Failpoints { _ in

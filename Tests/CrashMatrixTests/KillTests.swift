@@ -61,7 +61,7 @@ import Testing
         var wrongs: [String]
     }
 
-    private func kill(at last: Int, _ scenario: Scenario, beginning: Stage.StartingPoint, wanted: Picture) async throws -> Outcome {
+    private func kill(at last: Int, _ scenario: Scenario, beginning: Stage.StartingPoint, wanted: EndState) async throws -> Outcome {
         let failpoints = Failpoints(last: last)
         return try await beginning.stage(failpoints: failpoints) { stage in
             var ending = "no error"

@@ -54,7 +54,7 @@ import Testing
     }
 
     /// Kills the command at a failpoint, runs it again, and returns the problems that remain.
-    private func kill(at last: Int, _ scenario: Scenario, _ stage: ProgramStage, wanted: Picture) async throws -> [String] {
+    private func kill(at last: Int, _ scenario: Scenario, _ stage: ProgramStage, wanted: EndState) async throws -> [String] {
         let killed = try await stage.run(
             scenario, ["SLIPWAY_SIMULATED_KILL": "\(last)", "SLIPWAY_SIMULATED_TRACE": "\(stage.folder)/trace"])
         let trace = try String(contentsOfFile: "\(stage.folder)/trace", encoding: .utf8)
@@ -64,7 +64,7 @@ import Testing
         let again = try await stage.run(scenario, [:])
         let isOver = scenario.wish == .delete && again.status == 66
         if again.status != 0, !isOver { wrongs.append("the rerun: \(again)") }
-        wrongs += Picture.wrongs(try stage.contents(), try await stage.store.readState("demo"))
+        wrongs += EndState.wrongs(try stage.contents(), try await stage.store.readState("demo"))
         wrongs += try await stage.picture(scenario).differences(from: wanted)
         if scenario.wish == .delete {
             let third = try await stage.run(scenario, [:])
@@ -172,8 +172,8 @@ struct ProgramStage: Sendable {
         }
     }
 
-    func picture(_ scenario: Scenario) async throws -> Picture {
-        Picture(try contents(), try await store.readState("demo"), namesRanges: scenario.wish == .roll)
+    func picture(_ scenario: Scenario) async throws -> EndState {
+        EndState(try contents(), try await store.readState("demo"), namesRanges: scenario.wish == .roll)
     }
 }
 

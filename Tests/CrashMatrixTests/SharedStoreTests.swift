@@ -44,7 +44,7 @@ struct SharedStoreTests {
     private static let create = Scenario.all(controlPlane: 1)[0]
 
     /// Runs a create without interruption, and returns its end state and the failpoints that it passed.
-    private func wanted(_ kind: Kind, _ more: [String] = []) async throws -> (picture: Picture, trace: [String]) {
+    private func wanted(_ kind: Kind, _ more: [String] = []) async throws -> (picture: EndState, trace: [String]) {
         try await Stage.withFolder { folder in
             let stage = ProgramStage(folder: folder)
             let prefix = UUID().uuidString.lowercased()
@@ -53,7 +53,7 @@ struct SharedStoreTests {
             try await stage.run(Self.create, environment, more).expect(0)
             let trace = try String(contentsOfFile: "\(folder)/trace", encoding: .utf8).split(separator: "\n").map(String.init)
             let state = try await Self.store(kind, stage, prefix: prefix).readState("demo")
-            return (Picture(try stage.contents(), state, namesRanges: false), trace)
+            return (EndState(try stage.contents(), state, namesRanges: false), trace)
         }
     }
 
@@ -76,8 +76,8 @@ struct SharedStoreTests {
                 let again = try await stage.run(Self.create, environment)
                 if again.status != 0 { wrongs.append("the rerun: \(again)") }
                 let state = try await store.readState("demo")
-                wrongs += Picture.wrongs(try stage.contents(), state)
-                wrongs += Picture(try stage.contents(), state, namesRanges: false).differences(from: picture)
+                wrongs += EndState.wrongs(try stage.contents(), state)
+                wrongs += EndState(try stage.contents(), state, namesRanges: false).differences(from: picture)
                 if let secrets, try await store.readSecrets("demo") != secrets { wrongs.append("the secrets were regenerated") }
                 let update = try await stage.slipway(["update", "cluster", "demo", "--yes"], environment)
                 if update.status != 0 || !update.errors.contains("no changes") { wrongs.append("the next update: \(update)") }
@@ -132,7 +132,7 @@ struct SharedStoreTests {
                 try await stage.slipway(["delete", "cluster", "demo", "--yes"], environment).expect(66)
             } else {
                 let state = try await store.readState("demo")
-                #expect(Picture(after, state, namesRanges: false).differences(from: picture) == [])
+                #expect(EndState(after, state, namesRanges: false).differences(from: picture) == [])
                 let update = try await stage.slipway(["update", "cluster", "demo", "--yes"], environment)
                 #expect(update.status == 0 && update.errors.contains("no changes"), "\(update)")
             }
@@ -198,8 +198,8 @@ struct SharedStoreTests {
             let store = try Self.store(kind, stage, prefix: prefix)
             #expect(try await store.runs("demo").count == 1, "only one process should have had work to do")
             let state = try await store.readState("demo")
-            #expect(Picture.wrongs(try stage.contents(), state) == [])
-            #expect(Picture(try stage.contents(), state, namesRanges: false).differences(from: picture) == [])
+            #expect(EndState.wrongs(try stage.contents(), state) == [])
+            #expect(EndState(try stage.contents(), state, namesRanges: false).differences(from: picture) == [])
             print("fifty at once on \(kind.rawValue): \(told) were told who holds the lock, \(50 - told) worked one after the other")
         }
     }

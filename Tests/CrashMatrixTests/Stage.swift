@@ -105,15 +105,15 @@ struct Stage: Sendable {
 
     var contents: SimulatedWorld.Contents { world.with { $0 } }
 
-    func picture(_ scenario: Scenario) async throws -> Picture {
-        Picture(contents, try await store.readState(scenario.wanted.name), namesRanges: scenario.wish == .roll)
+    func picture(_ scenario: Scenario) async throws -> EndState {
+        EndState(contents, try await store.readState(scenario.wanted.name), namesRanges: scenario.wish == .roll)
     }
 
     /// Returns the differences from the result of an uninterrupted run.
-    func wrongs(_ scenario: Scenario, wanted: Picture) async throws -> [String] {
+    func wrongs(_ scenario: Scenario, wanted: EndState) async throws -> [String] {
         let name = scenario.wanted.name
         let state = try await store.readState(name)
-        var wrongs = Picture.wrongs(contents, state) + (try await picture(scenario)).differences(from: wanted)
+        var wrongs = EndState.wrongs(contents, state) + (try await picture(scenario)).differences(from: wanted)
         do {
             let session = try await store.lock(name, as: .current(operation: "test", version: "0"), timeout: .zero, waiting: { _ in })
             await session.release()

@@ -13,7 +13,7 @@ import Testing
     enum UserAction: CaseIterable { case create, grow, delete, move, recover, copy, restore, loseState }
 
     /// A snapshot of the machines in each account, as `UID/NAME`, and of the uid in each store.
-    private struct Picture {
+    private struct AccountsSnapshot {
         var machines: [Set<String>]
         var known: [String?]
 
@@ -40,11 +40,11 @@ import Testing
             return context
         }
 
-        var picture: Picture {
+        var picture: AccountsSnapshot {
             get async {
                 var known: [String?] = []
                 for store in stores { known.append(try? await store.readState("demo")?.uid) }
-                return Picture(
+                return AccountsSnapshot(
                     machines: accounts.map { $0.with { Set($0.machines.map { "\($0.value.cluster.uid)/\($0.key)" }) } }, known: known)
             }
         }

@@ -32,7 +32,7 @@ extension RandomScenario {
     private func wrongs() async throws -> [String] {
         guard let state = try await stage.store.readState("demo") else { return ["there is no state"] }
         let contents = stage.contents
-        var wrongs = Picture.wrongs(contents, state)
+        var wrongs = EndState.wrongs(contents, state)
         let lost = notes.subtracting(contents.networks.values.flatMap(\.objects.keys))
         if !lost.isEmpty { wrongs.append("written objects are lost: \(lost.sorted())") }
         let next = try await UpdateCluster(stage.context())("demo", yes: true) { _ in }.plan

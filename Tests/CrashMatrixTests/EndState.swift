@@ -3,7 +3,7 @@ import Glibc
 import SimulatedCloud
 
 /// The final state of a cluster, without the values that differ between any two clusters.
-struct Picture: Equatable {
+struct EndState: Equatable {
     var lines: [String]
 
     /// - Parameter namesRanges: whether to replace pod ranges and addresses with their machine's name. A rerun may reuse those that a
@@ -88,7 +88,7 @@ struct Picture: Equatable {
         return wrongs
     }
 
-    func differences(from other: Picture) -> [String] {
+    func differences(from other: EndState) -> [String] {
         let change = lines.difference(from: other.lines)
         return change.map { element in
             switch element {
