@@ -11,7 +11,7 @@ import Testing
 @Suite("The AWS mock", .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
 struct AWSMockTests {
     /// An account with a network.
-    private struct Place: Sendable {
+    private struct TestNetwork: Sendable {
         let account: Account
         let owner: AWSAccount
         let vpc: String
@@ -47,9 +47,9 @@ struct AWSMockTests {
     private struct Row: Sendable, CustomTestStringConvertible {
         var testDescription: String
         var code: String
-        var ask: @Sendable (Place) async throws -> Void
+        var ask: @Sendable (TestNetwork) async throws -> Void
 
-        init(_ what: String, _ code: String, _ ask: @escaping @Sendable (Place) async throws -> Void) {
+        init(_ what: String, _ code: String, _ ask: @escaping @Sendable (TestNetwork) async throws -> Void) {
             (testDescription, self.code, self.ask) = (what, code, ask)
         }
 
@@ -137,7 +137,7 @@ struct AWSMockTests {
     }
 
     @Test func `Rejects what AWS rejects`() async throws {
-        let place = try await Place()
+        let place = try await TestNetwork()
         for row in Row.all {
             let error = await #expect(throws: AWSError.self, "\(row.testDescription)") { try await row.ask(place) }
             #expect(error?.code == row.code, "\(row.testDescription): \(String(describing: error))")
@@ -145,7 +145,7 @@ struct AWSMockTests {
     }
 
     @Test func `Adds no rules if a request contains an existing rule`() async throws {
-        let place = try await Place()
+        let place = try await TestNetwork()
         _ = try await place.owner.send(place.admit("10.0.0.0/8"))
         let error = await #expect(throws: AWSError.self) { try await place.owner.send(place.admit("10.1.0.0/16", "10.0.0.0/8")) }
         #expect(error?.code == "InvalidPermission.Duplicate")

@@ -14,7 +14,7 @@ struct SSOCredentials: Sendable {
     private static let names = ["sso_session", "sso_start_url", "sso_region", "sso_account_id", "sso_role_name"]
 
     /// A profile's single sign-on settings.
-    private struct Place: Sendable {
+    private struct SSOProfile: Sendable {
         var account: String
         var role: String
         var region: String
@@ -58,7 +58,7 @@ struct SSOCredentials: Sendable {
             expiration: Date(timeIntervalSince1970: Double(found.expiration) / 1000))
     }
 
-    private func place(_ profile: [String: String], _ name: String) throws -> Place? {
+    private func place(_ profile: [String: String], _ name: String) throws -> SSOProfile? {
         guard Self.names.contains(where: { profile[$0] != nil }) else { return nil }
         var all = profile
         let session = profile["sso_session"]
@@ -77,12 +77,12 @@ struct SSOCredentials: Sendable {
             return value
         }
         let start = try need("sso_start_url")
-        return Place(
+        return SSOProfile(
             account: try need("sso_account_id"), role: try need("sso_role_name"), region: try need("sso_region"), key: session ?? start,
             isSession: session != nil)
     }
 
-    private func token(_ place: Place, _ name: String) async throws -> Secret {
+    private func token(_ place: SSOProfile, _ name: String) async throws -> Secret {
         let digest = Insecure.SHA1.hash(data: Data(place.key.utf8)).hexadecimal
         let cache = TokenCache(
             path: "\(settings.shared.home)/.aws/sso/cache/\(digest).json", margin: Self.margin, context: context,
@@ -102,7 +102,7 @@ struct SSOCredentials: Sendable {
         return AWSTime.read(text.replacing("UTC", with: "Z"))
     }
 
-    private func renew(_ token: JSONValue, _ place: Place) async throws -> [String: JSONValue] {
+    private func renew(_ token: JSONValue, _ place: SSOProfile) async throws -> [String: JSONValue] {
         guard place.isSession else { throw SignOnProblem(cause: "only profiles with an sso_session can be renewed") }
         guard let registered = Self.time(token["registrationExpiresAt"]), registered > context.now() else {
             throw SignOnProblem(cause: "it has no valid registration to be renewed with")
@@ -116,7 +116,7 @@ struct SSOCredentials: Sendable {
         return changes
     }
 
-    private func ask(_ place: Place, _ token: Secret) async throws -> AWSHTTPResponse {
+    private func ask(_ place: SSOProfile, _ token: Secret) async throws -> AWSHTTPResponse {
         let server = try AWSEndpoint.url(id: "SSO", region: place.region, settings: settings, host: { $0.regional("portal.sso") })
             .absoluteString
         let query = CanonicalRequest.canonicalQuery([("account_id", place.account), ("role_name", place.role)])
