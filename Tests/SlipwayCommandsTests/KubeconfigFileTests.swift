@@ -49,7 +49,7 @@ import Testing
         (["HOME": "/home/me", "KUBECONFIG": ""], "/home/me/.kube/config"), (["HOME": "/home/me", "KUBECONFIG": "::/two"], "/two"),
     ])
     func firstPathInKubeconfigVariableIsUsed(_ environment: [String: String], _ path: String) {
-        #expect(Places(environment: environment).kubeconfigs.first == path)
+        #expect(UserPaths(environment: environment).kubeconfigs.first == path)
     }
 
     @Test func newFileIsPrivate() async throws {

@@ -9,7 +9,7 @@ struct KubeconfigFile: Sendable {
     let path: String
 
     /// The file that clusters are added to: the first one that kubectl reads.
-    static var current: KubeconfigFile { KubeconfigFile(path: Places.current.kubeconfigs[0]) }
+    static var current: KubeconfigFile { KubeconfigFile(path: UserPaths.current.kubeconfigs[0]) }
 
     /// Adds or updates the cluster with fresh credentials, and makes it the current context.
     /// - Parameter plugin: A credential plugin to use instead of a certificate that expires.
@@ -41,7 +41,7 @@ struct KubeconfigFile: Sendable {
 
     /// Removes a deleted cluster from every kubeconfig that has it, and prints their paths.
     static func forget(_ cluster: ClusterIdentity, console: Console) async throws {
-        let places = Places.current
+        let places = UserPaths.current
         var paths = places.kubeconfigs
         // The cluster may have been added to the default file before $KUBECONFIG was set.
         if !paths.contains(places.standardKubeconfig) { paths.append(places.standardKubeconfig) }

@@ -6,7 +6,7 @@ extension StoreAccess {
     /// - Throws: `.usage` if the KMS key's name is invalid.
     func key() throws -> SecretsKey {
         let surroundings = Surroundings.current
-        let file = try Places.current.key(keyFile)
+        let file = try UserPaths.current.key(keyFile)
         let given = givenPassphrase(surroundings)
         let kms = try (kmsKey ?? surroundings.variable("SLIPWAY_KMS_KEY")).map { try Self.kms($0) }
         // Existing secrets record which kind of key they need, so this applies only to new ones. Flags override the environment.

@@ -43,7 +43,7 @@ struct StateRotateKey: AsyncParsableCommand {
         } else if let newKmsKey {
             successor = .kms(try StoreAccess.kms(newKmsKey))
         } else {
-            successor = try newKeyFile.map { .keyFile(try Places.current.key($0)) } ?? .sameKeyFile
+            successor = try newKeyFile.map { .keyFile(try UserPaths.current.key($0)) } ?? .sameKeyFile
         }
         try await CommandContext.with(store, lockTimeout: lockTimeout, successor: successor) { context in
             try await RotateKey(context).check(names)

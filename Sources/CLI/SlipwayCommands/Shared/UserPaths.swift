@@ -4,11 +4,11 @@ import StateStore
 
 /// Resolves the user's paths: home, state store, key file and kubeconfigs. All commands use it, so that a path means the same wherever it
 /// is specified.
-struct Places: Sendable {
+struct UserPaths: Sendable {
     let environment: [String: String]
 
     /// The paths for the command running in this task.
-    static var current: Places { Places(environment: Surroundings.current.environment) }
+    static var current: UserPaths { UserPaths(environment: Surroundings.current.environment) }
 
     var home: String { variable("HOME") ?? NSHomeDirectory() }
 
