@@ -7,7 +7,7 @@ import Testing
 @testable import SlipwayCommands
 
 /// Paths resolve the same way in flags and variables, and messages name the resolved file.
-@Suite struct PlacesTests {
+@Suite struct UserPathsTests {
     @Test(arguments: ["~/clusters", "$SLIPWAY_STATE"]) func tildeIsExpandedWithoutAShell(_ written: String) async throws {
         try await Shell.with { shell in
             var shell = shell
