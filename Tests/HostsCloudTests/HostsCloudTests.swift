@@ -8,7 +8,7 @@ import Testing
 
 /// Mock hosts, and the state of a cluster on them.
 private final class Site: Sendable {
-    let hosts = PlayedHosts()
+    let hosts = MockHosts()
     private let state: Mutex<ClusterState>
     private let sayings = Mutex<[String]>([])
 

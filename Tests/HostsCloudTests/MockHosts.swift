@@ -6,7 +6,7 @@ import Templates
 @testable import HostsCloud
 
 /// Responds to the cloud's scripts as hosts would, without running them. Every host is unclaimed and healthy until a test changes it.
-final class PlayedHosts: HostAccess {
+final class MockHosts: HostAccess {
     struct Host: Sendable {
         var receipt: String?
         var digest: String?
