@@ -43,7 +43,7 @@ final class ServerDouble: Sendable {
                     let pipeline = channel.pipeline.syncOperations
                     try pipeline.addHandler(NIOSSLServerHandler(context: context))
                     try pipeline.configureHTTPServerPipeline(withErrorHandling: true)
-                    try pipeline.addHandler(Player(script: script))
+                    try pipeline.addHandler(ScriptHandler(script: script))
                 }
             }
         while true {
@@ -75,7 +75,7 @@ private final class Connections: Sendable {
 }
 
 /// Reads a complete request, then responds as scripted.
-private final class Player: ChannelInboundHandler {
+private final class ScriptHandler: ChannelInboundHandler {
     typealias InboundIn = HTTPServerRequestPart
     typealias OutboundOut = HTTPServerResponsePart
 
