@@ -15,9 +15,9 @@ public enum ObservationScript {
     /// Parses the script's output.
     /// - Throws: `SlipwayError` if the output is malformed.
     public static func facts(from output: String) throws -> HostFacts {
-        let printed: Printed
+        let printed: ScriptOutput
         do {
-            printed = try JSONDecoder().decode(Printed.self, from: Data(output.utf8))
+            printed = try JSONDecoder().decode(ScriptOutput.self, from: Data(output.utf8))
         } catch {
             throw SlipwayError(
                 .failed, doing: "reading the machine's status", cause: "its output cannot be parsed",
@@ -57,7 +57,7 @@ public enum ObservationScript {
         }
     }
 
-    private struct Printed: Decodable {
+    private struct ScriptOutput: Decodable {
         var specDigest: String
         var damagedFiles: [String]
         var binaries: String
