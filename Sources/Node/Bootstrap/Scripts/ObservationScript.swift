@@ -50,7 +50,7 @@ public enum ObservationScript {
     /// - Throws: `SlipwayError` if the output is malformed.
     public static func etcdMembers(from output: String) throws -> [EtcdFacts.Member] {
         do {
-            return try JSONDecoder().decode(PrintedEtcd.Members.self, from: Data(output.utf8)).facts
+            return try JSONDecoder().decode(EtcdctlOutput.Members.self, from: Data(output.utf8)).facts
         } catch {
             throw SlipwayError(
                 .failed, doing: "listing etcd's members", cause: "etcdctl's output cannot be parsed", log: [String(output.prefix(200))])
@@ -76,12 +76,12 @@ public enum ObservationScript {
         var unsentBackupAge: Int?
         var diskUsed: Int?
         var issuers: [String]?
-        var etcd: PrintedEtcd?
+        var etcd: EtcdctlOutput?
     }
 }
 
 /// The fields that Slipway reads from the JSON of `etcdctl endpoint status` and `member list`.
-private struct PrintedEtcd: Decodable {
+private struct EtcdctlOutput: Decodable {
     struct Endpoint: Decodable {
         var Status: Status
     }
@@ -125,7 +125,7 @@ private struct PrintedEtcd: Decodable {
 
 extension EtcdFacts {
     /// Returns nil if the member reported no status.
-    fileprivate init?(_ printed: PrintedEtcd) {
+    fileprivate init?(_ printed: EtcdctlOutput) {
         guard let status = printed.status?.first?.Status else { return nil }
         self.init(
             id: status.header.member_id, leader: status.leader.flatMap { $0 == 0 ? nil : $0 },
