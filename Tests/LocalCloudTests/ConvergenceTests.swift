@@ -59,7 +59,7 @@ extension MachineTests {
                 let machine = try await cloud.createMachine(machineRequest)
                 #expect(machine.address == published.address)
                 #expect(try await world.ssh(cluster, machine, "hostname") == "a")
-                let sleepers = try cgroups.members(names.machine("a")).filter { ProcessFacts.read("\($0)")?.command == "sleep" }
+                let sleepers = try cgroups.members(names.machine("a")).filter { ProcessStatus.read("\($0)")?.command == "sleep" }
                 #expect(sleepers == [])
             }
             try await expectHostUnchanged(since: before)

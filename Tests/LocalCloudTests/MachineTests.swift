@@ -236,7 +236,7 @@ import Testing
             let machine = try await world.create(cluster, "a")
             let processes = try world.processes(cluster, "a")
             let supervisor = try #require(
-                try processes.cgroups.members(processes.cgroup).first { ProcessFacts.read("\($0)")?.command == "systemd-nspawn" })
+                try processes.cgroups.members(processes.cgroup).first { ProcessStatus.read("\($0)")?.command == "systemd-nspawn" })
             Glibc.kill(supervisor, SIGKILL)
             #expect(try await world.ssh(cluster, machine, "hostname") == "a")
             #expect(try await world.status(cluster, "a") == .running)
@@ -280,7 +280,7 @@ import Testing
             _ = try await world.create(cluster, "a")
             let processes = try world.processes(cluster, "a")
             let supervisors = try processes.cgroups.members(processes.cgroup).filter {
-                ProcessFacts.read("\($0)")?.command == "systemd-nspawn"
+                ProcessStatus.read("\($0)")?.command == "systemd-nspawn"
             }
             #expect(!supervisors.isEmpty, "there is no process to check")
             for pid in supervisors {

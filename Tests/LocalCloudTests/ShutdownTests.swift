@@ -17,10 +17,10 @@ extension MachineTests {
             let machine = try await world.create(cluster, "a")
             try await world.ssh(cluster, machine, "systemctl is-system-running --wait || :")
             let processes = try world.processes(cluster, "a")
-            func members() throws -> [ProcessFacts] {
-                try processes.cgroups.members(processes.cgroup).compactMap { ProcessFacts.read("\($0)") }
+            func members() throws -> [ProcessStatus] {
+                try processes.cgroups.members(processes.cgroup).compactMap { ProcessStatus.read("\($0)") }
             }
-            let depth = ProcessFacts.read("self")?.namespacePIDs.count
+            let depth = ProcessStatus.read("self")?.namespacePIDs.count
             let launcher = try #require(try members().first { $0.command == "sh" && $0.namespacePIDs.count == depth })
             kill(launcher.pid, SIGTERM)
             let ended = try await RunContext.live.poll(every: .milliseconds(50), for: .seconds(300)) {

@@ -93,8 +93,8 @@ import Testing
     }
 
     @Test func machineInitProcessIsIdentified() throws {
-        func facts(_ pids: String, state: String = "S (sleeping)") throws -> ProcessFacts {
-            try #require(ProcessFacts(status: "Name:\tsystemd\nState:\t\(state)\nPid:\t4711\nNSpid:\t\(pids)\n"))
+        func facts(_ pids: String, state: String = "S (sleeping)") throws -> ProcessStatus {
+            try #require(ProcessStatus(status: "Name:\tsystemd\nState:\t\(state)\nPid:\t4711\nNSpid:\t\(pids)\n"))
         }
         #expect(try facts("4711\t1").isInit(below: 1))
         #expect(try facts("4711\t1").command == "systemd")
@@ -103,7 +103,7 @@ import Testing
         #expect(try !facts("4711\t288\t1").isInit(below: 1))
         #expect(try facts("4711\t288\t1").isInit(below: 2))
         #expect(try !facts("4711\t1", state: "Z (zombie)").isInit(below: 1))
-        #expect(ProcessFacts(status: "nonsense") == nil)
+        #expect(ProcessStatus(status: "nonsense") == nil)
     }
 
     @Test func controlSequencesAreStrippedFromConsole() {

@@ -91,10 +91,10 @@ struct Cgroups: Sendable, Equatable {
     }
 
     /// Returns the machine's PID 1, or nil if the machine isn't running.
-    func leader(_ name: String) throws -> ProcessFacts? {
-        let depth = ProcessFacts.read("self")?.namespacePIDs.count ?? 1
+    func leader(_ name: String) throws -> ProcessStatus? {
+        let depth = ProcessStatus.read("self")?.namespacePIDs.count ?? 1
         // systemd keeps its own hierarchy tidy, so PID 1 is found near the top.
-        return try members(name).sorted().lazy.compactMap { ProcessFacts.read("\($0)") }.first { $0.isInit(below: depth) }
+        return try members(name).sorted().lazy.compactMap { ProcessStatus.read("\($0)") }.first { $0.isInit(below: depth) }
     }
 
     /// Returns the names of top-level cgroups in any hierarchy that start with `prefix`.

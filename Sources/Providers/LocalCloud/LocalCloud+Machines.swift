@@ -230,7 +230,7 @@ extension LocalCloud {
         let deadline = clock.now + .seconds(60)
         while clock.now < deadline {
             if try processes.leader?.command == "systemd" { return }
-            let isAlive = try processes.cgroups.members(processes.cgroup).contains { ProcessFacts.read("\($0)")?.isDead == false }
+            let isAlive = try processes.cgroups.members(processes.cgroup).contains { ProcessStatus.read("\($0)")?.isDead == false }
             guard isAlive else {
                 throw SlipwayError(
                     .failed, doing: "starting the machine", cause: "the machine exited before its system was up",

@@ -9,7 +9,7 @@ struct MachineProcesses: Sendable {
     /// The signal that tells a machine's PID 1 to power off (`SIGRTMIN+4`, systemd(1)).
     private static let powerOff: Int32 = 34 + 4
 
-    var leader: ProcessFacts? {
+    var leader: ProcessStatus? {
         get throws { try cgroups.leader(cgroup) }
     }
 
@@ -45,7 +45,7 @@ struct MachineProcesses: Sendable {
                 try cgroups.thaw(cgroup)
             }
             guard clock.now < deadline else {
-                let left = members.sorted().compactMap { ProcessFacts.read("\($0)") }.map { "\($0.pid) (\($0.command))" }
+                let left = members.sorted().compactMap { ProcessStatus.read("\($0)") }.map { "\($0.pid) (\($0.command))" }
                 throw SlipwayError(
                     .failed, doing: "stopping the machine's processes",
                     cause: left.isEmpty ? "its cgroups are still in use" : "still there: \(left.prefix(5).joined(separator: ", "))",

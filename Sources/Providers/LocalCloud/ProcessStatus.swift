@@ -1,7 +1,7 @@
 import HostFiles
 
 /// A process's status, read from /proc.
-struct ProcessFacts: Sendable, Equatable {
+struct ProcessStatus: Sendable, Equatable {
     var pid: Int32
     /// Process ids from the host's namespace inwards; `[4711, 1]` is process 1 of a machine.
     var namespacePIDs: [Int32]
@@ -23,9 +23,9 @@ struct ProcessFacts: Sendable, Equatable {
     }
 
     /// Returns nil if the process doesn't exist.
-    static func read(_ pid: String) -> ProcessFacts? {
+    static func read(_ pid: String) -> ProcessStatus? {
         guard let text = try? disk.text("/proc/\(pid)/status") else { return nil }
-        return ProcessFacts(status: text)
+        return ProcessStatus(status: text)
     }
 
     /// Returns true for PID 1 of a PID namespace nested directly in one with `depth` levels. A pod's PID 1 is nested deeper, and
