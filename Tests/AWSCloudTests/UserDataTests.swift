@@ -143,7 +143,7 @@ private struct Image {
         try FileManager.default.createDirectory(
             atPath: URL(fileURLWithPath: path).deletingLastPathComponent().path, withIntermediateDirectories: true)
         try Data(text.utf8).write(to: URL(fileURLWithPath: path))
-        try ProgramFile.finish(path)
+        try ExecutableFile.finish(path)
     }
 
     /// Adds stub programs, given by name or by path.

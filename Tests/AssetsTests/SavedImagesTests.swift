@@ -19,7 +19,7 @@ import Testing
 
     private func program(_ name: String, _ text: String) throws {
         try folder.write("#!/bin/sh\n\(text)\n", to: "bin/\(name)")
-        try ProgramFile.finish("\(folder.path)/bin/\(name)")
+        try ExecutableFile.finish("\(folder.path)/bin/\(name)")
     }
 
     private func with<Result: Sendable>(_ name: String, _ body: (SavedImages) throws -> Result) async throws -> Result {

@@ -68,7 +68,7 @@ struct TemporaryFolder {
         try FileManager.default.createDirectory(
             atPath: (target as NSString).deletingLastPathComponent, withIntermediateDirectories: true)
         try Data(text.utf8).write(to: URL(filePath: target))
-        guard mode != 0o755 else { return try ProgramFile.finish(target) }
+        guard mode != 0o755 else { return try ExecutableFile.finish(target) }
         try FileManager.default.setAttributes([.posixPermissions: mode], ofItemAtPath: target)
     }
 

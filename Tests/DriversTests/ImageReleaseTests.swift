@@ -32,7 +32,7 @@ import Testing
             """
         try Data(images.utf8).write(to: folder.appending(path: "images"))
         try Data(tool.utf8).write(to: folder.appending(path: "ctr"))
-        try ProgramFile.finish(folder.appending(path: "ctr").path)
+        try ExecutableFile.finish(folder.appending(path: "ctr").path)
         let shell = Process()
         shell.executableURL = URL(filePath: "/bin/sh")
         let wanted = ["slipway.dev/pause:1", "docker.io/library/web:12"]

@@ -48,7 +48,7 @@ import Testing
             let acts = "\(folder)/acts"
             try disk.create(acts, [])
             try disk.create("\(folder)/systemd-nspawn", Array("#!/bin/sh\nsays() { echo \"$1\" >>\(acts); }\n\(machine)\n".utf8))
-            try ProgramFile.finish("\(folder)/systemd-nspawn")
+            try ExecutableFile.finish("\(folder)/systemd-nspawn")
             let boot = try #require(script.range(of: "\n# boot ARGUMENT"))
             let part = "set -eu\ncgroup=\n" + script[boot.lowerBound...]
             @Sendable func recorded() throws -> [String] { (try disk.text(acts) ?? "").split(separator: "\n").map(String.init) }

@@ -30,7 +30,7 @@ import Testing
         ]
         for (name, text) in programs.merging(files, uniquingKeysWith: { $1 }) {
             try Data(text.utf8).write(to: URL(fileURLWithPath: "\(folder)/\(name)"))
-            try ProgramFile.finish("\(folder)/\(name)")
+            try ExecutableFile.finish("\(folder)/\(name)")
         }
         let script = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("../../templates/local-image.sh")
         let result = try await run(

@@ -90,7 +90,7 @@ import Testing
     @Test func chartIsRenderedUnderItsFolderName() async throws {
         try await with(["chart/Chart.yaml": "", "bin/helm": "#!/bin/sh\nprintf 'called: \"%s\"' \"$*\"\n"]) {
             (folder) async throws -> Void in
-            try ProgramFile.finish("\(folder)/bin/helm")
+            try ExecutableFile.finish("\(folder)/bin/helm")
             let files = ManifestFiles(folder: folder, environment: ["PATH": "\(folder)/bin"])
             let call = "template chart \(folder)/chart --include-crds"
             #expect(try await text(files, "chart") == "called: \"\(call)\"\n")
@@ -105,7 +105,7 @@ import Testing
         ]
         let script = "#!/bin/sh\n" + lines.map { "echo '\($0)' >&2\n" }.joined() + "exit 1\n"
         try await with(["chart/Chart.yaml": "", "bin/helm": script]) { (folder) async throws -> Void in
-            try ProgramFile.finish("\(folder)/bin/helm")
+            try ExecutableFile.finish("\(folder)/bin/helm")
             let error = await #expect(throws: SlipwayError.self) { try await read("chart", from: folder, programs: "\(folder)/bin") }
             #expect(error?.cause == "helm failed: Error: chart/templates/a.yaml:3:9 nil pointer")
         }
@@ -114,7 +114,7 @@ import Testing
     @Test func childProcessesDoNotGetThePassphrase() async throws {
         try await with(["chart/Chart.yaml": "", "bin/helm": "#!/bin/sh\necho \"seen: ${SLIPWAY_PASSPHRASE-nothing} $OTHER\"\n"]) {
             (folder) async throws -> Void in
-            try ProgramFile.finish("\(folder)/bin/helm")
+            try ExecutableFile.finish("\(folder)/bin/helm")
             let environment = ["PATH": "\(folder)/bin", Surroundings.passphraseVariable: "correct horse", "OTHER": "the rest"]
             #expect(try await text(ManifestFiles(folder: folder, environment: environment), "chart") == "seen: nothing the rest\n")
         }

@@ -1,7 +1,7 @@
 import Foundation
 
 /// Prepares a file that a test has written for execution.
-public enum ProgramFile {
+public enum ExecutableFile {
     /// `F_SETLEASE` from fcntl(2), which glibc only declares with `_GNU_SOURCE`.
     private static let setLease: Int32 = 1024
 
