@@ -12,10 +12,10 @@ import Testing
 
 /// Runs the built binary as processes that kill themselves with SIGKILL. No cleanup code runs, and the next process has only what is on
 /// disk.
-@Suite(.serialized, .enabled(if: ProgramStage.binary != nil, "$SLIPWAY_TEST_BINARY names the program")) struct ProcessKillTests {
+@Suite(.serialized, .enabled(if: ProcessHarness.binary != nil, "$SLIPWAY_TEST_BINARY names the program")) struct ProcessKillTests {
     @Test(arguments: Scenario.tried)
     func rerunConvergesAfterSIGKILL(_ scenario: Scenario) async throws {
-        let beginning = try await ProgramStage.beginning(of: scenario)
+        let beginning = try await ProcessHarness.beginning(of: scenario)
         let (wanted, count) = try await beginning.stage { stage in
             try await stage.run(scenario, ["SLIPWAY_SIMULATED_TRACE": "\(stage.folder)/trace"]).expect(0)
             let trace = try String(contentsOfFile: "\(stage.folder)/trace", encoding: .utf8)
@@ -35,13 +35,13 @@ import Testing
 
     /// Sends Ctrl-C while the process waits for an unresponsive machine.
     @Test func interruptedWaitExitsWith75() async throws {
-        let beginning = try await ProgramStage.beginning(of: try #require(Scenario.tried.first { $0.isSmall && $0.wish == .delete }))
+        let beginning = try await ProcessHarness.beginning(of: try #require(Scenario.tried.first { $0.isSmall && $0.wish == .delete }))
         try await beginning.stage { stage in
             let start = ["start", "cluster", "demo", "--yes"]
             try await stage.slipway(["stop", "cluster", "demo", "--yes"]).expect(0)
             try stage.hang(true)
             let child = try ChildProcess(
-                try #require(ProgramStage.binary), start, environment: stage.environment([:]), folder: stage.folder)
+                try #require(ProcessHarness.binary), start, environment: stage.environment([:]), folder: stage.folder)
             let deadline = ContinuousClock.now + .seconds(600)
             while !child.errors.contains("no answer from"), ContinuousClock.now < deadline { try await Task.sleep(for: .milliseconds(20)) }
             Glibc.kill(child.pid, SIGINT)
@@ -54,7 +54,7 @@ import Testing
     }
 
     /// Kills the command at a failpoint, runs it again, and returns the problems that remain.
-    private func kill(at last: Int, _ scenario: Scenario, _ stage: ProgramStage, wanted: EndState) async throws -> [String] {
+    private func kill(at last: Int, _ scenario: Scenario, _ stage: ProcessHarness, wanted: EndState) async throws -> [String] {
         let killed = try await stage.run(
             scenario, ["SLIPWAY_SIMULATED_KILL": "\(last)", "SLIPWAY_SIMULATED_TRACE": "\(stage.folder)/trace"])
         let trace = try String(contentsOfFile: "\(stage.folder)/trace", encoding: .utf8)
@@ -79,7 +79,7 @@ import Testing
 }
 
 /// A folder with a state store and a file-backed simulator, and the binary to run on them.
-struct ProgramStage: Sendable {
+struct ProcessHarness: Sendable {
     let folder: String
 
     static let binary = ProcessInfo.processInfo.environment["SLIPWAY_TEST_BINARY"].map { "\($0)-simulated" }
@@ -87,10 +87,10 @@ struct ProgramStage: Sendable {
     struct StartingPoint: Sendable {
         var files: FolderCopy
 
-        func stage<Result: Sendable>(_ body: @Sendable (ProgramStage) async throws -> Result) async throws -> Result {
+        func stage<Result: Sendable>(_ body: @Sendable (ProcessHarness) async throws -> Result) async throws -> Result {
             try await Stage.withFolder { folder in
                 try files.write(to: folder)
-                return try await body(ProgramStage(folder: folder))
+                return try await body(ProcessHarness(folder: folder))
             }
         }
     }
@@ -113,7 +113,7 @@ struct ProgramStage: Sendable {
 
     static func beginning(of scenario: Scenario) async throws -> StartingPoint {
         try await Stage.withFolder { folder in
-            let stage = ProgramStage(folder: folder)
+            let stage = ProcessHarness(folder: folder)
             if let before = scenario.before {
                 try stage.write(before)
                 try await stage.slipway(["create", "cluster", "demo", "-f", "\(folder)/demo.yaml", "--yes"]).expect(0)

@@ -8,7 +8,7 @@ import Testing
 @testable import SimulatedCloud
 
 /// Runs the built binary against a store on an S3 server, and many processes at once against either kind of store.
-@Suite(.serialized, .enabled(if: ProgramStage.binary != nil, "$SLIPWAY_TEST_BINARY names the program"))
+@Suite(.serialized, .enabled(if: ProcessHarness.binary != nil, "$SLIPWAY_TEST_BINARY names the program"))
 struct SharedStoreTests {
     enum Kind: String, Sendable, CaseIterable {
         case folder, s3
@@ -18,7 +18,7 @@ struct SharedStoreTests {
     private static let lease = "20"
 
     /// Returns the environment variables that select the store.
-    private static func environment(_ kind: Kind, _ stage: ProgramStage, prefix: String) throws -> [String: String] {
+    private static func environment(_ kind: Kind, _ stage: ProcessHarness, prefix: String) throws -> [String: String] {
         switch kind {
         case .folder: return [:]
         case .s3:
@@ -30,7 +30,7 @@ struct SharedStoreTests {
         }
     }
 
-    private static func store(_ kind: Kind, _ stage: ProgramStage, prefix: String) throws -> any StateStore {
+    private static func store(_ kind: Kind, _ stage: ProcessHarness, prefix: String) throws -> any StateStore {
         switch kind {
         case .folder: return stage.store
         case .s3:
@@ -46,7 +46,7 @@ struct SharedStoreTests {
     /// Runs a create without interruption, and returns its end state and the failpoints that it passed.
     private func wanted(_ kind: Kind, _ more: [String] = []) async throws -> (picture: EndState, trace: [String]) {
         try await Stage.withFolder { folder in
-            let stage = ProgramStage(folder: folder)
+            let stage = ProcessHarness(folder: folder)
             let prefix = UUID().uuidString.lowercased()
             var environment = try Self.environment(kind, stage, prefix: prefix)
             environment["SLIPWAY_SIMULATED_TRACE"] = "\(folder)/trace"
@@ -63,7 +63,7 @@ struct SharedStoreTests {
         let points = (0..<10).map { 1 + $0 * (count - 1) / 9 }
         let failed = try await concurrently(points) { last in
             try await Stage.withFolder { folder -> [String] in
-                let stage = ProgramStage(folder: folder)
+                let stage = ProcessHarness(folder: folder)
                 let prefix = UUID().uuidString.lowercased()
                 var environment = try Self.environment(.s3, stage, prefix: prefix)
                 let store = try Self.store(.s3, stage, prefix: prefix)
@@ -97,12 +97,12 @@ struct SharedStoreTests {
             trace.firstIndex { $0.hasPrefix(place) && $0.contains("machine") && $0.hasSuffix(": recorded") },
             "\(trace.prefix(40).joined(separator: "\n"))")
         try await Stage.withFolder { folder in
-            let stage = ProgramStage(folder: folder)
+            let stage = ProcessHarness(folder: folder)
             let prefix = UUID().uuidString.lowercased()
             var environment = try Self.environment(.s3, stage, prefix: prefix)
             try stage.write(Self.create)
             let first = try ChildProcess(
-                try #require(ProgramStage.binary), Self.create.arguments(folder: folder) + alone,
+                try #require(ProcessHarness.binary), Self.create.arguments(folder: folder) + alone,
                 environment: stage.environment(environment.merging(["SLIPWAY_SIMULATED_STOP": "\(index + 1)"]) { $1 }), folder: folder)
             #expect(try await first.wait() == .stopped)
             let before = try stage.contents()
@@ -145,12 +145,12 @@ struct SharedStoreTests {
         let (_, trace) = try await wanted(.s3, alone)
         let index = try #require(trace.firstIndex { $0.hasPrefix("machineIntended") && $0.hasSuffix(": recorded") })
         try await Stage.withFolder { folder in
-            let stage = ProgramStage(folder: folder)
+            let stage = ProcessHarness(folder: folder)
             let environment = try Self.environment(.s3, stage, prefix: UUID().uuidString.lowercased())
                 .merging(["SLIPWAY_S3_LEASE": "60"]) { $1 }
             try stage.write(Self.create)
             let first = try ChildProcess(
-                try #require(ProgramStage.binary), Self.create.arguments(folder: folder) + alone,
+                try #require(ProcessHarness.binary), Self.create.arguments(folder: folder) + alone,
                 environment: stage.environment(environment.merging(["SLIPWAY_SIMULATED_STOP": "\(index + 1)"]) { $1 }), folder: folder)
             #expect(try await first.wait() == .stopped)
             let refused = try await stage.slipway(["delete", "cluster", "demo", "--yes"], environment)
@@ -170,11 +170,11 @@ struct SharedStoreTests {
     func fiftyConcurrentCreatesApplyOnlyOnce(_ kind: Kind) async throws {
         let (picture, _) = try await wanted(kind)
         try await Stage.withFolder { folder in
-            let stage = ProgramStage(folder: folder)
+            let stage = ProcessHarness(folder: folder)
             let prefix = UUID().uuidString.lowercased()
             let environment = try Self.environment(kind, stage, prefix: prefix).merging(["SLIPWAY_S3_LEASE": "60"]) { $1 }
             try stage.write(Self.create)
-            let program = try #require(ProgramStage.binary)
+            let program = try #require(ProcessHarness.binary)
             let children = try (0..<50).map { number in
                 try ChildProcess(
                     program, Self.create.arguments(folder: folder) + (number % 2 == 0 ? ["--lock-timeout", "30m"] : []),
