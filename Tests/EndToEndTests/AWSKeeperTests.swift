@@ -139,7 +139,7 @@ struct AWSKeeperTests {
 
     // MARK: Direct access to machines
 
-    private struct Ran: Decodable {
+    private struct ScriptResult: Decodable {
         var output: String
         var errors: String
     }
@@ -148,7 +148,7 @@ struct AWSKeeperTests {
 
     private func journal(of instance: String, in world: AWSWorld) async throws -> String {
         let script = "journalctl --quiet --no-pager --all --unit slipway-keeper"
-        let ran = try await world.tell("run", #"{"machine": "\#(instance)", "script": "\#(script)"}"#).json(Ran.self)
+        let ran = try await world.tell("run", #"{"machine": "\#(instance)", "script": "\#(script)"}"#).json(ScriptResult.self)
         return ran.output + ran.errors
     }
 
