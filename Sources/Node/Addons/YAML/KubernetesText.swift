@@ -55,7 +55,7 @@ enum KubernetesText {
                     func start(of node: Node) -> Int { line - 1 + (node.mark?.line ?? 1) }
                     let items = root.mapping?.first { $0.key.scalar?.string == "items" }?.value.sequence
                     return Document(
-                        value: try Reading(names: nodes.renamedKeys).value(root), line: start(of: root), itemLines: items?.map(start) ?? [])
+                        value: try NodeConverter(names: nodes.renamedKeys).value(root), line: start(of: root), itemLines: items?.map(start) ?? [])
                 }
             }
         } catch {
@@ -66,7 +66,7 @@ enum KubernetesText {
     }
 
     /// Converts a document's nodes to values.
-    private struct Reading {
+    private struct NodeConverter {
         /// The original names of duplicate keys, by position.
         let names: [SourceMark: String]
 
