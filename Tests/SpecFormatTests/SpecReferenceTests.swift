@@ -20,7 +20,7 @@ import Testing
     @Test func documentedSpecsAreTheMinimalOneAndItsDefaults() throws {
         let specs = blocks("yaml")
         try #require(specs.count == 2)
-        #expect(try Specs.decode(specs[0]).get() == ReadSpec(cluster: Specs.cluster()))
+        #expect(try Specs.decode(specs[0]).get() == ValidatedSpec(cluster: Specs.cluster()))
         #expect(SpecEncoder.yaml(try Specs.cluster()) == specs[1])
     }
 

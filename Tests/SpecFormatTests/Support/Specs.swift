@@ -18,7 +18,7 @@ enum Specs {
         head + lines.split(separator: "\n", omittingEmptySubsequences: false).map { "  \($0)\n" }.joined()
     }
 
-    static func decode(_ text: String, expectedName: String? = nil) -> Result<ReadSpec, SpecDiagnostics> {
+    static func decode(_ text: String, expectedName: String? = nil) -> Result<ValidatedSpec, SpecDiagnostics> {
         SpecDecoder.decode(text, file: "demo.yaml", expectedName: expectedName)
     }
 

@@ -37,7 +37,7 @@ enum SpecFile {
     ///   - folder: The base for relative paths.
     static func decode(
         _ bytes: [UInt8], file: String, name: String?, folder: String = FileManager.default.currentDirectoryPath
-    ) async throws -> Result<ReadSpec, SpecDiagnostics> {
+    ) async throws -> Result<ValidatedSpec, SpecDiagnostics> {
         let assets = try Surroundings.current.variable("SLIPWAY_ASSETS").map(AssetSources.canonical)
         let console = Console.current
         let manifests = ManifestFiles(folder: folder, environment: Surroundings.current.environment, warn: { console.say($0) })
@@ -64,7 +64,7 @@ enum SpecFile {
     }
 
     /// Prints the spec's warnings and returns the cluster, or throws the spec's errors.
-    static func check(_ result: Result<ReadSpec, SpecDiagnostics>, console: Console) throws -> Cluster {
+    static func check(_ result: Result<ValidatedSpec, SpecDiagnostics>, console: Console) throws -> Cluster {
         let spec = try result.get()
         for warning in spec.warnings { console.say(warning) }
         return spec.cluster

@@ -7,14 +7,14 @@ struct SpecAssembly {
     var unreadable: [FieldPath]
     var locator: FindingLocator
 
-    func result(expectedName: String?, instanceTypes: [InstanceType]?) -> Result<ReadSpec, SpecDiagnostics> {
+    func result(expectedName: String?, instanceTypes: [InstanceType]?) -> Result<ValidatedSpec, SpecDiagnostics> {
         let cluster = draft.filled
         var rules = SpecRules(cluster, instanceTypes: instanceTypes, isWritten: locator.isWritten)
         rules.checkAll(expectedName: expectedName)
         let found = findings + rules.findings.filter { isAboutWhatWasRead($0) }
         let diagnostics = Self.sorted(found, locator)
         return diagnostics.contains { $0.severity == .error }
-            ? .failure(SpecDiagnostics(diagnostics)) : .success(ReadSpec(cluster: cluster, warnings: diagnostics))
+            ? .failure(SpecDiagnostics(diagnostics)) : .success(ValidatedSpec(cluster: cluster, warnings: diagnostics))
     }
 
     /// Returns false for a finding about a placeholder, because the unreadable value has already been reported.

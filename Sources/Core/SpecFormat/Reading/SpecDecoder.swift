@@ -2,7 +2,7 @@ public import ClusterModel
 import Yams
 
 /// A spec that was read and validated.
-public struct ReadSpec: Sendable, Equatable {
+public struct ValidatedSpec: Sendable, Equatable {
     /// The cluster, with all defaults filled in.
     public var cluster: Cluster
     /// Warnings about values that are allowed but questionable.
@@ -45,7 +45,7 @@ public enum SpecDecoder {
     public static func decode(
         _ bytes: [UInt8], file: String, expectedName: String? = nil, instanceTypes: [InstanceType]? = nil, assetsSource: String? = nil,
         files: FileReader = SpecDecoder.noFiles
-    ) -> Result<ReadSpec, SpecDiagnostics> {
+    ) -> Result<ValidatedSpec, SpecDiagnostics> {
         do throws(SpecDiagnostics) {
             let source = try SpecText(bytes, file: file)
             let document = try SpecDocument(source, file: file)
@@ -67,7 +67,7 @@ public enum SpecDecoder {
 
     public static func decode(
         _ text: String, file: String, expectedName: String? = nil, instanceTypes: [InstanceType]? = nil
-    ) -> Result<ReadSpec, SpecDiagnostics> {
+    ) -> Result<ValidatedSpec, SpecDiagnostics> {
         decode(Array(text.utf8), file: file, expectedName: expectedName, instanceTypes: instanceTypes)
     }
 }

@@ -60,7 +60,7 @@ public struct SpecFlags: Sendable, Equatable {
 
     /// Returns the cluster with all defaults filled in, or all errors in the flags.
     /// - Parameter instanceTypes: the types that the cloud offers, or nil for the built-in list.
-    public func read(instanceTypes: [InstanceType]? = nil) -> Result<ReadSpec, SpecDiagnostics> {
+    public func read(instanceTypes: [InstanceType]? = nil) -> Result<ValidatedSpec, SpecDiagnostics> {
         guard cloud.flatMap({ CloudProvider(rawValue: $0) })?.traits.listsHosts != true else {
             let refusal = Diagnostic(
                 .error, path: FieldPath.provider.description, message: "flags cannot describe a cluster on hosts",
