@@ -125,14 +125,14 @@ struct HostsClusterTests {
 
     /// Checks that a cluster from another store can't claim the same hosts.
     private func expectOthersRefused(_ cluster: HostsCluster) async throws {
-        let receipt = try await cluster.world.on(.cp1, "cat /etc/slipway/host.json")
-        try check(receipt.contains(cluster.name), "the claim file does not name the cluster:\n\(receipt)")
+        let claimFile = try await cluster.world.on(.cp1, "cat /etc/slipway/host.json")
+        try check(claimFile.contains(cluster.name), "the claim file does not name the cluster:\n\(claimFile)")
         let other = HostsCluster(world: cluster.world, name: "rival")
         try other.writeSpec(workers: [.w1, .w2])
         let refused = try await other.slipway("create", "cluster", other.name, "-f", other.specFile, "--yes").expect(77)
         try refused.expectErrors(contain: cluster.name)
         let after = try await cluster.world.on(.cp1, "cat /etc/slipway/host.json")
-        try check(after == receipt, "the claim file has changed:\n\(after)")
+        try check(after == claimFile, "the claim file has changed:\n\(after)")
     }
 
     /// Checks that the tunnel drops packets from the router, which isn't in the cluster. The host's own firewall would allow them.

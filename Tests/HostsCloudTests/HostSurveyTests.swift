@@ -9,12 +9,12 @@ import Testing
     private let tags = NetworkTags(serial: 2, tags: ["a": "b c"])
 
     private func output() throws -> String {
-        "receipt \(try Sample.receipt().line)\ntags \(try tags.line)\npeers 00ff\nmachine-id abc\nstopped\nprocessor aarch64\n"
+        "receipt \(try Sample.claimFile().line)\ntags \(try tags.line)\npeers 00ff\nmachine-id abc\nstopped\nprocessor aarch64\n"
     }
 
     @Test func everyFactIsParsed() throws {
         let survey = try HostSurvey(output())
-        #expect(survey.receipt == Sample.receipt())
+        #expect(survey.claimFile == Sample.claimFile())
         #expect(survey.tags == tags)
         #expect(survey.peersDigest == "00ff")
         #expect(survey.machineID == "abc")
@@ -23,7 +23,7 @@ import Testing
     }
 
     @Test func unreadableClaimFileIsRefused() throws {
-        var later = Sample.receipt()
+        var later = Sample.claimFile()
         later.formatVersion += 1
         for text in ["", "{", try later.line] {
             let error = #expect(throws: SlipwayError.self) { try HostSurvey("receipt \(text)\n") }
@@ -63,7 +63,7 @@ import Testing
             }
             let text = words.joined(separator: " ")
             let survey = try? HostSurvey(text)
-            if let survey, text.hasPrefix("receipt ") { #expect(survey.receipt != nil, "round \(round)") }
+            if let survey, text.hasPrefix("receipt ") { #expect(survey.claimFile != nil, "round \(round)") }
             let facts = HostInspection(text, survey: survey ?? blank, asked: 0...10)
             let rules = HostRules(host: Sample.host(1), role: .controlPlane, inventory: HostInventory(), facts: facts, architecture: nil)
             let withoutRemedy = rules.findings.filter { $0.remedy.isEmpty }

@@ -128,7 +128,7 @@ extension HostsCloud {
     private func move(in site: Site, clusterAddress: Int?, has: Int) -> Cluster {
         let host = site.hosts.host(1)
         site.hosts.change(1) { $0.isSilent = true }
-        site.hosts.change(9) { ($0.receipt, $0.survey) = (host.receipt, "address \(Sample.address(has)) static\n") }
+        site.hosts.change(9) { ($0.claimFile, $0.survey) = (host.claimFile, "address \(Sample.address(has)) static\n") }
         var moved = Sample.cluster()
         moved.spec.controlPlane.hosts?[0].address = Sample.address(9)
         moved.spec.controlPlane.hosts?[0].clusterAddress = clusterAddress.map(Sample.address)
@@ -194,8 +194,8 @@ extension HostsCloud {
 
     @Test func hostOfAnotherClusterIsNotClaimed() async throws {
         let site = Site(Sample.cluster())
-        let foreign = try Sample.receipt(of: ClusterIdentity(name: "demo", uid: "ffffffff")).line
-        site.hosts.change(2) { $0.receipt = foreign }
+        let foreign = try Sample.claimFile(of: ClusterIdentity(name: "demo", uid: "ffffffff")).line
+        site.hosts.change(2) { $0.claimFile = foreign }
         let error = try await failure { try await site.claim(Sample.design(2, .worker), in: site.cloud()) }
         #expect(error.code == .refused)
         #expect(error.cause.contains("ffffffff"))
@@ -261,14 +261,14 @@ extension HostsCloud {
         _ = try await site.cloud().access.run("true", on: machine)
         let precondition = try #require(site.hosts.lastEndpoint?.precondition)
         // This claim file names a machine whose name starts with the worker's.
-        let longer = try Sample.receipt(worker + "0").line
-        let foreign = try Sample.receipt(worker, of: ClusterIdentity(name: "demo", uid: "ffffffff")).line
-        let cases: [(String?, String)] = [(nil, "77\n"), (longer, "77\n"), (foreign, "77\n"), (site.hosts.host(2).receipt, "ran\n0\n")]
+        let longer = try Sample.claimFile(worker + "0").line
+        let foreign = try Sample.claimFile(worker, of: ClusterIdentity(name: "demo", uid: "ffffffff")).line
+        let cases: [(String?, String)] = [(nil, "77\n"), (longer, "77\n"), (foreign, "77\n"), (site.hosts.host(2).claimFile, "ran\n0\n")]
         try await withFolder { folder in
             let path = "\(folder)/host.json"
-            let script = "(\n\(precondition.replacing(HostReceipt.path, with: path))\necho ran\n)\necho $?"
-            for (receipt, expected) in cases {
-                if let receipt { try Data("\(receipt)\n".utf8).write(to: URL(filePath: path)) }
+            let script = "(\n\(precondition.replacing(HostClaimFile.path, with: path))\necho ran\n)\necho $?"
+            for (claimFile, expected) in cases {
+                if let claimFile { try Data("\(claimFile)\n".utf8).write(to: URL(filePath: path)) }
                 let output = try await shell(script)
                 #expect(output == expected)
             }

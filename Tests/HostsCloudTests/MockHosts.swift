@@ -8,7 +8,7 @@ import Templates
 /// Responds to the cloud's scripts as hosts would, without running them. Every host is unclaimed and healthy until a test changes it.
 final class MockHosts: HostAccess {
     struct Host: Sendable {
-        var receipt: String?
+        var claimFile: String?
         var digest: String?
         var machineID: String?
         /// Extra lines for the inspection output.
@@ -47,15 +47,15 @@ final class MockHosts: HostAccess {
         var output = ""
         if script.hasSuffix(HostTemplates.surveyScript) {
             kind = .survey
-            if let receipt = host.receipt { output += "receipt \(receipt)\n" }
+            if let claimFile = host.claimFile { output += "receipt \(claimFile)\n" }
             if let digest = host.digest { output += "peers \(digest)\n" }
             output += "machine-id \(host.machineID ?? address.description)\nprocessor x86_64\n" + host.survey
-        } else if script == "cat \(HostReceipt.path)" {
-            return Sample.result(host.receipt ?? "", status: host.receipt == nil ? 1 : 0)
+        } else if script == "cat \(HostClaimFile.path)" {
+            return Sample.result(host.claimFile ?? "", status: host.claimFile == nil ? 1 : 0)
         } else if script.hasSuffix(HostTemplates.claimScript) {
             kind = .claim
             let line = script.drop { $0 != "{" }.prefix { $0 != "'" }
-            change(number) { $0.receipt = $0.receipt ?? String(line) }
+            change(number) { $0.claimFile = $0.claimFile ?? String(line) }
         } else if script.hasSuffix(HostTemplates.releaseScript) {
             kind = .release
             change(number) { $0 = Host() }

@@ -34,8 +34,8 @@ enum Sample {
         return design
     }
 
-    static func receipt(_ machine: String = "demo-nodes-a-2", of cluster: ClusterIdentity = Sample.identity) -> HostReceipt {
-        HostReceipt(
+    static func claimFile(_ machine: String = "demo-nodes-a-2", of cluster: ClusterIdentity = Sample.identity) -> HostClaimFile {
+        HostClaimFile(
             cluster: cluster, machine: machine, token: cluster.token(of: machine), role: .worker, zone: "a",
             address: address(2), since: "2026-01-01T00:00:00Z", tags: [:])
     }

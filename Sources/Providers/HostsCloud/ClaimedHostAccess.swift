@@ -40,7 +40,7 @@ struct ClaimedHostAccess: HostAccess {
             cloud.inventory.cluster.map { "\"token\":\"\($0.token(of: host.machine))\"" } ?? "\"machine\":\"\(host.machine)\""
         endpoint.precondition = """
             slipway_receipt=
-            { read -r slipway_receipt <\(HostReceipt.path); } 2>/dev/null
+            { read -r slipway_receipt <\(HostClaimFile.path); } 2>/dev/null
             case $slipway_receipt in *\(mark.shellQuoted)*) ;; *) echo \(Self.otherMachine.shellQuoted) >&2; exit 77 ;; esac
             """
         return endpoint

@@ -264,8 +264,8 @@ struct HostRules {
 }
 
 extension HostReport.Finding {
-    static func owned(_ receipt: HostReceipt) -> Self {
-        Self(.error, "owner", receipt.owner, remedy: "remove it from that cluster first, or use another host")
+    static func owned(_ claimFile: HostClaimFile) -> Self {
+        Self(.error, "owner", claimFile.owner, remedy: "remove it from that cluster first, or use another host")
     }
 
     /// Creates the finding for a host that can't be inspected.

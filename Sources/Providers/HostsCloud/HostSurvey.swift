@@ -3,10 +3,10 @@ import Foundation
 
 /// The facts that every observation of a cluster reads from a host (`host-survey.sh`).
 struct HostSurvey: Sendable, Equatable {
-    static let readingReceipt = "reading its claim file"
+    static let readingClaimFile = "reading its claim file"
 
     /// The claim file, or nil if the host is unclaimed.
-    var receipt: HostReceipt?
+    var claimFile: HostClaimFile?
     var tags: NetworkTags?
     /// Digest of the host's peer table and the scripts that apply it.
     var peersDigest: String?
@@ -25,10 +25,10 @@ struct HostSurvey: Sendable, Equatable {
     init(_ output: String) throws {
         let facts = HostLines(output)
         if let text = facts.first("receipt") {
-            receipt = try? JSONDecoder().decode(HostReceipt.self, from: Data(text.utf8))
-            guard receipt?.formatVersion == HostReceipt.currentFormatVersion else {
+            claimFile = try? JSONDecoder().decode(HostClaimFile.self, from: Data(text.utf8))
+            guard claimFile?.formatVersion == HostClaimFile.currentFormatVersion else {
                 throw SlipwayError(
-                    .refused, doing: Self.readingReceipt, cause: "\(HostReceipt.path) is damaged, or a later Slipway has written it",
+                    .refused, doing: Self.readingClaimFile, cause: "\(HostClaimFile.path) is damaged, or a later Slipway has written it",
                     hint: "use the newest version that has worked on the host")
             }
         }

@@ -10,9 +10,9 @@ extension HostsCloud {
                 var endpoint = try await logins.endpoint(of: line, claimedKey: first)
                 endpoint.acceptedFingerprints = keys
                 // The claim file is world-readable, so no sudo password has to be sent to an unidentified host.
-                let answer = try await logins.ssh.run("cat \(HostReceipt.path)", on: endpoint, timeout: Self.responseTimeout)
-                guard answer.exitStatus == 0, let receipt = try HostSurvey("receipt \(answer.text)").receipt else { return nil }
-                return members.first { cluster.token(of: $0.design.name) == receipt.token }?.hostKey.map { (line.address, $0) }
+                let answer = try await logins.ssh.run("cat \(HostClaimFile.path)", on: endpoint, timeout: Self.responseTimeout)
+                guard answer.exitStatus == 0, let claimFile = try HostSurvey("receipt \(answer.text)").claimFile else { return nil }
+                return members.first { cluster.token(of: $0.design.name) == claimFile.token }?.hostKey.map { (line.address, $0) }
             } catch is SlipwayError {
                 // Treat it as a new host, whose checks will report the problem.
                 return nil
@@ -26,18 +26,18 @@ extension HostsCloud {
 
     /// Returns the problems with a machine's cluster address.
     func addressFindings(of member: HostInventory.Member, in spec: ClusterSpec) -> [HostReport.Finding] {
-        guard let survey = try? surveys[member.host.address]?.get(), let receipt = survey.receipt, receipt.machine == member.design.name,
-            receipt.cluster == inventory.cluster, let line = inventory.listed[member.host.address]
+        guard let survey = try? surveys[member.host.address]?.get(), let claimFile = survey.claimFile, claimFile.machine == member.design.name,
+            claimFile.cluster == inventory.cluster, let line = inventory.listed[member.host.address]
         else { return [] }
-        let address = receipt.address
+        let address = claimFile.address
         let isChanged = member.design.host.map { $0.clusterAddress != line.clusterAddress } ?? false
         let isMissing = !survey.addresses.isEmpty && !survey.addresses.contains(address)
         guard isChanged || isMissing else { return survey.dynamicAddresses.contains(address) ? [.dynamic(address)] : [] }
         let cause =
             isMissing
-            ? "\(receipt.machine) joined the cluster at \(address), and the host no longer has that address; it has "
+            ? "\(claimFile.machine) joined the cluster at \(address), and the host no longer has that address; it has "
                 + survey.addresses.map { "\($0)" }.joined(separator: ", ")
-            : "\(receipt.machine) joined the cluster at \(address), and its line gives it another address there"
+            : "\(claimFile.machine) joined the cluster at \(address), and its line gives it another address there"
         let hasSpare = (spec.controlPlane.hosts?.count ?? 0) > 1
         let giveBack =
             (isMissing

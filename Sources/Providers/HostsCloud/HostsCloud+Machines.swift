@@ -14,39 +14,39 @@ extension HostsCloud {
         let host = inventory.listed[line.address] ?? line
         try await survey([host])
         let found = try (surveys[host.address] ?? .success(HostSurvey(""))).get()
-        let receipt =
-            if let own = receipt(on: host, of: design.name, in: request.cluster) { own } else {
-                try await newReceipt(for: request, on: host, found)
+        let claimFile =
+            if let own = claimFile(on: host, of: design.name, in: request.cluster) { own } else {
+                try await newClaimFile(for: request, on: host, found)
             }
         let tags = mergedTags(of: request.cluster)
-        let values = [("RECEIPT", try receipt.line), ("TAGS", try tags.line), ("MISSING", request.toolsCheck ?? ":")]
+        let values = [("RECEIPT", try claimFile.line), ("TAGS", try tags.line), ("MISSING", request.toolsCheck ?? ":")]
         let result = try await attempt(
-            HostTemplates.claimScript, on: host, token: receipt.token, NodeFootprint(design.role).environment + values,
+            HostTemplates.claimScript, on: host, token: claimFile.token, NodeFootprint(design.role).environment + values,
             timeout: Self.claimTimeout)
-        if result.exitStatus == 77, let other = try HostSurvey("receipt \(result.text)").receipt {
+        if result.exitStatus == 77, let other = try HostSurvey("receipt \(result.text)").claimFile {
             throw HostReport.Finding.owned(other).refusal(of: host)
         }
         guard result.exitStatus == 0 else { throw result.failure(on: host, doing: "claiming it") }
         amendSurvey(of: host) { survey in
-            survey.receipt = receipt
+            survey.claimFile = claimFile
             survey.tags = tags
         }
         members[design.name] = HostInventory.Member(
-            design: design, host: host, address: receipt.address, hostKey: receipt.tags[Tag.hostKey])
+            design: design, host: host, address: claimFile.address, hostKey: claimFile.tags[Tag.hostKey])
         isPublished = false
-        return MachineRecord(receipt, at: host.address, isStopped: false)
+        return MachineRecord(claimFile, at: host.address, isStopped: false)
     }
 
     /// Inspects the host just before it is claimed, because the preflight may be minutes old or may have been skipped.
-    private func newReceipt(for request: MachineRequest, on host: HostSpec, _ survey: HostSurvey) async throws -> HostReceipt {
-        if let other = survey.receipt { throw HostReport.Finding.owned(other).refusal(of: host) }
+    private func newClaimFile(for request: MachineRequest, on host: HostSpec, _ survey: HostSurvey) async throws -> HostClaimFile {
+        if let other = survey.claimFile { throw HostReport.Finding.owned(other).refusal(of: host) }
         let inspection = try await inspect(host, survey, tools: request.toolsCheck ?? ":")
         let rules = HostRules(host: host, role: request.role, inventory: inventory, facts: inspection, architecture: memberArchitecture)
         if let error = rules.findings.first(where: { $0.severity == .error }) { throw error.refusal(of: host) }
         let pins = try await logins.endpoint(of: host, claimedKey: claimedKey(of: host)).acceptedFingerprints
         var tags = request.tags
         tags[Tag.hostKey] = inspection.hostKeys.first(where: pins.contains) ?? pins.first
-        return HostReceipt(
+        return HostClaimFile(
             cluster: request.cluster, machine: request.name, token: request.cluster.token(of: request.name),
             role: request.role,
             zone: request.zone, address: rules.clusterAddress ?? host.address, since: Date().formatted(.iso8601), tags: tags)
@@ -56,9 +56,9 @@ extension HostsCloud {
     public func deleteMachine(_ cluster: ClusterIdentity, name: String) async throws {
         guard let host = try await host(of: name, in: cluster) else { return }
         if try await answers(host, as: name, in: cluster, doing: "giving the host back"),
-            let receipt = receipt(on: host, of: name, in: cluster)
+            let claimFile = claimFile(on: host, of: name, in: cluster)
         {
-            try await release(host, receipt)
+            try await release(host, claimFile)
         } else if case .failure(let error)? = surveys[host.address] {
             say(
                 "\(host.address) does not answer (\(error.cause)), and keeps what \(name) has put on it. If it comes back, "
@@ -70,17 +70,17 @@ extension HostsCloud {
         unrouted.remove(name)
     }
 
-    private func release(_ host: HostSpec, _ receipt: HostReceipt) async throws {
-        let network = [("POD_RANGE", receipt.tags[Tag.podCIDR] ?? ""), ("OTHER_NETWORK", inventory.network.connectsPods ? "" : "yes")]
-        let values = NodeFootprint(receipt.role).environment + network
+    private func release(_ host: HostSpec, _ claimFile: HostClaimFile) async throws {
+        let network = [("POD_RANGE", claimFile.tags[Tag.podCIDR] ?? ""), ("OTHER_NETWORK", inventory.network.connectsPods ? "" : "yes")]
+        let values = NodeFootprint(claimFile.role).environment + network
         do {
             let output = try await run(
-                HostTemplates.releaseScript, on: host, token: receipt.token, values, doing: "giving the host back", timeout: .seconds(280))
+                HostTemplates.releaseScript, on: host, token: claimFile.token, values, doing: "giving the host back", timeout: .seconds(280))
             say(Self.comparison(HostLines(output), of: host))
         } catch let error as SlipwayError where inventory.forgetsSilentHosts && error.retry == .permanent {
-            say("\(host.address) keeps some of what \(receipt.machine) has put on it: \(error.cause)")
+            say("\(host.address) keeps some of what \(claimFile.machine) has put on it: \(error.cause)")
         }
-        amendSurvey(of: host) { survey in (survey.receipt, survey.tags, survey.peersDigest, survey.isStopped) = (nil, nil, nil, false) }
+        amendSurvey(of: host) { survey in (survey.claimFile, survey.tags, survey.peersDigest, survey.isStopped) = (nil, nil, nil, false) }
     }
 
     static func comparison(_ lines: HostLines, of host: HostSpec) -> String {
@@ -110,18 +110,18 @@ extension HostsCloud {
 
     /// Clears the stopped marker. Later steps start the services in order.
     public func startMachine(_ cluster: ClusterIdentity, name: String) async throws -> MachineRecord {
-        let (host, receipt) = try await claimed(name, in: cluster, doing: "starting it")
-        try await run("lock_ours\nrm -f \"$kept/stopped\"\nsync \"$kept\"", on: host, token: receipt.token, doing: "starting it")
+        let (host, claimFile) = try await claimed(name, in: cluster, doing: "starting it")
+        try await run("lock_ours\nrm -f \"$kept/stopped\"\nsync \"$kept\"", on: host, token: claimFile.token, doing: "starting it")
         amendSurvey(of: host) { $0.isStopped = false }
-        return MachineRecord(receipt, at: host.address, isStopped: false)
+        return MachineRecord(claimFile, at: host.address, isStopped: false)
     }
 
     public func tagMachine(_ cluster: ClusterIdentity, name: String, tags: [String: String]) async throws {
-        var (host, receipt) = try await claimed(name, in: cluster, doing: "tagging it")
-        receipt.tags.merge(tags) { _, new in new }
+        var (host, claimFile) = try await claimed(name, in: cluster, doing: "tagging it")
+        claimFile.tags.merge(tags) { _, new in new }
         try await run(
-            "lock_ours\nput \"$receipt\" 644 \(try receipt.line.shellQuoted)", on: host, token: receipt.token, doing: "tagging it")
-        amendSurvey(of: host) { [receipt] in $0.receipt = receipt }
+            "lock_ours\nput \"$receipt\" 644 \(try claimFile.line.shellQuoted)", on: host, token: claimFile.token, doing: "tagging it")
+        amendSurvey(of: host) { [claimFile] in $0.claimFile = claimFile }
     }
 
     public func resizeMachine(_ cluster: ClusterIdentity, name: String, instanceType: String) throws {
@@ -131,11 +131,11 @@ extension HostsCloud {
     }
 
     /// Returns the machine's host and its freshly read claim file.
-    private func claimed(_ name: String, in cluster: ClusterIdentity, doing: String) async throws -> (HostSpec, HostReceipt) {
+    private func claimed(_ name: String, in cluster: ClusterIdentity, doing: String) async throws -> (HostSpec, HostClaimFile) {
         if let host = try await host(of: name, in: cluster) {
             try await survey([host])
             _ = try surveys[host.address]?.get()
-            if let receipt = receipt(on: host, of: name, in: cluster) { return (host, receipt) }
+            if let claimFile = claimFile(on: host, of: name, in: cluster) { return (host, claimFile) }
         }
         throw SlipwayError(.failed, at: Address(.machine, name), doing: doing, cause: "no host is claimed as this machine")
     }

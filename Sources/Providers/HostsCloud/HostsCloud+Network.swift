@@ -46,7 +46,7 @@ extension HostsCloud {
     /// Returns the reachable hosts with an outdated table. An unreachable host is updated by the first run after it returns.
     func hostsBehind(_ table: PeerTable, in cluster: ClusterIdentity) -> [HostInventory.Member] {
         routed.filter { member in
-            receipt(on: member.host, of: member.design.name, in: cluster) != nil
+            claimFile(on: member.host, of: member.design.name, in: cluster) != nil
                 && (try? surveys[member.host.address]?.get().peersDigest) != table.digest(for: member)
         }
     }
@@ -100,7 +100,7 @@ extension HostsCloud {
     func mergedTags(of cluster: ClusterIdentity) -> NetworkTags { networkTags.merged(with: storedTags(of: cluster)) }
 
     func storedTags(of cluster: ClusterIdentity) -> NetworkTags {
-        surveys.sorted { $0.key < $1.key }.compactMap { try? $0.value.get() }.filter { $0.receipt?.cluster == cluster }.compactMap(\.tags)
+        surveys.sorted { $0.key < $1.key }.compactMap { try? $0.value.get() }.filter { $0.claimFile?.cluster == cluster }.compactMap(\.tags)
             .reduce(NetworkTags()) { $0.merged(with: $1) }
     }
 
@@ -113,12 +113,12 @@ extension HostsCloud {
         }
         networkTags = next
         let keepers = surveys.compactMap { address, answer -> (host: HostSpec, token: String, tags: NetworkTags?)? in
-            guard let survey = try? answer.get(), let receipt = survey.receipt, receipt.cluster == cluster, receipt.role == .controlPlane,
+            guard let survey = try? answer.get(), let claimFile = survey.claimFile, claimFile.cluster == cluster, claimFile.role == .controlPlane,
                 // A host with an unfinished claim has no folder for the tags.
-                inventory.cluster == nil || members[receipt.machine]?.address != nil,
-                let host = members[receipt.machine]?.host ?? inventory.listed[address]
+                inventory.cluster == nil || members[claimFile.machine]?.address != nil,
+                let host = members[claimFile.machine]?.host ?? inventory.listed[address]
             else { return nil }
-            return (host, receipt.token, survey.tags)
+            return (host, claimFile.token, survey.tags)
         }
         let script = "lock_ours\nput \"$kept/tags.json\" 600 \(try next.line.shellQuoted)"
         let failures = try await keepers.filter { $0.tags != next }.concurrentMap { [next] keeper -> SlipwayError? in

@@ -28,17 +28,17 @@ extension HostsCloud {
         }
         guard let host = try await host(of: machine, in: cluster) else { return nil }
         try await survey([host])
-        return receipt(on: host, of: machine, in: cluster)?.tags
+        return claimFile(on: host, of: machine, in: cluster)?.tags
     }
 
     public func clusters() async throws -> [ClusterFootprint] {
         try await surveyOnce()
-        let receipts = surveys.values.compactMap { try? $0.get().receipt }.sorted { $0.machine < $1.machine }
-        return Dictionary(grouping: receipts, by: \.cluster).map { cluster, receipts in
+        let claimFiles = surveys.values.compactMap { try? $0.get().claimFile }.sorted { $0.machine < $1.machine }
+        return Dictionary(grouping: claimFiles, by: \.cluster).map { cluster, claimFiles in
             // A host that was unreachable when the state moved still names the old store.
-            let tags = (receipts.first?.tags ?? [:]).merging(storedTags(of: cluster).tags) { _, network in network }
+            let tags = (claimFiles.first?.tags ?? [:]).merging(storedTags(of: cluster).tags) { _, network in network }
             return ClusterFootprint(
-                identity: cluster, store: tags[Tag.store], storeID: tags[Tag.storeID], machines: receipts.map(\.machine))
+                identity: cluster, store: tags[Tag.store], storeID: tags[Tag.storeID], machines: claimFiles.map(\.machine))
         }.sorted { $0.identity.uid < $1.identity.uid }
     }
 
@@ -86,13 +86,13 @@ extension HostsCloud {
     func host(of machine: String, in cluster: ClusterIdentity) async throws -> HostSpec? {
         if let member = members[machine] { return member.host }
         try await surveyOnce()
-        return inventory.listed.values.first { receipt(on: $0, of: machine, in: cluster) != nil }
+        return inventory.listed.values.first { claimFile(on: $0, of: machine, in: cluster) != nil }
     }
 
     /// Returns the host's claim file, or nil unless its survey identified it as this machine.
-    func receipt(on host: HostSpec, of machine: String, in cluster: ClusterIdentity) -> HostReceipt? {
-        guard let receipt = try? surveys[host.address]?.get().receipt else { return nil }
-        return receipt.token == cluster.token(of: machine) ? receipt : nil
+    func claimFile(on host: HostSpec, of machine: String, in cluster: ClusterIdentity) -> HostClaimFile? {
+        guard let claimFile = try? surveys[host.address]?.get().claimFile else { return nil }
+        return claimFile.token == cluster.token(of: machine) ? claimFile : nil
     }
 
     // MARK: Building the observation
@@ -101,10 +101,10 @@ extension HostsCloud {
         var records: [String: MachineRecord] = [:]
         for (address, answer) in surveys.sorted(by: { $0.key < $1.key }) {
             // A machine's host may be listed a second time, under another address.
-            guard let survey = try? answer.get(), let receipt = survey.receipt, receipt.cluster == cluster,
-                (members[receipt.machine]?.host.address ?? address) == address
+            guard let survey = try? answer.get(), let claimFile = survey.claimFile, claimFile.cluster == cluster,
+                (members[claimFile.machine]?.host.address ?? address) == address
             else { continue }
-            records[receipt.machine] = MachineRecord(receipt, at: address, isStopped: survey.isStopped)
+            records[claimFile.machine] = MachineRecord(claimFile, at: address, isStopped: survey.isStopped)
         }
         let silent = silentHosts
         for member in members.values where silent[member.host.address] != nil {
@@ -130,7 +130,7 @@ extension HostsCloud {
         guard case .failure(let error)? = surveys[host.address] else { return false }
         if inventory.forgetsSilentHosts { return true }
         return inventory.listed[host.address] == nil && !heard.contains(host.address)
-            && ![HostLogins.becomingRoot, HostSurvey.readingReceipt].contains(error.doing)
+            && ![HostLogins.becomingRoot, HostSurvey.readingClaimFile].contains(error.doing)
     }
 
     /// Returns the record of an unreachable machine. It counts as lost only once the user removes its host from the spec. Even then a
@@ -138,19 +138,19 @@ extension HostsCloud {
     private func record(ofSilent member: HostInventory.Member, in cluster: ClusterIdentity) -> MachineRecord? {
         let design = member.design
         guard let address = member.address, design.role == .worker || !isGivenUp(member.host) else { return nil }
-        let receipt = HostReceipt(
+        let claimFile = HostClaimFile(
             cluster: cluster, machine: design.name, token: "", role: design.role, zone: design.zone, address: address, since: "", tags: [:])
-        var record = MachineRecord(receipt, at: member.host.address, isStopped: false)
+        var record = MachineRecord(claimFile, at: member.host.address, isStopped: false)
         record.isSilent = true
         return record
     }
 }
 
 extension MachineRecord {
-    init(_ receipt: HostReceipt, at login: IPv4Address, isStopped: Bool) {
+    init(_ claimFile: HostClaimFile, at login: IPv4Address, isStopped: Bool) {
         self.init(
-            name: receipt.machine, providerID: "slipway://hosts/\(receipt.cluster.uid)/\(receipt.machine)", zone: receipt.zone,
-            role: receipt.role, instanceType: InstanceType.host.name, address: receipt.address,
-            accessAddress: login == receipt.address ? nil : login, status: isStopped ? .stopped : .running, tags: receipt.tags)
+            name: claimFile.machine, providerID: "slipway://hosts/\(claimFile.cluster.uid)/\(claimFile.machine)", zone: claimFile.zone,
+            role: claimFile.role, instanceType: InstanceType.host.name, address: claimFile.address,
+            accessAddress: login == claimFile.address ? nil : login, status: isStopped ? .stopped : .running, tags: claimFile.tags)
     }
 }

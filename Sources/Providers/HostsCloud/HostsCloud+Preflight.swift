@@ -111,9 +111,9 @@ extension HostsCloud: HostChecking {
         var line = line
         do {
             guard let survey = try surveys[line.host.address]?.get() else { return line }
-            if let receipt = survey.receipt {
-                line.report.findings = findings(of: receipt, on: line.host)
-                if receipt.cluster == inventory.cluster { line.report.machine = receipt.machine }
+            if let claimFile = survey.claimFile {
+                line.report.findings = findings(of: claimFile, on: line.host)
+                if claimFile.cluster == inventory.cluster { line.report.machine = claimFile.machine }
                 return line
             }
             let tools = RequiredTools.check(for: line.role, version: version, sharesAPIAddress: false)
@@ -127,19 +127,19 @@ extension HostsCloud: HostChecking {
         return line
     }
 
-    private func findings(of receipt: HostReceipt, on host: HostSpec) -> [HostReport.Finding] {
-        guard receipt.cluster == inventory.cluster else { return [.owned(receipt)] }
-        guard let member = members[receipt.machine] else {
+    private func findings(of claimFile: HostClaimFile, on host: HostSpec) -> [HostReport.Finding] {
+        guard claimFile.cluster == inventory.cluster else { return [.owned(claimFile)] }
+        guard let member = members[claimFile.machine] else {
             return [
                 HostReport.Finding(
-                    .warning, "owner", "it was \(receipt.machine), which was removed while it did not answer",
+                    .warning, "owner", "it was \(claimFile.machine), which was removed while it did not answer",
                     remedy: "the next update cleans it")
             ]
         }
         guard member.host.address != host.address else { return [] }
         return [
             HostReport.Finding(
-                .error, "clone", "it says that it is \(receipt.machine), which the cluster has at \(member.host.address)",
+                .error, "clone", "it says that it is \(claimFile.machine), which the cluster has at \(member.host.address)",
                 remedy: "list a host once; to give it another login address, change the address on its line")
         ]
     }
@@ -157,7 +157,7 @@ extension HostsCloud: HostChecking {
         for member in members.values where member.address != nil {
             let id = try? surveys[member.host.address]?.get().machineID
             // A reinstalled host is about to be replaced.
-            guard (try? surveys[member.host.address]?.get()).map({ $0.receipt != nil }) ?? true else { continue }
+            guard (try? surveys[member.host.address]?.get()).map({ $0.claimFile != nil }) ?? true else { continue }
             for sign in [id, member.hostKey, member.address.map { "\($0)" }].compactMap(\.self) { owners[sign] = member.host.address }
         }
         for index in lines.indices {
@@ -193,10 +193,10 @@ extension HostsCloud: HostChecking {
         }
         guard !peers.isEmpty else { return }
         for member in members.values {
-            guard let cluster = inventory.cluster, let receipt = receipt(on: member.host, of: member.design.name, in: cluster) else {
+            guard let cluster = inventory.cluster, let claimFile = claimFile(on: member.host, of: member.design.name, in: cluster) else {
                 continue
             }
-            peers.append(ReachProbe.Peer(host: member.host, address: receipt.address, role: receipt.role, isNew: false))
+            peers.append(ReachProbe.Peer(host: member.host, address: claimFile.address, role: claimFile.role, isNew: false))
         }
         let probe = ReachProbe(peers: peers, tunnel: inventory.network.connectsPods ? inventory.settings.tunnel : nil)
         let listening = try await peers.filter { !$0.isNew }.concurrentMap(atOnce: Self.atOnce) { peer in

@@ -2,11 +2,11 @@ import ClusterModel
 import Foundation
 
 /// The file that records which machine and cluster a host belongs to. It is written first on a claim and removed last on release.
-struct HostReceipt: Codable, Sendable, Equatable {
+struct HostClaimFile: Codable, Sendable, Equatable {
     static let path = "/etc/slipway/host.json"
     static let currentFormatVersion = 1
 
-    var formatVersion = HostReceipt.currentFormatVersion
+    var formatVersion = HostClaimFile.currentFormatVersion
     var cluster: ClusterIdentity
     var machine: String
     /// The machine's token. Scripts search the file's text for it.
