@@ -9,7 +9,7 @@ import Testing
 @Suite(
     "The API's Route 53 record, over HTTP",
     .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
-struct RecordLifeTests {
+struct RecordLifecycleTests {
     private static let name = "api.demo.example.com"
 
     private func spec(_ name: String? = name, zone: String? = nil, exposure: AWSAPIExposure = .internetFacing) -> ClusterSpec {
