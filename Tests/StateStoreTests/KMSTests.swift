@@ -141,10 +141,10 @@ import Testing
         let text =
             "User: arn:aws:iam::111122223333:user/me is not authorized to perform: kms:GenerateDataKey on resource: "
             + "\(FakeDataKeys.one) because no identity-based policy allows the kms:GenerateDataKey action"
-        let denied = try KMSKey("alias/slipway", source: KMSDataKeys(Refusal("AccessDeniedException", text)))
+        let denied = try KMSKey("alias/slipway", source: KMSDataKeys(FailingTransport("AccessDeniedException", text)))
         let made = try await expectError(.unreachable) { _ = try await BlockingWork.run { try denied.fresh(cluster: "demo") } }
         #expect(made.hint?.contains("user/me needs the permission kms:GenerateDataKey on \(FakeDataKeys.one)") == true)
-        let short = try KMSKey(FakeDataKeys.one, source: KMSDataKeys(Refusal("AccessDeniedException", "no")))
+        let short = try KMSKey(FakeDataKeys.one, source: KMSDataKeys(FailingTransport("AccessDeniedException", "no")))
         let envelope = Envelope(kmsKey: FakeDataKeys.one, dataKey: "AAAA")
         let opened = try await expectError(.unreachable) {
             _ = try await BlockingWork.run { try short.key(envelope, cluster: "demo") }
@@ -155,7 +155,7 @@ import Testing
             ("NotFoundException", .notFound),
             ("DisabledException", .failed),
         ] {
-            let kms = try KMSKey("alias/slipway", source: KMSDataKeys(Refusal(code, "no")))
+            let kms = try KMSKey("alias/slipway", source: KMSDataKeys(FailingTransport(code, "no")))
             try await expectError(expected) { _ = try await BlockingWork.run { try kms.key(envelope, cluster: "demo") } }
         }
     }
@@ -215,7 +215,7 @@ extension KMSDataKeys {
 }
 
 /// A transport that fails every request with the given error.
-private struct Refusal: AWSTransport {
+private struct FailingTransport: AWSTransport {
     let code: String
     let text: String
 
