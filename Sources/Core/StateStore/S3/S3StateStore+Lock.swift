@@ -68,7 +68,7 @@ extension S3StateStore {
 
     /// Makes one attempt to take the lock.
     private func attempt(_ keys: ClusterKeys, cluster: String, as owner: LockInfo) async throws -> Attempt {
-        var refusals = Refusals(cluster: cluster)
+        var refusals = ConditionFailures(cluster: cluster)
         // After a lost race, the next read shows the winner.
         while true {
             try Task.checkCancellation()
@@ -126,7 +126,7 @@ extension S3StateStore {
         func failure(_ code: SlipwayError.Code, _ cause: String, _ hint: String? = nil) -> SlipwayError {
             SlipwayError(code, at: Address(.state, cluster), doing: "removing the lock", cause: cause, hint: hint)
         }
-        var refusals = Refusals(cluster: cluster)
+        var refusals = ConditionFailures(cluster: cluster)
         while true {
             guard let found = try await objects.get(keys.lock) else { throw failure(.notFound, "there is no lock") }
             let document = try LockDocument(found.bytes, cluster: cluster, key: url(keys.lock))
@@ -150,7 +150,7 @@ extension S3StateStore {
 }
 
 /// Stops retrying a conditional write once it is clear that the failures aren't caused by another process.
-private struct Refusals {
+private struct ConditionFailures {
     let cluster: String
     var counts: [String: Int] = [:]
 
