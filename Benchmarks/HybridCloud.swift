@@ -21,8 +21,8 @@ struct HybridCloud: CloudWithDefaults, LoadBalancerService {
     func checkRights(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String] {
         try await aws.checkRights(toCreate: spec, as: cluster)
     }
-    func remarks(on spec: Cluster) async throws -> [String] { try await aws.remarks(on: spec) }
-    func remarks(onDeleting cluster: ClusterIdentity) async throws -> [String] { try await aws.remarks(onDeleting: cluster) }
+    func warnings(on spec: Cluster) async throws -> [String] { try await aws.warnings(on: spec) }
+    func warnings(onDeleting cluster: ClusterIdentity) async throws -> [String] { try await aws.warnings(onDeleting: cluster) }
     func targets(_ cluster: ClusterIdentity) async throws -> [String: TargetState] { [:] }
     func instanceTypes() async throws -> [InstanceOffer] { try await aws.instanceTypes() }
     func observe(_ cluster: ClusterIdentity) async throws -> CloudObservation { try await aws.observe(cluster) }

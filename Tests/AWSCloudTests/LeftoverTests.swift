@@ -71,11 +71,11 @@ struct LeftoverTests {
             imageId: Sample.image, instanceType: "t3.medium", maxCount: 1, minCount: 1, subnetId: maker.subnet)
         let machines = try await maker.aws.send(run).instances.compactMap(\.instanceId)
         let cloud = try account.cloud()
-        let beside = try await cloud.remarks(onDeleting: Sample.identity)
+        let beside = try await cloud.warnings(onDeleting: Sample.identity)
         try #require(beside.count == 1, "\(beside)")
         #expect(beside[0].hasPrefix("these stay") && beside[0].contains("their-classic") && beside[0].contains("eks-cluster-sg-demo"))
         _ = try await maker.aws.send(EC2.TerminateInstancesRequest(instanceIds: machines))
-        let alone = try await cloud.remarks(onDeleting: Sample.identity).joined()
+        let alone = try await cloud.warnings(onDeleting: Sample.identity).joined()
         #expect(alone.contains("VPC endpoint \(endpoint)"))
     }
 
@@ -85,7 +85,7 @@ struct LeftoverTests {
         let cloud = try account.cloud()
         _ = try await cloud.observe(Sample.identity)
         let looks: Int = try #require(cloud.calls?["IAM.GetInstanceProfile"])
-        _ = try await cloud.remarks(onDeleting: Sample.identity)
+        _ = try await cloud.warnings(onDeleting: Sample.identity)
         #expect(cloud.calls?["IAM.GetInstanceProfile"] == looks)
 
         _ = try await cloud.observe(Sample.identity)
@@ -126,7 +126,7 @@ struct LeftoverTests {
             return nil
         }
         let cloud = try account.cloud(before: "DescribeTags", deletion)
-        let preview = try await cloud.remarks(onDeleting: Sample.identity).joined()
+        let preview = try await cloud.warnings(onDeleting: Sample.identity).joined()
         #expect(preview.hasSuffix("will be deleted with its network: load balancer staying"), "\(preview)")
     }
 
@@ -142,7 +142,7 @@ struct LeftoverTests {
         let endpoint = try await maker.guardDuty()
         let stranger = try await maker.group("database", ["team": "data"])
 
-        let preview = try await cloud.remarks(onDeleting: Sample.identity).joined()
+        let preview = try await cloud.warnings(onDeleting: Sample.identity).joined()
         for part in ["load balancer web", "k8s-elb-web", "k8s-traffic", "VPC endpoint \(endpoint)", "GuardDutyManagedSecurityGroup"] {
             #expect(preview.contains(part), "\(preview)")
         }
@@ -172,7 +172,7 @@ struct LeftoverTests {
         let ours = record.ids?["security group nodes"] ?? ""
         try await maker.classic("our-classic", before: ours)
         try await maker.network("our-network", before: ours)
-        let preview = try await cloud.remarks(onDeleting: Sample.identity)
+        let preview = try await cloud.warnings(onDeleting: Sample.identity)
         try #require(preview.count == 2)
         #expect(preview[0].hasSuffix(": load balancer our-network, load balancer our-classic, security group k8s-elb-our-classic"))
         #expect(preview[1].contains("load balancer their-network, load balancer their-classic") && !preview[1].contains("our-"))

@@ -85,9 +85,9 @@ struct PrivateNetworkTests {
 
     @Test func `The preview lists NAT gateways and the bastion among the charges`() async throws {
         let cloud = try await Account().cloud()
-        let remark = try await cloud.remarks(on: Cluster(name: "demo", spec: Self.spec())).first
+        let warning = try await cloud.warnings(on: Cluster(name: "demo", spec: Self.spec())).first
         #expect(
-            remark == "AWS will charge for 4 instances, one of them the bastion with a public address, 2 load balancers, "
+            warning == "AWS will charge for 4 instances, one of them the bastion with a public address, 2 load balancers, "
                 + "2 NAT gateways with a public address each and 80 GiB of volumes")
     }
 }

@@ -12,16 +12,16 @@ struct QuotaTests {
         let account = try await Account()
         let cloud = try account.cloud()
         let cluster = Cluster(name: "demo", spec: Sample.spec())
-        #expect(await cloud.quotaRemarks(cluster).isEmpty)
+        #expect(await cloud.quotaWarnings(cluster).isEmpty)
         try await account.turn("no-applied-quotas")
         try await cloud.preflight(cluster)
-        let remarks = try await cloud.remarks(on: cluster)
-        #expect(remarks.contains { $0.hasPrefix("the cluster needs 6 vCPUs") && $0.hasSuffix("the default is 5 (quota L-1216C47A)") })
+        let warnings = try await cloud.warnings(on: cluster)
+        #expect(warnings.contains { $0.hasPrefix("the cluster needs 6 vCPUs") && $0.hasSuffix("the default is 5 (quota L-1216C47A)") })
         let theirs = EC2.RunInstancesRequest(imageId: Sample.image, instanceType: "t3.medium", maxCount: 1, minCount: 1)
         _ = try await account.owner().once(theirs)
         var small = Sample.spec()
         small.pools[0].count = 1
-        let beside = await cloud.quotaRemarks(Cluster(name: "demo", spec: small))
+        let beside = await cloud.quotaWarnings(Cluster(name: "demo", spec: small))
         #expect(beside.first?.hasPrefix("the cluster needs 4 vCPUs of on-demand instances beside 2 that are in use") == true)
 
         let families = ["m5", "m5a", "m5d", "m5n", "m6a", "m6g", "m6i", "m7g", "r5", "r5a", "r5d", "r5n", "r6a", "r6g", "r6i"]

@@ -143,8 +143,8 @@ struct RightsTests {
         let url: String? = TokenIssuer(spec, uid: Sample.identity.uid)?.url
         _ = try await account.owner().send(IAM.CreateOpenIDConnectProviderRequest(clientIDList: [TokenIssuer.audience], url: url))
         spec.cloud.aws?.pullFromECR = nil
-        let remarks = try await check(cloud, spec)
-        #expect(remarks == ["IAM does not confirm your permission for s3:PutObject: it may be allowed on certain resources only"])
+        let warnings = try await check(cloud, spec)
+        #expect(warnings == ["IAM does not confirm your permission for s3:PutObject: it may be allowed on certain resources only"])
     }
 
     @Test func `An inconclusive policy simulation warns without failing`() async throws {

@@ -66,13 +66,13 @@ struct SpotLifeTests {
     @Test func `The preview names spot pools, and does not mention spot without them`() async throws {
         let cloud = try await Account().cloud()
         var spec = Sample.spec()
-        #expect(try await !cloud.remarks(on: Cluster(name: "demo", spec: spec)).joined().contains("spot"))
+        #expect(try await !cloud.warnings(on: Cluster(name: "demo", spec: spec)).joined().contains("spot"))
         spec.pools[0].spot = true
-        let remarks = try await cloud.remarks(on: Cluster(name: "demo", spec: spec))
-        #expect(remarks.first?.hasPrefix("AWS will charge for 3 instances (2 of them spot) with a public address each") == true)
-        #expect(remarks.contains { $0.hasPrefix("the machines of 'nodes', which is every worker, are spot instances:") })
+        let warnings = try await cloud.warnings(on: Cluster(name: "demo", spec: spec))
+        #expect(warnings.first?.hasPrefix("AWS will charge for 3 instances (2 of them spot) with a public address each") == true)
+        #expect(warnings.contains { $0.hasPrefix("the machines of 'nodes', which is every worker, are spot instances:") })
         spec.pools.append(PoolSpec(name: "steady", zones: ["us-east-1a"], count: 1, instanceType: "t3.medium"))
-        let two = try await cloud.remarks(on: Cluster(name: "demo", spec: spec))
+        let two = try await cloud.warnings(on: Cluster(name: "demo", spec: spec))
         #expect(two.contains { $0.hasPrefix("the machines of 'nodes' are spot instances:") })
     }
 }

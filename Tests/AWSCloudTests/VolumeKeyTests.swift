@@ -14,10 +14,10 @@ struct VolumeKeyTests {
         let account = try await Account()
         let cloud = try account.cloud()
         let cluster = Cluster(name: "demo", spec: Sample.spec())
-        #expect(try await !cloud.remarks(on: cluster).joined().contains("default key"))
+        #expect(try await !cloud.warnings(on: cluster).joined().contains("default key"))
         let key = "arn:aws:kms:us-east-1:123456789012:key/11111111-2222-3333-4444-555555555555"
         try await account.turn("ebs-key", to: key)
-        #expect(try await cloud.remarks(on: cluster).joined().contains("default key \(key)"))
+        #expect(try await cloud.warnings(on: cluster).joined().contains("default key \(key)"))
 
         _ = try await cloud.ensureNetwork(Sample.network())
         let request = Sample.machine(Sample.worker, .worker)

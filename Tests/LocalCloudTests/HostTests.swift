@@ -67,9 +67,9 @@ import Testing
             var cloud = LocalCloud(root: "\(folder)/root", cacheRoot: "\(folder)/cache")
             cloud.resolvConf = { "nameserver ::1\n" }
             var spec = Fixtures.cluster()
-            #expect(try await !cloud.remarks(on: spec).contains { $0.contains("IPv6") })
+            #expect(try await !cloud.warnings(on: spec).contains { $0.contains("IPv6") })
             spec.spec.network.egress = true
-            #expect(try await cloud.remarks(on: spec).contains { $0.contains("IPv6 only (::1)") })
+            #expect(try await cloud.warnings(on: spec).contains { $0.contains("IPv6 only (::1)") })
             // Add a second problem, so that preflight fails before it creates anything.
             cloud.filtersBridges = { false }
             let host = cloud

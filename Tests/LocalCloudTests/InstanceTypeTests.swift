@@ -34,24 +34,24 @@ import Testing
         var cloud = cloud(cpus: 64, gib: 512)
         cloud.hasUnifiedCgroups = { false }
         cloud.inotifyInstances = { 128 }
-        #expect(try await cloud.remarks(on: spec(workers: 9)) == [])
-        #expect(try await cloud.remarks(on: spec(workers: 10)).first?.contains("fs.inotify.max_user_instances") == true)
+        #expect(try await cloud.warnings(on: spec(workers: 9)) == [])
+        #expect(try await cloud.warnings(on: spec(workers: 10)).first?.contains("fs.inotify.max_user_instances") == true)
         cloud.inotifyInstances = { nil }
-        #expect(try await cloud.remarks(on: spec(workers: 10)) == [])
+        #expect(try await cloud.warnings(on: spec(workers: 10)) == [])
     }
 
     @Test func lowInotifyLimitForPodsWarns() async throws {
         var cloud = cloud(cpus: 64, gib: 512)
         cloud.hasUnifiedCgroups = { true }
         cloud.inotifyInstances = { 128 }
-        #expect(try await cloud.remarks(on: spec(workers: 1)) == [])
+        #expect(try await cloud.warnings(on: spec(workers: 1)) == [])
         #expect(
-            try await cloud.remarks(on: spec(workers: 4)) == [
+            try await cloud.warnings(on: spec(workers: 4)) == [
                 "fs.inotify.max_user_instances is 128, and each pod needs 2 or more on this host: enough for 30 pods in all; "
                     + "for more: sysctl -w fs.inotify.max_user_instances=1024"
             ])
         cloud.inotifyInstances = { 1024 }
-        #expect(try await cloud.remarks(on: spec(workers: 4)) == [])
+        #expect(try await cloud.warnings(on: spec(workers: 4)) == [])
     }
 
     @Test func hostCapacityIsComputedAsByKubelet() {
@@ -115,10 +115,10 @@ import Testing
     }
 
     @Test func overcommittedMemoryWarns() async throws {
-        #expect(try await cloud(gib: 8).remarks(on: spec(controlPlane: 1, workers: 3)) == [])
-        let many = try await cloud(gib: 8).remarks(on: spec(controlPlane: 3, workers: 2))
+        #expect(try await cloud(gib: 8).warnings(on: spec(controlPlane: 1, workers: 3)) == [])
+        let many = try await cloud(gib: 8).warnings(on: spec(controlPlane: 3, workers: 2))
         #expect(many.count == 1 && many[0].hasPrefix("the machines may use 10 GiB of memory in all, this host has 8 GiB:"), "\(many)")
-        let large = try await cloud(gib: 6).remarks(on: spec(type: "local.large"))
+        let large = try await cloud(gib: 6).warnings(on: spec(type: "local.large"))
         #expect(large.count == 2 && large[0].hasPrefix("creating a cluster would be refused: this host has"), "\(large)")
     }
 

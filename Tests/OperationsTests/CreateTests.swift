@@ -55,7 +55,7 @@ import Testing
             var context = harness.context
             let cloud = FakeCloud { answers in
                 answers.observe = { _ in CloudObservation() }
-                answers.remarks = { ["\($0.name) is large"] }
+                answers.warnings = { ["\($0.name) is large"] }
             }
             context.infrastructure = { [world = harness.world] _ in
                 Infrastructure(cloud: cloud, hosts: world, assets: { _, _ in world.assets }, connect: { world.connect($0) })

@@ -37,7 +37,7 @@ import Testing
             FakeCloud { answers in
                 answers.observe = { try await world.observe($0) }
                 answers.instanceTypes = { try await world.instanceTypes() }
-                answers.remarks = { _ in [] }
+                answers.warnings = { _ in [] }
                 answers.checkRights = { _ in throw SlipwayError(.refused, doing: "checking permissions", cause: "access denied") }
             }
         }
@@ -64,7 +64,7 @@ import Testing
             let world = harness.world
             let cloud = FakeCloud { answers in
                 answers.observe = { try await world.observe($0) }
-                answers.remarksOnDeleting = ["a load balancer will be deleted"]
+                answers.deleteWarnings = ["a load balancer will be deleted"]
             }
             let result = try await DeleteCluster(context(harness, on: cloud))("demo", lostAt: CloudLocation(.local), yes: false) { _ in }
             #expect(result.plan.warnings == ["a load balancer will be deleted"])

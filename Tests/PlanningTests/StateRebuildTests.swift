@@ -42,7 +42,7 @@ import Testing
         expected.highWater["nodes"] = 12
         let rebuilt = try rebuild(cloud(entries, highWater: ["nodes": 12, "control-plane": 2]))
         #expect(rebuilt.state == expected)
-        #expect(rebuilt.lost == [] && rebuilt.remarks == [])
+        #expect(rebuilt.lost == [] && rebuilt.warnings == [])
     }
 
     @Test func interruptedCreateSkipsTheIssuerCheck() throws {
@@ -93,7 +93,7 @@ import Testing
         expected.hostKeyFingerprint = nil
         #expect(rebuilt.state.machines[gone.name] == expected)
         #expect(rebuilt.state.machines.count == 5 && rebuilt.state.highWater["nodes"] == 7)
-        #expect(rebuilt.remarks.count == 1 && rebuilt.remarks[0].contains("demo-nodes-a-9"))
+        #expect(rebuilt.warnings.count == 1 && rebuilt.warnings[0].contains("demo-nodes-a-9"))
     }
 
     /// The next plan removes the lost member before another one joins.
@@ -116,7 +116,7 @@ import Testing
         let podCIDRs = rebuilt.state.machines.values.map(\.podCIDR)
         #expect(Set(podCIDRs).count == podCIDRs.count)
         rebuilt.add([EtcdFacts.Member(id: 9, name: "stranger"), EtcdFacts.Member(id: 10, name: "")])
-        #expect(rebuilt.lost.count == 1 && rebuilt.remarks.count == 1)
+        #expect(rebuilt.lost.count == 1 && rebuilt.warnings.count == 1)
 
         world.state = rebuilt.state
         let ids = try world.plan().steps.map(\.id)

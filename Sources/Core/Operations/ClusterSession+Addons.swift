@@ -37,12 +37,12 @@ extension ClusterSession {
             }
             let isUpgrade = note?.wasInstalled ?? false
             let now = objects.filter { ChartHook($0)?.isFor(upgrade: isUpgrade) != false }
-            plan.warnings += try await remarks(on: now, of: name, ownership: ownership, access: access)
+            plan.warnings += try await warnings(on: now, of: name, ownership: ownership, access: access)
         }
         return plan
     }
 
-    private func remarks(
+    private func warnings(
         on objects: [JSONValue], of addon: String, ownership: AddonOwnership, access: any ClusterAccess
     ) async throws -> [String] {
         do {

@@ -5,7 +5,7 @@ import StateStore
 
 extension ClusterSession {
     /// Returns a warning about how much this host has to upload because new machines can't download it, or nil if there is no upload.
-    func remark(onUploadsOf plan: Plan, for spec: ClusterSpec) async -> String? {
+    func uploadWarning(onUploadsOf plan: Plan, for spec: ClusterSpec) async -> String? {
         guard cloud.provider.traits.alwaysHasEgress, spec.assets.isFolder else { return nil }
         var bytes = 0
         do {

@@ -142,8 +142,8 @@ struct ClusterSession: Sendable {
         try StepsBack.check(plan, seen: seen)
         // For existing machines these warnings would come too late.
         if plan.steps.contains(where: { [.createMachine, .resizeMachine].contains($0.action.name) }) {
-            plan.warnings += try await cloud.remarks(on: sized)
-            if let uploads = await remark(onUploadsOf: plan, for: desired.spec) { plan.warnings.append(uploads) }
+            plan.warnings += try await cloud.warnings(on: sized)
+            if let uploads = await uploadWarning(onUploadsOf: plan, for: desired.spec) { plan.warnings.append(uploads) }
         }
         for step in plan.steps where step.action.name == .applyAddon {
             guard let blocker = await cloud.blocker(to: step.address.name) else { continue }

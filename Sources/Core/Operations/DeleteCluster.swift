@@ -57,7 +57,7 @@ public struct DeleteCluster: Sendable {
                     identity, state: state, observation: seen, volumes: try await cloud.volumeService?.volumes(identity) ?? [],
                     deletingVolumes: deletingVolumes,
                     on: cloud.provider)
-                plan.warnings += try await cloud.remarks(onDeleting: identity)
+                plan.warnings += try await cloud.warnings(onDeleting: identity)
                 if deletingBackups {
                     let ids = try await BackupShelf(name, in: context.store).records(uid: identity.uid).map(\.id)
                     if !ids.isEmpty { plan.warnings.append("these backups are deleted, too: \(ids.joined(separator: ", "))") }

@@ -35,9 +35,9 @@ struct GuardedCloud: Cloud {
     func checkRights(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String] {
         try await interruptibleRead { try await base.checkRights(toCreate: spec, as: cluster) }
     }
-    func remarks(on spec: Cluster) async throws -> [String] { try await interruptibleRead { try await base.remarks(on: spec) } }
-    func remarks(onDeleting cluster: ClusterIdentity) async throws -> [String] {
-        try await interruptibleRead { try await base.remarks(onDeleting: cluster) }
+    func warnings(on spec: Cluster) async throws -> [String] { try await interruptibleRead { try await base.warnings(on: spec) } }
+    func warnings(onDeleting cluster: ClusterIdentity) async throws -> [String] {
+        try await interruptibleRead { try await base.warnings(onDeleting: cluster) }
     }
     func instanceTypes() async throws -> [InstanceOffer] { try await interruptibleRead { try await base.instanceTypes() } }
     func architecture(of instanceType: String) async throws -> Architecture {

@@ -66,25 +66,25 @@ extension Planner {
                 reason: Reason("state and secrets", old: "stored"))
         }
         return Plan(
-            intent: .delete, cluster: cluster, steps: builder.steps, warnings: remarks(on: volumes, deletingVolumes: deletingVolumes),
+            intent: .delete, cluster: cluster, steps: builder.steps, warnings: volumeWarnings(on: volumes, deletingVolumes: deletingVolumes),
             givesHostsBack: provider.traits.borrowsHosts)
     }
 
     /// Returns warnings about the volumes that are kept.
-    private static func remarks(on volumes: [VolumeRecord], deletingVolumes: Bool) -> [String] {
+    private static func volumeWarnings(on volumes: [VolumeRecord], deletingVolumes: Bool) -> [String] {
         func list(_ some: [VolumeRecord]) -> String { some.map { "\($0.id) (\($0.words))" }.joined(separator: ", ") }
         let kept = deletingVolumes ? [] : volumes.filter(\.isOwned)
         let others = volumes.filter { !$0.isOwned }
-        var remarks: [String] = []
+        var volumeWarnings: [String] = []
         if !kept.isEmpty {
             let place = kept.first?.folder.map { "in \($0)" } ?? "and are still billed"
-            remarks.append("volumes are kept with their data, \(place), unless you pass --delete-volumes: \(list(kept))")
+            volumeWarnings.append("volumes are kept with their data, \(place), unless you pass --delete-volumes: \(list(kept))")
         }
         if !others.isEmpty {
-            remarks.append(
+            volumeWarnings.append(
                 "keeping volumes that have the cluster's name but not its uid, and may belong to another cluster: \(list(others))")
         }
-        return remarks
+        return volumeWarnings
     }
 }
 

@@ -20,12 +20,12 @@ extension RemoteCommand {
     }
 
     /// - Parameter skipReasons: The reasons why other keys weren't offered.
-    func personalRefusal(offered: [String], remarks: [String]) -> SlipwayError {
+    func personalRefusal(offered: [String], skipReasons: [String]) -> SlipwayError {
         let keys = offered.joined(separator: ", ")
         let what = offered.isEmpty ? "there is no key to log in with as \(host.user)" : "it rejects the login as \(host.user) with \(keys)"
         let fields = isForJumpHost ? "; for a jump host, set `identity` and `user` on its line under `via`" : ""
         return slipway(
-            .failed, role + ([what] + remarks).joined(separator: "; "),
+            .failed, role + ([what] + skipReasons).joined(separator: "; "),
             hint: "add an ed25519 or ECDSA key that is authorized for \(host.user) to the agent (`ssh-add`), "
                 + "or set `login.identity` or `login.user` in the spec\(fields)")
     }

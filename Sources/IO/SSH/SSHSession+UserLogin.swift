@@ -10,7 +10,7 @@ extension SSHSession {
         }
 
         var keys: [(name: String, source: Source)] = []
-        var remarks: [String] = []
+        var skipReasons: [String] = []
     }
 
     /// Logs in with the user's own keys.
@@ -23,7 +23,7 @@ extension SSHSession {
         defer { agent?.close() }
 
         let choice = chooseKeys(personal, agent)
-        var remarks = choice.remarks
+        var skipReasons = choice.skipReasons
         var offered: [String] = []
         for key in choice.keys {
             let status = try offerKey(key.source, waiter, until: deadline)
@@ -32,13 +32,13 @@ extension SSHSession {
             let isUnreadable = status == LIBSSH2_ERROR_FILE || status == LIBSSH2_ERROR_AGENT_PROTOCOL
             if !isRefused, !isUnreadable, offered.isEmpty { throw ConnectionFailure(reason: "login failed: \(failureText(status))") }
             offered.append(key.name)
-            if isUnreadable { remarks.append("\(key.name) cannot sign: \(failureText(status))") }
+            if isUnreadable { skipReasons.append("\(key.name) cannot sign: \(failureText(status))") }
             guard isRefused || isUnreadable, !isHungUp else {
-                remarks.append("the host then closed the connection, as sshd does after too many keys (MaxAuthTries)")
+                skipReasons.append("the host then closed the connection, as sshd does after too many keys (MaxAuthTries)")
                 break
             }
         }
-        throw command.personalRefusal(offered: offered, remarks: remarks)
+        throw command.personalRefusal(offered: offered, skipReasons: skipReasons)
     }
 
     private func offerKey(_ source: KeyChoice.Source, _ waiter: Waiter, until deadline: Deadline) throws -> Int32 {
@@ -62,25 +62,25 @@ extension SSHSession {
                 identity = try SSHIdentity(host.identity)
             } catch {
                 let why = (error as? SlipwayError)?.cause ?? "\(error)"
-                choice.remarks.append("\(ownName): \(why)")
+                choice.skipReasons.append("\(ownName): \(why)")
             }
         }
 
         if let agent {
             let wanted = agent.keys.filter { personal.namedIdentity == nil || $0.blob == own }
-            if wanted.isEmpty { choice.remarks.append(agent.keys.isEmpty ? "the agent holds no key" : "the agent does not hold it") }
+            if wanted.isEmpty { choice.skipReasons.append(agent.keys.isEmpty ? "the agent holds no key" : "the agent does not hold it") }
             for key in wanted {
                 let name = "\(personal.namedIdentity ?? key.blob.fingerprint) from the agent"
                 if key.blob.isRSA, !LibSSH2.signsWithRSA {
-                    choice.remarks.append("\(name) is an RSA key, which libssh2 \(LibSSH2.version) cannot log in with")
+                    choice.skipReasons.append("\(name) is an RSA key, which libssh2 \(LibSSH2.version) cannot log in with")
                 } else {
                     choice.keys.append((name: name, source: .agent(agent, key)))
                 }
             }
             // The key file is unusable on its own, but the agent holds the key.
-            if personal.namedIdentity != nil, !choice.keys.isEmpty { choice.remarks = [] }
+            if personal.namedIdentity != nil, !choice.keys.isEmpty { choice.skipReasons = [] }
         } else if personal.namedIdentity == nil || identity == nil {
-            choice.remarks.append(personal.agent.map { "no agent responds at \($0)" } ?? "there is no agent (SSH_AUTH_SOCK)")
+            choice.skipReasons.append(personal.agent.map { "no agent responds at \($0)" } ?? "there is no agent (SSH_AUTH_SOCK)")
         }
         if let identity { choice.keys.append((name: ownName, source: .memory(identity))) }
         return choice

@@ -5,7 +5,7 @@ import Synchronization
 
 extension AWSCloud {
     /// Lists the leftover resources that will be deleted with the network, and those that will be kept.
-    public func remarks(onDeleting cluster: ClusterIdentity) async throws -> [String] {
+    public func warnings(onDeleting cluster: ClusterIdentity) async throws -> [String] {
         try await at(Address(.network, cluster.name), doing: "looking for what was created for the cluster") {
             // Reuse the inventory that the accompanying plan was just built from.
             let observed: AWSInventory? = known.withLock { $0.observed.removeValue(forKey: cluster.uid) }

@@ -100,7 +100,7 @@ extension AWSCloud {
         return Set(problems).sorted()
     }
 
-    public func remarks(on spec: Cluster) async throws -> [String] {
+    public func warnings(on spec: Cluster) async throws -> [String] {
         let spot = spec.spec.pools.filter(\.spot).map(\.count).reduce(0, +)
         let nodes = spec.spec.controlPlane.count + spec.spec.pools.map(\.count).reduce(0, +)
         let bastions = spec.spec.hasBastion ? 1 : 0
@@ -113,14 +113,14 @@ extension AWSCloud {
             desired.isPrivate ? (bastions == 0 ? "" : ", one of them the bastion with a public address") : " with a public address each"
         let gateways =
             desired.natZones.isEmpty ? "no NAT gateway" : "\(count(desired.natZones.count, "NAT gateway")) with a public address each"
-        var remarks = [
+        var warnings = [
             "AWS will charge for \(count(machines, "instance"))\(which)\(addresses), \(count(desired.loadBalancers.count, "load balancer"))"
                 + ", \(gateways) and \(gibibytes) GiB of volumes"
         ]
-        remarks += Self.bill(spec.spec, desired, gibibytes: gibibytes) + spotRemarks(spec.spec)
-        remarks += await volumeKeyRemarks(spec.spec)
-        remarks += await quotaRemarks(spec)
-        return remarks
+        warnings += Self.bill(spec.spec, desired, gibibytes: gibibytes) + spotWarnings(spec.spec)
+        warnings += await volumeKeyWarnings(spec.spec)
+        warnings += await quotaWarnings(spec)
+        return warnings
     }
 
     /// Returns an estimate of the monthly cost.
@@ -137,16 +137,16 @@ extension AWSCloud {
         hour += Double((desired.isPrivate ? (spec.hasBastion ? 1 : 0) + desired.natZones.count : all) + zones) * AWSPrices.publicAddress
         let month = hour * AWSPrices.hoursOfMonth + Double(gibibytes) * AWSPrices.gibibyte
         let without = ["traffic"] + (spec.pools.contains { $0.spot && $0.count > 0 } ? ["spot instances"] : []) + unknown.sorted()
-        var remarks = [
+        var warnings = [
             "that is about \(Int((month / 5).rounded()) * 5) USD a month at the list prices of \(AWSPrices.region) (\(AWSPrices.date)), without "
                 + without.joined(separator: ", ")
         ]
         let bursting = Set(machines.keys.map(\.type).filter { type in ["t3.", "t3a.", "t4g."].contains { type.hasPrefix($0) } }).sorted()
         if !bursting.isEmpty {
-            remarks.append(
+            warnings.append(
                 "\(bursting.joined(separator: ", ")): AWS charges more when its processors are busy for long (\"unlimited\" credits)")
         }
-        return remarks
+        return warnings
     }
 
     public func instanceTypes() async throws -> [InstanceOffer] {

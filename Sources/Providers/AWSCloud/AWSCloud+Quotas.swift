@@ -110,7 +110,7 @@ extension AWSCloud {
     }
 
     /// Warns if the cluster needs more vCPUs than the default quota and AWS doesn't report the account's actual quota.
-    func quotaRemarks(_ cluster: Cluster) async -> [String] {
+    func quotaWarnings(_ cluster: Cluster) async -> [String] {
         let wanted = Set(Self.machines(of: cluster.spec).keys.map(\.quota))
         var defaults: [(quota: Quota, most: Int)] = []
         for quota in [Quota.processors, .spotProcessors] where wanted.contains(quota) {
@@ -118,17 +118,17 @@ extension AWSCloud {
             defaults.append((quota: quota, most: most))
         }
         guard !defaults.isEmpty, let vCPUs = try? await processorCounts(cluster) else { return [] }
-        var remarks: [String] = []
+        var warnings: [String] = []
         for (quota, most) in defaults {
             let count: Int = vCPUs.needed[quota] ?? 0
             let there: Int = vCPUs.used[quota] ?? 0
             guard count > 0, there + count > most else { continue }
             let beside = there == 0 ? "" : " beside \(there) that are in use"
-            remarks.append(
+            warnings.append(
                 "the cluster needs \(count) \(quota.title)\(beside); AWS does not say how many the account may have, "
                     + "and the default is \(most) (quota \(quota.code))")
         }
-        return remarks
+        return warnings
     }
 
     /// Returns the vCPUs that the cluster needs and those that other instances use, or nil if all its machines are already running.

@@ -22,16 +22,16 @@ extension AWSCloud {
         }
         func list(_ some: [RightsSimulation.Denial]) -> String { Set(some.map(\.action)).sorted().joined(separator: ", ") }
         let certain = denials.filter { $0.doubt == nil }
-        var remarks: [String] = []
+        var warnings: [String] = []
         for doubt in Set(denials.compactMap(\.doubt)).sorted() {
-            remarks.append("IAM does not confirm your permission for \(list(denials.filter { $0.doubt == doubt })): \(doubt)")
+            warnings.append("IAM does not confirm your permission for \(list(denials.filter { $0.doubt == doubt })): \(doubt)")
         }
-        guard !certain.isEmpty else { return remarks }
+        guard !certain.isEmpty else { return warnings }
         let ofIAM = certain.contains { $0.action.hasPrefix("iam:") }
         let scope = ofIAM ? " (roles and instance profiles will be named slipway-\(cluster.uid)-*)" : ""
         throw SlipwayError(
             .refused, at: Address(.cluster, spec.name), doing: "checking your permissions on AWS",
-            cause: (["no policy of \(principal) allows \(list(certain))"] + remarks).joined(separator: "; "),
+            cause: (["no policy of \(principal) allows \(list(certain))"] + warnings).joined(separator: "; "),
             hint: "get these actions allowed\(scope), and run the same command again; docs/aws-reference.md has a complete policy")
     }
 

@@ -55,7 +55,7 @@ extension AWSCloud {
     }
 
     /// Returns a warning about pools whose machines AWS can reclaim.
-    func spotRemarks(_ spec: ClusterSpec) -> [String] {
+    func spotWarnings(_ spec: ClusterSpec) -> [String] {
         let pools = spec.pools.filter { $0.spot && $0.count > 0 }
         guard !pools.isEmpty else { return [] }
         let names = pools.map { "'\($0.name)'" }.joined(separator: ", ")

@@ -33,7 +33,7 @@ extension AWSCloud {
             hint: "volumeKey must name a key that is enabled: aws kms describe-key --key-id \(arn)")
     }
 
-    func volumeKeyRemarks(_ spec: ClusterSpec) async -> [String] {
+    func volumeKeyWarnings(_ spec: ClusterSpec) async -> [String] {
         if let own = spec.cloud.aws?.volumeKey {
             return ["volumes are encrypted with \(own): its key policy must let you and the control plane's role use it"]
         }

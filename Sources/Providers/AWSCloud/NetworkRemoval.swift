@@ -17,7 +17,7 @@ struct NetworkRemoval: Sendable {
         if let dns = found.dns { try await cloud.remove(dns, of: cluster) }
         try await loadBalancers()
         let left = try await Leftovers.read(cluster, found, aws)
-        for remark in left.doubts { cloud.say(remark) }
+        for warning in left.doubts { cloud.say(warning) }
         try await mark(left.groups)
         try await remove(loadBalancers: left.loadBalancers)
         let endpointsGo = try await remove(endpoints: left.endpoints)

@@ -55,7 +55,7 @@ public actor HostsCloud: CloudWithDefaults {
 
     /// Returns a constant, because host keys prove that the hosts are the same wherever Slipway runs.
     public func account() -> String? { "the hosts of its spec" }
-    public func remarks(on spec: Cluster) -> [String] { [] }
+    public func warnings(on spec: Cluster) -> [String] { [] }
     public func instanceTypes() -> [InstanceOffer] { [InstanceOffer(.host)] }
     public func consoleTail(_ cluster: ClusterIdentity, name: String, lines: Int) -> [String] { [] }
 

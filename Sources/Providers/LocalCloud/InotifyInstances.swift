@@ -25,7 +25,7 @@ enum InotifyInstances {
 
     /// Returns a warning if the limit leaves room for only a few pods. Applies only to cgroup v2 hosts, where every container needs its own
     /// instance, including each pod's sandbox.
-    static func remark(machines: Int, limit: Int) -> String? {
+    static func warning(machines: Int, limit: Int) -> String? {
         let pods = max(0, limit - others - machines * perMachine) / perPod
         guard machines > 0, pods < machines * podsEach else { return nil }
         return

@@ -9,30 +9,30 @@ extension LocalCloud {
     }
 
     /// Returns warnings for the spec. Overcommitting memory is only a warning, because machines rarely use all of theirs.
-    public func remarks(on spec: Cluster) async throws -> [String] {
+    public func warnings(on spec: Cluster) async throws -> [String] {
         let host = try self.host()
-        var remarks: [String] = []
+        var warnings: [String] = []
         do {
             try checkFits([spec.spec.controlPlane.instanceType] + spec.spec.pools.map(\.instanceType))
             try checkInotifyInstances(spec)
             if hasUnifiedCgroups(), let limit = inotifyInstances() {
-                remarks += [InotifyInstances.remark(machines: try machinesBeside(spec), limit: limit)].compactMap { $0 }
+                warnings += [InotifyInstances.warning(machines: try machinesBeside(spec), limit: limit)].compactMap { $0 }
             }
         } catch let error as SlipwayError {
-            remarks.append("creating a cluster would be refused: \(error.cause)")
+            warnings.append("creating a cluster would be refused: \(error.cause)")
         }
         if spec.spec.network.egress == true, let obstacle = Uplink.dnsBlocker(resolvConf: resolvConf()) {
-            remarks.append("names outside the cluster will not resolve: \(obstacle.cause); \(obstacle.hint)")
+            warnings.append("names outside the cluster will not resolve: \(obstacle.cause); \(obstacle.hint)")
         }
         let machines =
             [(spec.spec.controlPlane.count, spec.spec.controlPlane.instanceType)] + spec.spec.pools.map { ($0.count, $0.instanceType) }
         let memory = try machines.map { $0.0 * (try Self.type(named: $0.1).resources.memory) }.reduce(0, +)
         if memory > host.memory {
-            remarks.append(
+            warnings.append(
                 "the machines may use \(ComputeResources.memoryWords(memory)) of memory in all, this host has "
                     + "\(ComputeResources.memoryWords(host.memory)): when they need it together, some of their processes are killed")
         }
-        return remarks
+        return warnings
     }
 
     /// - Throws: `.refused` if a type doesn't exist or is larger than this host. The hint lists the types that fit.

@@ -19,7 +19,7 @@ extension SimulatedWorld: CloudWithDefaults, LoadBalancerService {
         throw SlipwayError(.refused, at: Address(.cluster, spec.name), doing: "checking its hosts", cause: "\(host.address) is not fit")
     }
 
-    public func remarks(on spec: Cluster) async throws -> [String] { [] }
+    public func warnings(on spec: Cluster) async throws -> [String] { [] }
 
     /// Offers every instance type of the provider.
     public func instanceTypes() async throws -> [InstanceOffer] { provider.traits.instanceTypes.map { InstanceOffer($0) } }

@@ -31,9 +31,9 @@ public protocol Cloud: Sendable {
     func checkRights(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String]
 
     /// Returns warnings to show before the spec's machines are created. Changes nothing.
-    func remarks(on spec: Cluster) async throws -> [String]
+    func warnings(on spec: Cluster) async throws -> [String]
     /// Returns warnings about other resources that are deleted with the cluster's network, or left behind. Changes nothing.
-    func remarks(onDeleting cluster: ClusterIdentity) async throws -> [String]
+    func warnings(onDeleting cluster: ClusterIdentity) async throws -> [String]
 
     /// Returns why machines can't reach addresses outside their cluster, or nil if they can.
     func egressBlocker() async -> String?
@@ -95,7 +95,7 @@ extension CloudWithDefaults {
     public var sharesAPIAddress: Bool { provider.traits.sharesAPIAddress }
     public var hostKeysAreSeeds: Bool { provider.traits.hostKeysAreSeeds }
     public var calls: [String: Int]? { nil }
-    public func remarks(onDeleting cluster: ClusterIdentity) async throws -> [String] { [] }
+    public func warnings(onDeleting cluster: ClusterIdentity) async throws -> [String] { [] }
     public func preflight(_ machines: [DesiredMachine], of spec: Cluster) async throws {}
     public func checkRights(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String] { [] }
     public func account() async throws -> String? { nil }

@@ -98,9 +98,9 @@ struct Conversion {
         let wanted = max(minor, Self.oldestMinor)
         let version = (SupportedVersions.known.first { $0.minor >= wanted } ?? SupportedVersions.newestKnown).version
         cluster.spec.kubernetesVersion = version
-        var remark = ""
-        if version.minor > minor { remark = ": check your manifests for APIs that were removed since 1.\(minor)" }
-        if version.minor < minor { remark = ": this is a downgrade; to keep 1.\(minor), set it again with spec.allowUntestedVersion: true" }
-        ledger.record(field, .changed("\(version), the nearest release that Slipway installs on AWS\(remark)"))
+        var caveat = ""
+        if version.minor > minor { caveat = ": check your manifests for APIs that were removed since 1.\(minor)" }
+        if version.minor < minor { caveat = ": this is a downgrade; to keep 1.\(minor), set it again with spec.allowUntestedVersion: true" }
+        ledger.record(field, .changed("\(version), the nearest release that Slipway installs on AWS\(caveat)"))
     }
 }

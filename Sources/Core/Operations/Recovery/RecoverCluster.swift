@@ -129,8 +129,8 @@ public struct RecoverCluster: Sendable {
             cluster, lineage: old?.lineage ?? bundle?.lineage ?? UUID().uuidString.lowercased(),
             serial: max(bundle?.serial ?? 0, old?.serial ?? 0, survey.seen.appliedSerial ?? 0) + Self.serialsLeftOut, desired: desired,
             cloud: survey.seen)
-        let remark = try await addLost(to: &rebuilt, infrastructure: infrastructure, secrets: &secrets, survey)
-        if remark != nil, let strict = place.strict {
+        let warning = try await addLost(to: &rebuilt, infrastructure: infrastructure, secrets: &secrets, survey)
+        if warning != nil, let strict = place.strict {
             // A machine on an unreachable host is known only by its node. Without the API, every listed host must therefore respond.
             _ = try await context.infrastructure(strict).cloud.observe(cluster)
         }
@@ -154,7 +154,7 @@ public struct RecoverCluster: Sendable {
         if isSpecLost { text += "; a newer spec was applied and is lost, so check the next plan before you apply it" }
         if !rebuilt.lost.isEmpty { text += "; gone from the cloud, and to be replaced by update: \(rebuilt.lost.joined(separator: ", "))" }
         let rotation = secrets.rotation == nil ? nil : "a key rotation was under way: slipway rotate cluster \(name) --yes finishes it"
-        await say([text] + rebuilt.remarks + [remark, rotation].compactMap(\.self), log: session)
+        await say([text] + rebuilt.warnings + [warning, rotation].compactMap(\.self), log: session)
     }
 
     /// Adds the machines that survive only as nodes or etcd members.

@@ -7,7 +7,7 @@ public struct StateRebuild: Sendable {
     /// Machines that no longer exist but still have a node or an etcd member. The next update replaces them.
     public private(set) var lost: [String] = []
     /// Warnings about anything that couldn't be recovered.
-    public private(set) var remarks: [String] = []
+    public private(set) var warnings: [String] = []
 
     /// Creates a state from the cloud's tags alone.
     /// - Parameter serial: A serial higher than that of any earlier state.
@@ -81,7 +81,7 @@ public struct StateRebuild: Sendable {
             guard let ordinal = Self.ordinal(node.name), let zone = node.labels[DesiredNodes.zoneLabel],
                 let podCIDR = node.podCIDR.flatMap({ IPv4CIDR($0) }), let providerID = node.providerID, !taken.contains(providerID)
             else {
-                remarks.append("node \(node.name) has no machine, and lacks the details needed to replace it; remove it by hand")
+                warnings.append("node \(node.name) has no machine, and lacks the details needed to replace it; remove it by hand")
                 continue
             }
             var entry = MachineEntry(
@@ -113,7 +113,7 @@ public struct StateRebuild: Sendable {
         let newest = versions.filter { state.machines[$0.key] != nil }.values.max()
         if let newest, let asked = state.desired.spec.kubernetesVersion, asked < newest {
             state.desired.spec.kubernetesVersion = newest
-            remarks.append("machines have Kubernetes \(newest) already: the spec now names it instead of \(asked)")
+            warnings.append("machines have Kubernetes \(newest) already: the spec now names it instead of \(asked)")
         }
         for (name, version) in versions where version != state.desired.spec.kubernetesVersion { state.machines[name]?.version = version }
         // Assume that a worker with an unknown release isn't newer than the control plane.
@@ -143,7 +143,7 @@ public struct StateRebuild: Sendable {
             let pool = MachineRole.controlPlanePool
             let prefix = "\(state.name)-\(pool)-"
             guard member.name.hasPrefix(prefix), let ordinal = Self.ordinal(member.name), let podCIDR = freeRange else {
-                remarks.append("etcd has a member \(member.name) that is not a machine of the cluster")
+                warnings.append("etcd has a member \(member.name) that is not a machine of the cluster")
                 continue
             }
             let zones = state.desired.spec.controlPlane.zones

@@ -44,10 +44,10 @@ extension SpecField {
     }
 
     /// Creates an optional field.
-    /// - Parameter remark: a comment to write in place of a missing value. If nil, the field is omitted.
+    /// - Parameter placeholderComment: a comment to write in place of a missing value. If nil, the field is omitted.
     /// - Parameter isKept: whether the resolved value is kept when a later spec omits the field.
     init<Value: Sendable>(
-        _ key: String, _ path: any WritableKeyPath<Root, Value?> & Sendable, _ form: SpecForm<Value>, without remark: String? = nil,
+        _ key: String, _ path: any WritableKeyPath<Root, Value?> & Sendable, _ form: SpecForm<Value>, without placeholderComment: String? = nil,
         isKept: Bool = false, _ description: String
     ) {
         outline = FieldOutline(key: key, schema: form.schema(description))
@@ -58,7 +58,7 @@ extension SpecField {
         }
         write = { root, _ in
             if let value = root[keyPath: path] { return SpecValue.Entry(key: key, value: form.write(value)) }
-            return remark.map { SpecValue.Entry(key: key, remark: $0, isKept: isKept) }
+            return placeholderComment.map { SpecValue.Entry(key: key, placeholderComment: $0, isKept: isKept) }
         }
     }
 
@@ -112,10 +112,10 @@ extension SpecField {
     }
 
     /// Creates an optional list of mappings that are identified by name.
-    /// - Parameter remark: a comment to write in place of a missing list. If nil, the field is omitted.
+    /// - Parameter placeholderComment: a comment to write in place of a missing list. If nil, the field is omitted.
     init<Item>(
         _ key: String, listOf path: any WritableKeyPath<Root, [Item]?> & Sendable, blank: Item, _ fields: [SpecField<Item>],
-        name: any KeyPath<Item, String> & Sendable, words: @escaping @Sendable (Item) -> String, example: String, without remark: String?
+        name: any KeyPath<Item, String> & Sendable, words: @escaping @Sendable (Item) -> String, example: String, without placeholderComment: String?
     ) {
         let list = SpecField<ListBox<Item>>(key, listOf: \.items, blank: blank, fields, name: name, words: words, example: example)
         outline = list.outline
@@ -125,7 +125,7 @@ extension SpecField {
             if reader.values.contains(entry.path) { root[keyPath: path] = box.items }
         }
         write = { root, cloud in
-            guard let items = root[keyPath: path] else { return remark.map { SpecValue.Entry(key: key, remark: $0, isKept: true) } }
+            guard let items = root[keyPath: path] else { return placeholderComment.map { SpecValue.Entry(key: key, placeholderComment: $0, isKept: true) } }
             return list.write(ListBox(items: items), cloud)
         }
     }

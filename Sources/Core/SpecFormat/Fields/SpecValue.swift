@@ -23,7 +23,7 @@ indirect enum SpecValue {
         /// The value, or nil if the user left it to Slipway.
         var value: SpecValue?
         /// The comment to write in place of a missing value.
-        var remark = ""
+        var placeholderComment = ""
         /// Whether the resolved value is kept when a later spec omits the field.
         var isKept = false
         /// Whether the value follows from other fields. It is compared but not written, so that users don't have to keep it in sync.

@@ -22,7 +22,7 @@ public enum SpecEncoder {
         private mutating func write(_ entry: SpecValue.Entry, depth: Int) {
             let key = entry.key
             switch entry.value {
-            case nil: line(depth, "# \(key): \(entry.remark)")
+            case nil: line(depth, "# \(key): \(entry.placeholderComment)")
             case .text(let text):
                 if let block = YAMLText.block(text) {
                     line(depth, "\(key): \(block.header)")
@@ -41,7 +41,7 @@ public enum SpecEncoder {
                 }
             case .fields(let fields):
                 guard fields.contains(where: { $0.value != nil }) else {
-                    return line(depth, "\(key): {}" + fields.map { "  # \($0.key): \($0.remark)" }.joined())
+                    return line(depth, "\(key): {}" + fields.map { "  # \($0.key): \($0.placeholderComment)" }.joined())
                 }
                 line(depth, "\(key):")
                 write(fields, depth: depth + 1)

@@ -4,10 +4,10 @@ public import ClusterModel
 public final class FakeCloud: CloudWithDefaults, LoadBalancerService, VolumeService, IssuerService {
     public struct Stubs: Sendable {
         public var preflight: (@Sendable (Cluster) async throws -> Void)?
-        public var remarks: (@Sendable (Cluster) async throws -> [String])?
+        public var warnings: (@Sendable (Cluster) async throws -> [String])?
         public var checkRights: (@Sendable (Cluster) async throws -> [String])?
         public var lackOfIssuer: (@Sendable (IssuerRequest) async throws -> String?)?
-        public var remarksOnDeleting: [String] = []
+        public var deleteWarnings: [String] = []
         public var instanceTypes: (@Sendable () async throws -> [InstanceOffer])?
         public var observe: (@Sendable (ClusterIdentity) async throws -> CloudObservation)?
         public var clusters: (@Sendable () async throws -> [ClusterFootprint])?
@@ -41,7 +41,7 @@ public final class FakeCloud: CloudWithDefaults, LoadBalancerService, VolumeServ
     public var issuerService: (any IssuerService)? { self }
     public var sharesAPIAddress: Bool { stubs.sharesAPIAddress }
     public var hostKeysAreSeeds: Bool { stubs.hostKeysAreSeeds }
-    public func remarks(onDeleting cluster: ClusterIdentity) async throws -> [String] { stubs.remarksOnDeleting }
+    public func warnings(onDeleting cluster: ClusterIdentity) async throws -> [String] { stubs.deleteWarnings }
     public func architecture(of instanceType: String) async throws -> Architecture { stubs.architectures[instanceType] ?? .host }
     public let log: CallLog
     private let stubs: Stubs
@@ -79,8 +79,8 @@ public final class FakeCloud: CloudWithDefaults, LoadBalancerService, VolumeServ
         try await observe(cluster).endpointMachines?.contains(machine) ?? true
     }
 
-    public func remarks(on spec: Cluster) async throws -> [String] {
-        try await logged("remarks \(spec.name)", stubs.remarks)(spec)
+    public func warnings(on spec: Cluster) async throws -> [String] {
+        try await logged("remarks \(spec.name)", stubs.warnings)(spec)
     }
 
     public func instanceTypes() async throws -> [InstanceOffer] { try await logged("instanceTypes", stubs.instanceTypes)() }
