@@ -11,7 +11,7 @@ import Testing
 @testable import Operations
 
 /// A restore is applied once, however often its command is rerun, and uses the newest data available.
-@Suite struct RestoreAgainTests {
+@Suite struct RestoreResumeTests {
     private static func three(_ version: KubernetesVersion = Fixtures.version) -> CreatedCluster {
         var cluster = Fixtures.cluster(zones: ["local-a", "local-b", "local-c"])
         cluster.spec.controlPlane.count = 3
