@@ -18,8 +18,8 @@ struct HybridCloud: CloudWithDefaults, LoadBalancerService {
 
     func preflight(_ spec: Cluster) async throws { try await aws.preflight(spec) }
     func preflight(_ machines: [DesiredMachine], of spec: Cluster) async throws { try await aws.preflight(machines, of: spec) }
-    func checkRights(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String] {
-        try await aws.checkRights(toCreate: spec, as: cluster)
+    func checkPermissions(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String] {
+        try await aws.checkPermissions(toCreate: spec, as: cluster)
     }
     func warnings(on spec: Cluster) async throws -> [String] { try await aws.warnings(on: spec) }
     func warnings(onDeleting cluster: ClusterIdentity) async throws -> [String] { try await aws.warnings(onDeleting: cluster) }

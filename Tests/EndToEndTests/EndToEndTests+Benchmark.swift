@@ -19,7 +19,7 @@ extension EndToEndTests {
     }
 
     /// Runs the benchmark checks that need the API: 5.1.1 to 5.1.4, 5.1.10 and 5.1.11.
-    static func expectFewRights(_ standing: Standing) async throws {
+    static func expectMinimalPermissions(_ standing: Standing) async throws {
         let bound = try await standing.kubectl(
             "get", "clusterrolebindings", "-o",
             "jsonpath={range .items[*]}{.roleRef.name}{\" \"}{.subjects[*].name}{\"\\n\"}{end}")

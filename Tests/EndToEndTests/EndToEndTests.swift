@@ -579,7 +579,7 @@ struct EndToEndTests {
         try await withHarness { harness in
             let standing = try await harness.standing()
             try await Self.expectBenchmark(standing)
-            try await Self.expectFewRights(standing)
+            try await Self.expectMinimalPermissions(standing)
             try await Self.expectAuditLog(standing)
         }
     }

@@ -38,7 +38,7 @@ import Testing
                 answers.observe = { try await world.observe($0) }
                 answers.instanceTypes = { try await world.instanceTypes() }
                 answers.warnings = { _ in [] }
-                answers.checkRights = { _ in throw SlipwayError(.refused, doing: "checking permissions", cause: "access denied") }
+                answers.checkPermissions = { _ in throw SlipwayError(.refused, doing: "checking permissions", cause: "access denied") }
             }
         }
         try await Harness.with { harness in

@@ -32,8 +32,8 @@ struct GuardedCloud: Cloud {
     func preflight(_ machines: [DesiredMachine], of spec: Cluster) async throws {
         try await interruptibleRead { try await base.preflight(machines, of: spec) }
     }
-    func checkRights(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String] {
-        try await interruptibleRead { try await base.checkRights(toCreate: spec, as: cluster) }
+    func checkPermissions(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String] {
+        try await interruptibleRead { try await base.checkPermissions(toCreate: spec, as: cluster) }
     }
     func warnings(on spec: Cluster) async throws -> [String] { try await interruptibleRead { try await base.warnings(on: spec) } }
     func warnings(onDeleting cluster: ClusterIdentity) async throws -> [String] {

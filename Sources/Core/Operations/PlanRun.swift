@@ -116,7 +116,7 @@ struct Phases {
         var plan = try await run.planners[index](open, desired, nil)
         let state = try await session.known()
         if index == 0, state.network == nil, state.machines.isEmpty, !plan.newMachines.isEmpty {
-            plan.warnings += try await open.cloud.checkRights(toCreate: desired, as: state.identity)
+            plan.warnings += try await open.cloud.checkPermissions(toCreate: desired, as: state.identity)
         }
         guard run.planners.count > 1 else { return plan }
         let isLast = index == run.planners.count - 1

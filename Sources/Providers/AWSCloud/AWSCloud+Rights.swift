@@ -5,11 +5,11 @@ public import ClusterModel
 extension AWSCloud {
     /// Checks the caller's permissions with IAM's policy simulator. EC2 dry runs aren't used: most need IDs of resources that don't exist
     /// yet, and an endpoint that ignores the flag would create resources during a preview.
-    public func checkRights(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String] {
+    public func checkPermissions(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String] {
         let isProvided = await hasProvider(for: TokenIssuer(spec.spec, uid: cluster.uid))
-        let needed = try NeededRights(spec.spec, cluster: cluster, hasProvider: isProvided)
+        let needed = try RequiredPermissions(spec.spec, cluster: cluster, hasProvider: isProvided)
         let principal: String
-        let denials: [RightsSimulation.Denial]
+        let denials: [PolicySimulation.Denial]
         do {
             guard let simulation = try await simulationOfCaller(for: cluster) else { return [] }
             principal = simulation.principal
@@ -20,7 +20,7 @@ extension AWSCloud {
             try Task.checkCancellation()
             return [Self.unchecked(error.cause)]
         }
-        func list(_ some: [RightsSimulation.Denial]) -> String { Set(some.map(\.action)).sorted().joined(separator: ", ") }
+        func list(_ some: [PolicySimulation.Denial]) -> String { Set(some.map(\.action)).sorted().joined(separator: ", ") }
         let certain = denials.filter { $0.doubt == nil }
         var warnings: [String] = []
         for doubt in Set(denials.compactMap(\.doubt)).sorted() {
@@ -40,7 +40,7 @@ extension AWSCloud {
     }
 
     /// Returns nil for the account's root user, which has no policies and needs none.
-    private func simulationOfCaller(for cluster: ClusterIdentity) async throws -> RightsSimulation? {
+    private func simulationOfCaller(for cluster: ClusterIdentity) async throws -> PolicySimulation? {
         let caller: String = try await aws.send(STS.GetCallerIdentityRequest()).arn ?? ""
         // arn:PARTITION:SERVICE::ACCOUNT:KIND/NAME
         let parts: [String] = caller.split(separator: ":", maxSplits: 5, omittingEmptySubsequences: false).map { String($0) }
@@ -57,6 +57,6 @@ extension AWSCloud {
             throw SlipwayError(
                 .failed, doing: "checking your permissions on AWS", cause: "IAM simulates only users and roles, not \(caller)")
         }
-        return RightsSimulation(aws: aws, principal: principal, partition: parts[1], account: parts[4], cluster: cluster)
+        return PolicySimulation(aws: aws, principal: principal, partition: parts[1], account: parts[4], cluster: cluster)
     }
 }

@@ -41,7 +41,7 @@ extension AWSInventory {
             }
         }
         if let dns { parts[AWSNetworkPart.record(dns.record.name)] = condition(of: dns) }
-        for (role, profile) in profiles { parts[AWSNetworkPart.ownRights(role)] = profile.nodeRights.part }
+        for (role, profile) in profiles { parts[AWSNetworkPart.ownPermissions(role)] = profile.nodePermissions.part }
         for (key, value) in ownTags { parts[AWSNetworkPart.ownTag(key)] = value }
         for (role, profile) in profiles { parts[AWSNetworkPart.ownBoundary(role)] = profile.boundary }
         for role in MachineRole.ofNodes { parts[AWSNetworkPart.ownGroups(role)] = note(AWSTags.ownGroups(role)).part }

@@ -25,8 +25,8 @@ enum AWSTags {
     static func ownGroups(_ role: MachineRole) -> String { "slipway.dev/own-groups-\(role.groupName)" }
     /// On instance profiles: the user's managed policies that are attached to the role (`TrackedList`).
     static let ownPolicies = "slipway.dev/own-policies"
-    /// On instance profiles: the entries of `DesiredAWSNetwork.nodeRights` that were granted to the role (`TrackedList`).
-    static let nodeRights = "slipway.dev/node-rights"
+    /// On instance profiles: the entries of `DesiredAWSNetwork.nodePermissions` that were granted to the role (`TrackedList`).
+    static let nodePermissions = "slipway.dev/node-rights"
     /// The maximum length of a value, in code points.
     static let limit = 256
     /// The maximum number of tags per resource.

@@ -114,7 +114,7 @@ struct NetworkBuilder: Sendable {
         try await roles()
         try await changeBoundaries()
         try await changeOwnPolicies()
-        try await changeNodeRights()
+        try await updateNodePermissions()
         guard found.permitted != desired.permitted else { return }
         let name = names.profile(.controlPlane)
         try await grant(desired.permitted.filter { !found.permitted.contains($0) }, to: name)

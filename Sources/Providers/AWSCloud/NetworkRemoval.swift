@@ -163,7 +163,7 @@ struct NetworkRemoval: Sendable {
             let name = names.profile(role)
             if let profile = found.profiles[role] {
                 // Revoke these before deleting the profile whose tags list them.
-                try await cloud.revoke(profile.nodeRights.items, from: name)
+                try await cloud.revoke(profile.nodePermissions.items, from: name)
                 if role == .controlPlane, hasKeeper { try await cloud.revoke(keepers, from: name) }
                 let policies = profile.ownPolicies.items
                 if !policies.isEmpty {

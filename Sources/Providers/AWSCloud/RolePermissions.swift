@@ -3,7 +3,7 @@ import ClusterModel
 import Foundation
 
 /// IAM policies for control plane machines (`DesiredAWSNetwork.permitted`). Add-ons may change only resources tagged as the cluster's, and
-/// backups are limited to the cluster's folder. Workers also get the policies in `DesiredAWSNetwork.nodeRights`.
+/// backups are limited to the cluster's folder. Workers also get the policies in `DesiredAWSNetwork.nodePermissions`.
 enum RolePermissions {
     /// Returns the name of the inline policy for a permission.
     static func name(_ permission: String) -> String { "slipway-\(permission.prefix { $0 != ":" })" }

@@ -28,7 +28,7 @@ public protocol Cloud: Sendable {
     /// Checks that the caller has the permissions to create a new cluster. Changes nothing.
     /// - Returns: warnings about permissions that couldn't be confirmed.
     /// - Throws: `.refused`, listing the permissions that are definitely missing.
-    func checkRights(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String]
+    func checkPermissions(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String]
 
     /// Returns warnings to show before the spec's machines are created. Changes nothing.
     func warnings(on spec: Cluster) async throws -> [String]
@@ -97,7 +97,7 @@ extension CloudWithDefaults {
     public var calls: [String: Int]? { nil }
     public func warnings(onDeleting cluster: ClusterIdentity) async throws -> [String] { [] }
     public func preflight(_ machines: [DesiredMachine], of spec: Cluster) async throws {}
-    public func checkRights(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String] { [] }
+    public func checkPermissions(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String] { [] }
     public func account() async throws -> String? { nil }
     public func egressBlocker() async -> String? { nil }
     public func blocker(to addon: String) async -> String? { nil }

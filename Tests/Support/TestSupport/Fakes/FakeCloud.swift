@@ -5,7 +5,7 @@ public final class FakeCloud: CloudWithDefaults, LoadBalancerService, VolumeServ
     public struct Stubs: Sendable {
         public var preflight: (@Sendable (Cluster) async throws -> Void)?
         public var warnings: (@Sendable (Cluster) async throws -> [String])?
-        public var checkRights: (@Sendable (Cluster) async throws -> [String])?
+        public var checkPermissions: (@Sendable (Cluster) async throws -> [String])?
         public var lackOfIssuer: (@Sendable (IssuerRequest) async throws -> String?)?
         public var deleteWarnings: [String] = []
         public var instanceTypes: (@Sendable () async throws -> [InstanceOffer])?
@@ -65,8 +65,8 @@ public final class FakeCloud: CloudWithDefaults, LoadBalancerService, VolumeServ
 
     public func preflight(_ spec: Cluster) async throws { try await logged("preflight \(spec.name)", stubs.preflight)(spec) }
 
-    public func checkRights(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String] {
-        try await stubs.checkRights?(spec) ?? []
+    public func checkPermissions(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String] {
+        try await stubs.checkPermissions?(spec) ?? []
     }
 
     public func lack(ofIssuer request: IssuerRequest) async throws -> String? { try await stubs.lackOfIssuer?(request) }

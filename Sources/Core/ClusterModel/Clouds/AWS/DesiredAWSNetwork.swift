@@ -72,7 +72,7 @@ public struct DesiredAWSNetwork: Sendable, Equatable {
     /// Sorted ARNs of the user's managed policies, by role. Roles without any are omitted.
     public let ownPolicies: [MachineRole: [String]]
     /// The permissions of all nodes: `ecr`, or none.
-    public let nodeRights: [String]
+    public let nodePermissions: [String]
     public static let ecr = "ecr"
     public static let addonsNeedingPermissions = ["load-balancer", "snapshots", "storage"]
     public static let backups = "backups"
@@ -124,7 +124,7 @@ public struct DesiredAWSNetwork: Sendable, Equatable {
         tags = aws.tags ?? [:]
         boundary = aws.permissionsBoundary
         rolePath = aws.rolePath
-        nodeRights = spec.pullsFromECR ? [Self.ecr] : []
+        nodePermissions = spec.pullsFromECR ? [Self.ecr] : []
         ownGroups = Self.byRole { aws.securityGroups(of: $0) }
         ownPolicies = Self.byRole { aws.policies(of: $0) }
         loadBalancers =
@@ -180,8 +180,8 @@ public struct DesiredAWSNetwork: Sendable, Equatable {
             parts[AWSNetworkPart.listener(loadBalancer.suffix)] = "tcp \(NodePorts.api)"
         }
         if let dnsName { parts[AWSNetworkPart.record(dnsName)] = AWSNetworkPart.pointsToAPI }
-        for role in MachineRole.ofNodes where !nodeRights.isEmpty {
-            parts[AWSNetworkPart.ownRights(role)] = nodeRights.joined(separator: ", ")
+        for role in MachineRole.ofNodes where !nodePermissions.isEmpty {
+            parts[AWSNetworkPart.ownPermissions(role)] = nodePermissions.joined(separator: ", ")
         }
         for (key, value) in tags { parts[AWSNetworkPart.ownTag(key)] = value }
         for role in MachineRole.ofNodes { parts[AWSNetworkPart.ownBoundary(role)] = boundary }
@@ -291,7 +291,7 @@ public enum AWSNetworkPart {
     public static func listener(_ suffix: String) -> String { "listener \(suffix)" }
     /// Whether the user added this part through the spec. Such a part is removed when the spec no longer has it.
     public static func isOwn(_ part: String) -> Bool { part.hasPrefix("own ") }
-    public static func ownRights(_ role: MachineRole) -> String { "own rights \(role.groupName)" }
+    public static func ownPermissions(_ role: MachineRole) -> String { "own rights \(role.groupName)" }
     public static func ownTag(_ key: String) -> String { "own tag \(key)" }
     public static func ownPolicies(_ role: MachineRole) -> String { "own policies \(role.groupName)" }
     public static func ownGroups(_ role: MachineRole) -> String { "own security groups \(role.groupName)" }

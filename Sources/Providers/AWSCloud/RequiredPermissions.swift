@@ -2,7 +2,7 @@ import ClusterModel
 
 /// The permissions that the operator needs to create a cluster, by feature. The preview rejects a caller who lacks one, so list only those
 /// that every create with that feature uses. Reads that the preview performs itself need no entry.
-struct NeededRights: Sendable {
+struct RequiredPermissions: Sendable {
     /// The resource that a policy may restrict a permission to.
     enum Resource: Sendable, Hashable {
         /// The action isn't tied to a resource.
@@ -53,7 +53,7 @@ struct NeededRights: Sendable {
         for kind in MachineRole.ofNodes {
             let its = Resource.new(service: "iam", path: "role\(desired.rolePath ?? "/")\(names.profile(kind))")
             need("AttachRolePolicy", "ListAttachedRolePolicies", on: its, if: desired.ownPolicies[kind] != nil)
-            need("PutRolePolicy", on: its, if: !desired.nodeRights.isEmpty)
+            need("PutRolePolicy", on: its, if: !desired.nodePermissions.isEmpty)
         }
         guard let issuer = TokenIssuer(spec, uid: cluster.uid) else { return }
         let provider = Resource.new(service: "iam", path: "oidc-provider/\(TokenIssuer.name(of: issuer.url))")
@@ -75,7 +75,7 @@ struct NeededRights: Sendable {
     var allActions: Set<String> { Set(actions.values.joined()) }
 }
 
-extension NeededRights.Resource {
+extension RequiredPermissions.Resource {
     var service: String {
         switch self {
         case .any: ""

@@ -8,7 +8,7 @@ import Testing
 @testable import AWSCloud
 
 @Suite("The keeper's role", .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
-struct KeeperRightsTests {
+struct KeeperPermissionsTests {
     private static let role: String = AWSNames(cluster: Sample.identity).profile(.controlPlane)
 
     private static var spec: ClusterSpec {

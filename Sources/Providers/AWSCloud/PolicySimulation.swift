@@ -3,7 +3,7 @@ import AWSRequests
 import ClusterModel
 
 /// Queries IAM's policy simulator for a user or role. It has less context than a real request, so only one kind of denial is certain.
-struct RightsSimulation: Sendable {
+struct PolicySimulation: Sendable {
     struct Denial: Sendable, Hashable {
         var action: String
         /// The reason that the real request may still be allowed, or nil if the denial is certain.
@@ -25,7 +25,7 @@ struct RightsSimulation: Sendable {
     }
 
     /// Returns the denied actions. One call covers those that are allowed on all resources; the rest are simulated per resource.
-    func denials(of needed: NeededRights) async throws -> [Denial] {
+    func denials(of needed: RequiredPermissions) async throws -> [Denial] {
         let everywhere = try await simulate(needed.allActions, on: .any)
         let allowed = Set(everywhere.filter { $0.evalDecision == "allowed" }.compactMap(\.evalActionName))
         return try await withThrowingTaskGroup(of: [Denial].self) { tasks in
@@ -39,7 +39,7 @@ struct RightsSimulation: Sendable {
         }
     }
 
-    private func simulate(_ actions: Set<String>, on resource: NeededRights.Resource) async throws -> [IAM.EvaluationResult] {
+    private func simulate(_ actions: Set<String>, on resource: RequiredPermissions.Resource) async throws -> [IAM.EvaluationResult] {
         var request = IAM.SimulatePrincipalPolicyRequest(
             actionNames: actions.sorted(), policySourceArn: principal,
             resourceArns: [resource.arn(partition: partition, region: aws.region, account: account)])
@@ -67,7 +67,7 @@ struct RightsSimulation: Sendable {
 
     /// Converts a result to a denial, which is certain only if no statement allows the action. The simulator doesn't report missing
     /// condition keys for organizations or boundaries, and an explicit deny is often caused by a missing key.
-    static func denial(_ result: IAM.EvaluationResult, on resource: NeededRights.Resource) -> Denial? {
+    static func denial(_ result: IAM.EvaluationResult, on resource: RequiredPermissions.Resource) -> Denial? {
         let details = result.resourceSpecificResults
         guard let action = result.evalActionName, let decision = details.first?.evalResourceDecision ?? result.evalDecision,
             decision != "allowed"

@@ -8,7 +8,7 @@ import Testing
 @testable import AWSCloud
 
 @Suite("ECR pull permissions", .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
-struct NodeRightsTests {
+struct NodePermissionsTests {
     private func rolesWithPolicy(_ account: Account) async throws -> Int {
         var count = 0
         for role in MachineRole.ofNodes {

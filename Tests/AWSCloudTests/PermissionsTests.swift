@@ -9,7 +9,7 @@ import Testing
 @testable import AWSCloud
 
 @Suite("AWS permissions", .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
-struct RightsTests {
+struct PermissionsTests {
     private static let reading: [String] = [
         "ec2:Describe*", "elasticloadbalancing:Describe*", "route53:List*", "iam:GetInstanceProfile", "iam:GetRole",
         "iam:SimulatePrincipalPolicy",
@@ -38,7 +38,7 @@ struct RightsTests {
     }
 
     private func check(_ cloud: AWSCloud, _ spec: ClusterSpec = Sample.spec()) async throws -> [String] {
-        try await cloud.checkRights(toCreate: Cluster(name: "demo", spec: spec), as: Sample.identity)
+        try await cloud.checkPermissions(toCreate: Cluster(name: "demo", spec: spec), as: Sample.identity)
     }
 
     /// Returns a spec with every feature that needs an extra permission.
@@ -66,7 +66,7 @@ struct RightsTests {
         let lines = try await account.company("prepare", home ?? "")
         let spec = rich(policy: try #require(lines.first))
         _ = try await account.zones("make", "example.com")
-        let listed = try NeededRights(spec, cluster: Sample.identity).allActions
+        let listed = try RequiredPermissions(spec, cluster: Sample.identity).allActions
         let cloud = try await session(account, role: "exact", [statement("Allow", listed.sorted() + ["iam:CreateServiceLinkedRole"])])
 
         _ = try await cloud.ensureNetwork(Sample.network(spec))
@@ -88,7 +88,7 @@ struct RightsTests {
 
     @Test func `Missing permissions are refused, but resource-scoped and conditional ones are not`() async throws {
         let account = try await Account()
-        let listed = try NeededRights(Sample.spec(), cluster: Sample.identity).allActions
+        let listed = try RequiredPermissions(Sample.spec(), cluster: Sample.identity).allActions
         func all(but some: String...) -> String { statement("Allow", listed.subtracting(some).sorted()) }
 
         let lacking = try await session(account, role: "lacking", [all(but: "iam:PassRole", "ec2:RunInstances")])
@@ -129,7 +129,7 @@ struct RightsTests {
         spec.cloud.aws?.issuerStore = "s3://example-tokens"
         #expect(try await check(try account.cloud(), spec) == [])
 
-        let plain = try NeededRights(Sample.spec(), cluster: Sample.identity).allActions.subtracting(["iam:PutRolePolicy"])
+        let plain = try RequiredPermissions(Sample.spec(), cluster: Sample.identity).allActions.subtracting(["iam:PutRolePolicy"])
         let first = AWSNames(cluster: Sample.identity).profile(.controlPlane)
         let statements: [String] = [
             statement("Allow", plain.sorted() + ["iam:GetOpenIDConnectProvider"]),
@@ -194,9 +194,9 @@ struct RightsTests {
 
 struct SimulatedDenialTests {
     private func denial(
-        _ result: IAM.EvaluationResult, on resource: NeededRights.Resource = .ec2("vpc", "vpc")
-    ) -> RightsSimulation.Denial? {
-        RightsSimulation.denial(result, on: resource)
+        _ result: IAM.EvaluationResult, on resource: RequiredPermissions.Resource = .ec2("vpc", "vpc")
+    ) -> PolicySimulation.Denial? {
+        PolicySimulation.denial(result, on: resource)
     }
 
     @Test func `A denial is certain only for resources that Slipway creates, and only if no boundary is involved`() {
@@ -206,7 +206,7 @@ struct SimulatedDenialTests {
             "kms:EncryptionContext:slipway:cluster", "kms:ViaService",
         ]
         var result = IAM.EvaluationResult(evalActionName: "a:B", evalDecision: "implicitDeny", missingContextValues: keys)
-        #expect(denial(result) == RightsSimulation.Denial(action: "a:B", doubt: nil))
+        #expect(denial(result) == PolicySimulation.Denial(action: "a:B", doubt: nil))
         #expect(denial(result, on: .existing(service: "route53", path: "hostedzone/Z"))?.doubt != nil)
         result.permissionsBoundaryDecisionDetail = IAM.PermissionsBoundaryDecisionDetail(allowedByPermissionsBoundary: false)
         #expect(denial(result)?.doubt == "your permissions boundary may deny it")
