@@ -6,8 +6,8 @@ import Testing
 
 /// Blocked rolls and lost machines. The tests run in source order and share one cluster.
 @Suite(
-    "RollingTroubleTests", .serialized, .harness("rolling-trouble"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
-struct RollingTroubleTests {
+    "RollingFailureTests", .serialized, .harness("rolling-trouble"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+struct RollingFailureTests {
     @Test("a roll that a budget blocks exits 77, names the pod and the budget, and leaves no node cordoned")
     func disruptionBudgetBlocksRoll() async throws {
         try await withHarness { harness in
