@@ -9,10 +9,10 @@ struct Converge {
     let workers: [MachineSituation]
     /// The control plane machines and workers, by name.
     let situations: [String: MachineSituation]
-    let control: ControlPlaneRoster
+    let control: ControlPlaneChanges
     let mark: EtcdMark
-    let rosters: [PoolRoster]
-    let bastions: BastionRoster
+    let poolChanges: [PoolChanges]
+    let bastions: BastionChanges
     let changedInPlace: Set<String>
     var builder = PlanBuilder()
     var grants: [TokenGrant] = []
@@ -51,9 +51,9 @@ struct Converge {
         workers = allWorkers.filter { !$0.isSilentHost }
         warnings = allWorkers.filter(\.isSilentHost).map(Self.warning(onSilent:))
         situations = Dictionary((controlPlane + workers).map { ($0.design.name, $0) }, uniquingKeysWith: { first, _ in first })
-        control = fleet.controlPlaneRoster
+        control = fleet.controlPlaneChanges
         mark = ControlPlaneRules.mark(input)
-        rosters = fleet.rosters
+        poolChanges = fleet.poolChanges
         bastions = fleet.bastions
         changedInPlace = Self.changedInPlace(fleet)
     }
@@ -89,7 +89,7 @@ struct Converge {
         planManifests()
         for machine in all { planNode(machine) }
         // An earlier run may have stopped after upgrading the control plane but before the add-ons.
-        let upgradesWorkers = rosters.flatMap { $0.swaps.map(\.old) + $0.changes.map(\.machine) }.contains { $0.entry.version != nil }
+        let upgradesWorkers = poolChanges.flatMap { $0.swaps.map(\.old) + $0.changes.map(\.machine) }.contains { $0.entry.version != nil }
         let nextAddons = control.isUpgraded ? input.content.nextAddons ?? (upgradesWorkers ? input.content.addons : nil) : nil
         let ready = readyForAddons
         if nextAddons == nil { planAddons(input.content.addons, after: ready) }
@@ -104,10 +104,10 @@ struct Converge {
         try planControlPlaneChanges()
         // Upgrade add-ons before replacing workers, so that new workers get the right images.
         if let nextAddons {
-            let successors = Set(rosters.flatMap(\.swaps).map { Step.id(Address(.node, $0.new.name), .admitNode) })
+            let successors = Set(poolChanges.flatMap(\.swaps).map { Step.id(Address(.node, $0.new.name), .admitNode) })
             addonsUpgraded = planAddons(nextAddons, after: controlPlaneSettled + ready.filter { !successors.contains($0) })
         }
-        try planRosters()
+        try planPoolChanges()
         if updatesRecoveryBundles { planRecoveryBundles() }
         planBastionSwap()
         builder.sort()

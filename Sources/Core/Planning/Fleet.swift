@@ -4,34 +4,34 @@ import ClusterModel
 struct Fleet: Equatable {
     var machines: [DesiredMachine]
     /// The changes to each worker pool, including pools that are being removed.
-    var rosters: [PoolRoster]
-    var controlPlaneRoster: ControlPlaneRoster
-    var bastions: BastionRoster
+    var poolChanges: [PoolChanges]
+    var controlPlaneChanges: ControlPlaneChanges
+    var bastions: BastionChanges
 
     var controlPlane: [DesiredMachine] { machines.filter { $0.role == .controlPlane } }
     var workers: [DesiredMachine] { machines.filter { $0.role == .worker } }
 
     /// Whether any existing machine is deleted or temporarily stopped.
     var takesAway: Bool {
-        !controlPlaneRoster.leaving.isEmpty || !controlPlaneRoster.swaps.isEmpty || !controlPlaneRoster.changes.isEmpty
+        !controlPlaneChanges.leaving.isEmpty || !controlPlaneChanges.swaps.isEmpty || !controlPlaneChanges.changes.isEmpty
             // This machine may only be temporarily unreachable.
-            || controlPlaneRoster.dead.contains { $0.condition != .dead }
-            || rosters.contains { !$0.leaving.isEmpty || !$0.swaps.isEmpty || !$0.changes.isEmpty }
+            || controlPlaneChanges.dead.contains { $0.condition != .dead }
+            || poolChanges.contains { !$0.leaving.isEmpty || !$0.swaps.isEmpty || !$0.changes.isEmpty }
     }
 
     /// Why some of the requested work has to wait for the next plan.
     var deferrals: [Deferral] {
-        let reasons = [bastions.comesFirst ? .bastion : nil, controlPlaneRoster.deferral] + rosters.map(\.deferral)
+        let reasons = [bastions.comesFirst ? .bastion : nil, controlPlaneChanges.deferral] + poolChanges.map(\.deferral)
         return Deferral.allCases.filter(reasons.contains)
     }
 
     /// Whether any machines remain that only a rolling update can change or remove.
     var needsRoll: Bool {
-        !controlPlaneRoster.outdated.isEmpty || rosters.contains { !$0.outdated.isEmpty || !$0.waiting.isEmpty }
+        !controlPlaneChanges.outdated.isEmpty || poolChanges.contains { !$0.outdated.isEmpty || !$0.waiting.isEmpty }
     }
 
-    /// - Throws: `.invalidSpec` if the pod range is exhausted, or any error from `PoolRoster`.
-    init(_ input: PlanningInput, scope: RosterScope) throws {
+    /// - Throws: `.invalidSpec` if the pod range is exhausted, or any error from `PoolChanges`.
+    init(_ input: PlanningInput, scope: ChangeScope) throws {
         do {
             self = try Fleet(input, scope: scope, savesRanges: false)
         } catch let error as SlipwayError where error.code == .invalidSpec {
@@ -39,25 +39,25 @@ struct Fleet: Equatable {
         }
     }
 
-    private init(_ input: PlanningInput, scope: RosterScope, savesRanges: Bool) throws {
+    private init(_ input: PlanningInput, scope: ChangeScope, savesRanges: Bool) throws {
         let desired = input.desired
         let state = input.state
         var ranges = PodRanges(range: desired.spec.network.podCIDR, taken: input.takenPodRanges, left: input.leftPodRanges)
         ranges.savesFreeOnes = savesRanges
-        controlPlaneRoster = try ControlPlaneRoster(input, scope: scope, ranges: &ranges)
-        bastions = try BastionRoster(input, scope: scope, ranges: &ranges)
-        rosters = []
+        controlPlaneChanges = try ControlPlaneChanges(input, scope: scope, ranges: &ranges)
+        bastions = try BastionChanges(input, scope: scope, ranges: &ranges)
+        poolChanges = []
         // Roll workers after the control plane, even if that is deferred, because a worker must never be newer than an API server.
         var scope = scope
-        if case .roll = scope, controlPlaneRoster.deferral != nil { scope = .grow }
+        if case .roll = scope, controlPlaneChanges.deferral != nil { scope = .grow }
         for pool in desired.spec.pools {
-            rosters.append(try PoolRoster(pool.name, spec: pool, input: input, scope: scope, ranges: &ranges))
+            poolChanges.append(try PoolChanges(pool.name, spec: pool, input: input, scope: scope, ranges: &ranges))
         }
         let known = Set(desired.spec.pools.map(\.name) + [MachineRole.controlPlanePool, MachineRole.bastionPool])
         for pool in Set(state.machines.values.map(\.pool)).subtracting(known).sorted() {
-            rosters.append(try PoolRoster(pool, spec: nil, input: input, scope: scope, ranges: &ranges))
+            poolChanges.append(try PoolChanges(pool, spec: nil, input: input, scope: scope, ranges: &ranges))
         }
-        machines = controlPlaneRoster.kept + controlPlaneRoster.added + rosters.flatMap(\.machines)
+        machines = controlPlaneChanges.kept + controlPlaneChanges.added + poolChanges.flatMap(\.machines)
     }
 }
 

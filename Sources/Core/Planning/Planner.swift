@@ -46,7 +46,7 @@ public enum Planner {
             deferrals: fleet.bastions.comesFirst ? [.bastion] : [], networkSummary: converge.networkSummary)
     }
 
-    private static func plan(_ input: PlanningInput, intent: Plan.Intent, scope: RosterScope) throws -> Plan {
+    private static func plan(_ input: PlanningInput, intent: Plan.Intent, scope: ChangeScope) throws -> Plan {
         try refuseDeleting(input.state)
         try checkUnchangeable(input.state, desired: input.desired)
         try checkMarks(input)
@@ -107,7 +107,7 @@ public enum Planner {
             intent: intent, cluster: input.state.identity, steps: converge.builder.steps,
             tokens: [
                 TokenGrant(.etcdMembership, count: 1), TokenGrant(.unavailable(pool: MachineRole.controlPlanePool), count: 1),
-            ] + converge.grants, warnings: release + converge.warnings + fleet.controlPlaneRoster.warnings + forecast.warnings,
+            ] + converge.grants, warnings: release + converge.warnings + fleet.controlPlaneChanges.warnings + forecast.warnings,
             notes: forecast.notes.isEmpty ? nil : forecast.notes,
             deferrals: deferrals,
             deletesVolumes: input.drain.deletesVolumes, needsRoll: fleet.needsRoll, givesHostsBack: input.borrowsHosts,
@@ -116,8 +116,8 @@ public enum Planner {
 
     /// Whether the plan removes a control plane machine from a zone that the network keeps only for such machines.
     private static func leavesZone(_ fleet: Fleet, _ input: PlanningInput) throws -> Bool {
-        let (spec, roster) = (input.desired.spec, fleet.controlPlaneRoster)
-        let removed = roster.dead + roster.leaving + roster.swaps.map(\.old)
+        let (spec, changeSet) = (input.desired.spec, fleet.controlPlaneChanges)
+        let removed = changeSet.dead + changeSet.leaving + changeSet.swaps.map(\.old)
         guard removed.contains(where: { !spec.controlPlane.zones.contains($0.entry.zone) }) else { return false }
         return try input.state.networkSpec(spec).networkParts() != spec.networkParts()
     }

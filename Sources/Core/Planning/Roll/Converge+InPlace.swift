@@ -5,8 +5,8 @@ extension Converge {
     /// Returns the machines that regular delivery skips: those changed in place, which get their content after they stop, and those of
     /// pools that are no longer in the spec.
     static func changedInPlace(_ fleet: Fleet) -> Set<String> {
-        Set((fleet.controlPlaneRoster.changes + fleet.rosters.flatMap(\.changes)).map(\.machine.entry.name))
-            .union(fleet.rosters.filter { !$0.isInSpec }.flatMap(\.kept).map(\.name))
+        Set((fleet.controlPlaneChanges.changes + fleet.poolChanges.flatMap(\.changes)).map(\.machine.entry.name))
+            .union(fleet.poolChanges.filter { !$0.isInSpec }.flatMap(\.kept).map(\.name))
     }
 
     /// Changes control plane nodes one at a time. Each first hands over etcd leadership and the API address.
@@ -27,24 +27,24 @@ extension Converge {
         }
     }
 
-    mutating func planChanges(_ roster: PoolRoster, after settled: [String]) throws {
-        let pool = input.desired.spec.pools.first { $0.name == roster.pool }
-        let token = Token.unavailable(pool: roster.pool)
+    mutating func planChanges(_ changeSet: PoolChanges, after settled: [String]) throws {
+        let pool = input.desired.spec.pools.first { $0.name == changeSet.pool }
+        let token = Token.unavailable(pool: changeSet.pool)
         // A broken machine doesn't use the budget, and no step waits for it.
-        for change in roster.changes where roster.broken.contains(change.machine.entry.name) {
+        for change in changeSet.changes where changeSet.broken.contains(change.machine.entry.name) {
             _ = try plan(change, pool: pool, stopping: [.kubelet], after: settled)
         }
-        let changes = roster.changes.filter { !roster.broken.contains($0.machine.entry.name) }
+        let changes = changeSet.changes.filter { !changeSet.broken.contains($0.machine.entry.name) }
         // A DaemonSet can't roll out while a node is down, so those nodes come before the add-ons.
         let early = changes.prefix(while: \.machine.isDown).count
         // Finish an earlier run's changes first.
-        var canary = validationsOfUnfinishedWorkers(in: roster.pool)
+        var canary = validationsOfUnfinishedWorkers(in: changeSet.pool)
         for (index, change) in changes.enumerated() {
             let validated = try plan(
                 change, pool: pool, stopping: [.kubelet], after: settled + canary + (index < early ? [] : addonsUpgraded), takes: [token],
-                guards: [.poolAvailable(pool: roster.pool, least: roster.least)])
+                guards: [.poolAvailable(pool: changeSet.pool, least: changeSet.least)])
             builder.amend(validated) { $0.gives = [token] }
-            if index == 0, roster.needsCanary { canary = [validated] }
+            if index == 0, changeSet.needsCanary { canary = [validated] }
             for addon in addonsUpgraded where index < early { builder.amend(addon) { $0.after.append(validated) } }
         }
     }

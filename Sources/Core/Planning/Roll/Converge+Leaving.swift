@@ -2,21 +2,21 @@ import ClusterModel
 
 extension Converge {
     /// Adds the steps that remove and replace workers, ordered around the steps that create new ones.
-    mutating func planRosters() throws {
-        for roster in rosters {
-            let settled = (roster.kept + roster.added).filter { !isBroken($0.name) }.compactMap { lastStep(of: $0.name) }
-            for machine in roster.lost + roster.leaving.filter(goesAtOnce) { retire(machine, roster: roster) }
-            planSucceeded(roster, after: settled)
-            planSwaps(roster, after: settled + controlPlaneChanged)
-            try planChanges(roster, after: settled + controlPlaneChanged)
+    mutating func planPoolChanges() throws {
+        for changeSet in poolChanges {
+            let settled = (changeSet.kept + changeSet.added).filter { !isBroken($0.name) }.compactMap { lastStep(of: $0.name) }
+            for machine in changeSet.lost + changeSet.leaving.filter(goesAtOnce) { retire(machine, changeSet: changeSet) }
+            planSucceeded(changeSet, after: settled)
+            planSwaps(changeSet, after: settled + controlPlaneChanged)
+            try planChanges(changeSet, after: settled + controlPlaneChanged)
         }
         planLeaving()
         planHandedOnRanges()
         let takers = Set(builder.steps.flatMap { $0.takes ?? [] })
-        for roster in rosters {
-            let surge = roster.budget.map { max(0, $0.surge - succeeded(roster).count) } ?? 1
+        for changeSet in poolChanges {
+            let surge = changeSet.budget.map { max(0, $0.surge - succeeded(changeSet).count) } ?? 1
             for (token, count) in [
-                (Token.surge(pool: roster.pool), surge), (.unavailable(pool: roster.pool), roster.budget?.unavailable ?? 0),
+                (Token.surge(pool: changeSet.pool), surge), (.unavailable(pool: changeSet.pool), changeSet.budget?.unavailable ?? 0),
             ] where takers.contains(token) {
                 grants.append(TokenGrant(token, count: count))
             }
@@ -43,37 +43,37 @@ extension Converge {
     private func goesAtOnce(_ machine: Retirement) -> Bool { !machine.isCreated || (machine.isDown && !addonsUpgraded.isEmpty) }
 
     /// Returns the running machines whose replacements an earlier rolling update created. Each counts against the surge from the start.
-    private func succeeded(_ roster: PoolRoster) -> [Retirement] {
-        roster.budget == nil ? [] : roster.leaving.prefix(roster.succeeded).filter { $0.condition != .dead && !goesAtOnce($0) }
+    private func succeeded(_ changeSet: PoolChanges) -> [Retirement] {
+        changeSet.budget == nil ? [] : changeSet.leaving.prefix(changeSet.succeeded).filter { $0.condition != .dead && !goesAtOnce($0) }
     }
 
-    private mutating func planSucceeded(_ roster: PoolRoster, after settled: [String]) {
-        for (index, machine) in succeeded(roster).enumerated() {
-            retire(machine, roster: roster, after: settled, gives: index < roster.budget?.surge ?? 0 ? [.surge(pool: roster.pool)] : [])
+    private mutating func planSucceeded(_ changeSet: PoolChanges, after settled: [String]) {
+        for (index, machine) in succeeded(changeSet).enumerated() {
+            retire(machine, changeSet: changeSet, after: settled, gives: index < changeSet.budget?.surge ?? 0 ? [.surge(pool: changeSet.pool)] : [])
         }
     }
 
     /// Removes the remaining machines last, one per pool at a time, after the new machines of all pools are in service.
     private mutating func planLeaving() {
-        var arrived = rosters.flatMap(\.machines).filter { isArriving($0.name) }.compactMap { lastStep(of: $0.name) }
+        var arrived = poolChanges.flatMap(\.machines).filter { isArriving($0.name) }.compactMap { lastStep(of: $0.name) }
         // A worker that an upgrade took out of service isn't broken, and must return before another is removed.
         arrived += validationsOfUnfinishedWorkers()
-        for roster in rosters {
-            let planned = Set(succeeded(roster).map(\.entry.name))
-            let leaving = roster.leaving.filter { !goesAtOnce($0) && !planned.contains($0.entry.name) }
+        for changeSet in poolChanges {
+            let planned = Set(succeeded(changeSet).map(\.entry.name))
+            let leaving = changeSet.leaving.filter { !goesAtOnce($0) && !planned.contains($0.entry.name) }
             guard let first = leaving.first else { continue }
-            var before = arrived + roster.machines.filter { !isBroken($0.name) }.compactMap { lastStep(of: $0.name) }
+            var before = arrived + changeSet.machines.filter { !isBroken($0.name) }.compactMap { lastStep(of: $0.name) }
             // Draining at the same time as a replaced machine could evict an application's last ready pod.
-            before += (planned.sorted() + roster.swaps.map(\.old.entry.name)).map { Step.id(Address(.machine, $0), .deleteMachine) }
-            before += roster.changes.map { Step.id(Address(.node, $0.machine.entry.name), .validateNode) }
+            before += (planned.sorted() + changeSet.swaps.map(\.old.entry.name)).map { Step.id(Address(.machine, $0), .deleteMachine) }
+            before += changeSet.changes.map { Step.id(Address(.node, $0.machine.entry.name), .validateNode) }
             // Later removals depend only on the first one. Making each depend on every new machine would bloat the plan.
             let begun = before.isEmpty ? [] : [beginning(of: first)]
             for machine in leaving {
                 // Nothing runs on a dead machine, so no step waits for its removal.
                 let isDead = machine.condition == .dead
-                let token = isDead || roster.budget != nil ? [] : [Token.surge(pool: roster.pool)]
-                let gone = retire(machine, roster: roster, after: before, takes: token, gives: token)
-                before = isDead || roster.budget == nil ? begun : [gone]
+                let token = isDead || changeSet.budget != nil ? [] : [Token.surge(pool: changeSet.pool)]
+                let gone = retire(machine, changeSet: changeSet, after: before, takes: token, gives: token)
+                before = isDead || changeSet.budget == nil ? begun : [gone]
             }
             if !arrived.isEmpty { arrived = begun }
         }
@@ -90,18 +90,18 @@ extension Converge {
 
     // MARK: Replacements
 
-    private mutating func planSwaps(_ roster: PoolRoster, after settled: [String]) {
-        guard let budget = roster.budget else { return }
+    private mutating func planSwaps(_ changeSet: PoolChanges, after settled: [String]) {
+        guard let budget = changeSet.budget else { return }
         // Machines that already have a replacement use up the surge. If no surge is allowed, they are deleted first.
         let before =
             budget.surge == 0
-            ? settled + succeeded(roster).map { Step.id(Address(.machine, $0.entry.name), .deleteMachine) }
+            ? settled + succeeded(changeSet).map { Step.id(Address(.machine, $0.entry.name), .deleteMachine) }
             : settled
         var canary: [String] = []
-        let early = roster.swaps.prefix(while: precedesAddons).count
-        for (index, swap) in roster.swaps.enumerated() {
+        let early = changeSet.swaps.prefix(while: precedesAddons).count
+        for (index, swap) in changeSet.swaps.enumerated() {
             let released = before + canary + (index < early ? [] : addonsUpgraded)
-            let isCanary = index == 0 && roster.needsCanary
+            let isCanary = index == 0 && changeSet.needsCanary
             let create = Step.id(Address(.machine, swap.new.name), .createMachine)
             let admit = Step.id(Address(.node, swap.new.name), .admitNode)
             var proven = [admit]
@@ -109,24 +109,24 @@ extension Converge {
                 proven = [
                     builder.add(
                         Address(.node, swap.new.name), .cluster(.validateNode), after: [admit],
-                        reason: Reason("first of pool \(roster.pool)", new: "healthy before the others follow"))
+                        reason: Reason("first of pool \(changeSet.pool)", new: "healthy before the others follow"))
                 ]
             }
             switch swap.style {
             case .surge:
                 builder.amend(create) { step in
                     step.after += released
-                    step.takes = [.surge(pool: roster.pool)]
+                    step.takes = [.surge(pool: changeSet.pool)]
                 }
                 retire(
-                    swap.old, roster: roster, isTainted: true, after: proven, tainted: released,
-                    gives: [.surge(pool: roster.pool)])
+                    swap.old, changeSet: changeSet, isTainted: true, after: proven, tainted: released,
+                    gives: [.surge(pool: changeSet.pool)])
             case .unavailable:
                 let gone = retire(
-                    swap.old, roster: roster, isTainted: true, after: released, tainted: released,
-                    takes: [.unavailable(pool: roster.pool)])
+                    swap.old, changeSet: changeSet, isTainted: true, after: released, tainted: released,
+                    takes: [.unavailable(pool: changeSet.pool)])
                 builder.amend(create) { $0.after.append(gone) }
-                builder.amend(proven[0]) { $0.gives = [.unavailable(pool: roster.pool)] }
+                builder.amend(proven[0]) { $0.gives = [.unavailable(pool: changeSet.pool)] }
             }
             if isCanary { canary = proven }
             for addon in addonsUpgraded where index < early {
@@ -150,7 +150,7 @@ extension Converge {
 
     @discardableResult
     private mutating func retire(
-        _ machine: Retirement, roster: PoolRoster, isTainted: Bool = false, after: [String] = [],
+        _ machine: Retirement, changeSet: PoolChanges, isTainted: Bool = false, after: [String] = [],
         tainted: [String] = [], takes: [Token] = [], gives: [Token] = []
     ) -> String {
         let name = machine.entry.name
@@ -168,12 +168,12 @@ extension Converge {
             if isTainted {
                 before.append(builder.add(node, .cluster(.taintNode), after: tainted, reason: machine.reason))
             }
-            let pool = input.desired.spec.pools.first { $0.name == roster.pool }
+            let pool = input.desired.spec.pools.first { $0.name == changeSet.pool }
             let cordoned = builder.add(
                 node, .cluster(.cordonNode), after: before, takes: taken(),
-                guards: pool == nil ? [] : [.poolAvailable(pool: roster.pool, least: roster.least)], reason: machine.reason)
+                guards: pool == nil ? [] : [.poolAvailable(pool: changeSet.pool, least: changeSet.least)], reason: machine.reason)
             var options = input.drain.options(pool)
-            if awaitsPods(of: name, in: roster) { options.awaitsPods = true }
+            if awaitsPods(of: name, in: changeSet) { options.awaitsPods = true }
             let drained = builder.add(node, .cluster(.drainNode(options: options)), after: [cordoned], reason: machine.reason)
             before = [stopKubelet(of: machine, after: [drained])]
         case .hung:
@@ -194,10 +194,10 @@ extension Converge {
 
     /// Returns whether the drain waits for the evicted pods to run again. It doesn't if they have nowhere to go: no worker remains, or the
     /// pool allows no surge, so the replacement is created only after this machine is deleted.
-    private func awaitsPods(of machine: String, in roster: PoolRoster) -> Bool {
-        guard input.drain.skipsPodWait != true, rosters.contains(where: { !$0.kept.isEmpty || !$0.added.isEmpty || !$0.swaps.isEmpty })
+    private func awaitsPods(of machine: String, in changeSet: PoolChanges) -> Bool {
+        guard input.drain.skipsPodWait != true, poolChanges.contains(where: { !$0.kept.isEmpty || !$0.added.isEmpty || !$0.swaps.isEmpty })
         else { return false }
-        return roster.budget?.surge != 0 || !roster.replaced.contains(machine)
+        return changeSet.budget?.surge != 0 || !changeSet.replaced.contains(machine)
     }
 
     /// Stops a drained machine's kubelet before its node is deleted.
@@ -230,7 +230,7 @@ extension Converge {
     /// Removes the cordons and taints that an interrupted run left on the remaining nodes.
     private mutating func planUncordons() {
         let leaving = Set(
-            rosters.flatMap { $0.leaving.map(\.entry.name) + $0.swaps.map(\.old.entry.name) }
+            poolChanges.flatMap { $0.leaving.map(\.entry.name) + $0.swaps.map(\.old.entry.name) }
                 + (control.dead + control.leaving).map(\.entry.name)
                 + control.swaps.map(\.old.entry.name)
         ).union(changedInPlace).union(unfinishedUpgrades.map(\.name))

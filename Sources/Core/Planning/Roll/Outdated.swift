@@ -61,7 +61,7 @@ struct Outdated: Equatable {
 
     /// Ranks surplus machines, with the lowest removed first. A rolling update keeps the replacements it intended, while other commands
     /// prefer to keep running machines.
-    static func surplusRank(isCreated: Bool, differs: Bool, scope: RosterScope) -> Int {
+    static func surplusRank(isCreated: Bool, differs: Bool, scope: ChangeScope) -> Int {
         if case .roll = scope { return differs ? (isCreated ? 1 : 0) : 2 }
         return isCreated ? (differs ? 1 : 2) : 0
     }
@@ -75,7 +75,7 @@ extension PlanningInput {
     }
 }
 
-extension RosterScope {
+extension ChangeScope {
     func rolls(_ entry: MachineEntry, differs: Reason?) -> Bool {
         if case .roll(let selection) = self { selection.reason(entry, differs: differs) != nil } else { false }
     }

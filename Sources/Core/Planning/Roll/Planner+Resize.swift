@@ -4,7 +4,7 @@ extension Planner {
     /// Plans the first phase of resizing the only control plane node while its API is down, for example because it ran out of memory. A
     /// resize keeps the disk and needs neither the API nor a login. The next plan starts the machine.
     /// - Returns: Nil in any other situation.
-    static func resizeWithoutAPI(_ input: PlanningInput, scope: RosterScope) -> Plan? {
+    static func resizeWithoutAPI(_ input: PlanningInput, scope: ChangeScope) -> Plan? {
         let spec = input.desired.spec.controlPlane
         let machines = input.state.machines.values.filter { $0.role == .controlPlane }
         guard !input.knowsWorkload, spec.strategy == .inPlace, machines.count == 1, let machine = machines.first,

@@ -9,12 +9,12 @@ struct RollForecast {
     private static let downtime = "the API does not answer while the only control plane node is stopped and started again"
 
     init(_ fleet: Fleet, input: PlanningInput) {
-        describeControlPlane(fleet.controlPlaneRoster, input: input)
+        describeControlPlane(fleet.controlPlaneChanges, input: input)
         describeMarks(fleet, input: input)
-        for roster in fleet.rosters {
-            let spec = input.desired.spec.pools.first { $0.name == roster.pool }
-            describeRoll(roster, spec, cluster: input.state.name)
-            let leaving = (roster.leaving + roster.swaps.map(\.old) + roster.changes.map(\.machine)).filter { $0.condition == .alive }
+        for changeSet in fleet.poolChanges {
+            let spec = input.desired.spec.pools.first { $0.name == changeSet.pool }
+            describeRoll(changeSet, spec, cluster: input.state.name)
+            let leaving = (changeSet.leaving + changeSet.swaps.map(\.old) + changeSet.changes.map(\.machine)).filter { $0.condition == .alive }
             for machine in leaving {
                 describePods(machine.entry.name, options: input.drain.options(spec), input: input)
             }
@@ -25,11 +25,11 @@ struct RollForecast {
     /// Warns about volumes that no machine can mount once the plan is applied.
     private mutating func describeVolumes(_ fleet: Fleet, input: PlanningInput) {
         guard let workload = input.observation.cluster.workload, let volumes = workload.boundVolumes else { return }
-        let control = fleet.controlPlaneRoster
+        let control = fleet.controlPlaneChanges
         let retired =
-            fleet.rosters.flatMap { $0.lost + $0.leaving + $0.swaps.map(\.old) } + control.dead + control.leaving + control.swaps.map(\.old)
+            fleet.poolChanges.flatMap { $0.lost + $0.leaving + $0.swaps.map(\.old) } + control.dead + control.leaving + control.swaps.map(\.old)
         let leaving = Dictionary(retired.map { ($0.entry.name, $0.entry.zone) }, uniquingKeysWith: { first, _ in first })
-        let newZones = Set((fleet.rosters.flatMap { $0.added + $0.swaps.map(\.new) } + control.swaps.map(\.new)).map(\.zone))
+        let newZones = Set((fleet.poolChanges.flatMap { $0.added + $0.swaps.map(\.new) } + control.swaps.map(\.new)).map(\.zone))
         for volume in volumes where !volume.nodes.isEmpty {
             let zones = volume.nodes.compactMap { leaving[$0] }
             guard zones.count == volume.nodes.count, volume.isOfMachine || newZones.isDisjoint(with: zones) else { continue }
@@ -43,28 +43,28 @@ struct RollForecast {
         }
     }
 
-    private mutating func describeRoll(_ roster: PoolRoster, _ spec: PoolSpec?, cluster: String) {
-        if let budget = roster.budget, let reason = roster.changes.first?.machine.reason {
-            let order = roster.changes.map(\.machine.entry.name).filter { !roster.broken.contains($0) }
+    private mutating func describeRoll(_ changeSet: PoolChanges, _ spec: PoolSpec?, cluster: String) {
+        if let budget = changeSet.budget, let reason = changeSet.changes.first?.machine.reason {
+            let order = changeSet.changes.map(\.machine.entry.name).filter { !changeSet.broken.contains($0) }
             notes.append(
-                "pool \(roster.pool): \(roster.changes.count) of \(roster.count) machines changed in place; \(reason); "
+                "pool \(changeSet.pool): \(changeSet.changes.count) of \(changeSet.count) machines changed in place; \(reason); "
                     + "at most \(budget.unavailable) at a time"
-                    + (roster.needsCanary && order.count > 1 ? "; \(order[0]) first and alone until it is healthy" : ""))
+                    + (changeSet.needsCanary && order.count > 1 ? "; \(order[0]) first and alone until it is healthy" : ""))
             if !order.isEmpty { notes.append("order: " + order.joined(separator: ", ")) }
-            if !roster.broken.isEmpty {
-                notes.append("broken, and changed without blocking the others: " + roster.broken.sorted().joined(separator: ", "))
+            if !changeSet.broken.isEmpty {
+                notes.append("broken, and changed without blocking the others: " + changeSet.broken.sorted().joined(separator: ", "))
             }
         }
-        if let budget = roster.budget, let spec, !roster.swaps.isEmpty {
-            let number = roster.swaps.count
-            var parts = ["pool \(roster.pool): \(number) of \(roster.count) machines replaced"]
-            for swap in roster.swaps.prefix(1) { parts.append("\(swap.old.reason)") }
+        if let budget = changeSet.budget, let spec, !changeSet.swaps.isEmpty {
+            let number = changeSet.swaps.count
+            var parts = ["pool \(changeSet.pool): \(number) of \(changeSet.count) machines replaced"]
+            for swap in changeSet.swaps.prefix(1) { parts.append("\(swap.old.reason)") }
             parts.append("at most \(budget.surge) more and \(budget.unavailable) fewer at a time")
-            if roster.needsCanary, number > 1 { parts.append("\(roster.swaps[0].new.name) first and alone until it is healthy") }
+            if changeSet.needsCanary, number > 1 { parts.append("\(changeSet.swaps[0].new.name) first and alone until it is healthy") }
             notes.append(parts.joined(separator: "; "))
             notes.append(
                 "order: "
-                    + roster.swaps.map {
+                    + changeSet.swaps.map {
                         "\($0.old.entry.name) -> \($0.new.name)\($0.style == .unavailable ? " (old one goes first)" : "")"
                     }
                     .joined(separator: ", "))
@@ -73,17 +73,17 @@ struct RollForecast {
             notes.append(
                 "time: \(TerminalText.counted(turns, "turn")) of a machine's start and a drain; drains alone may take up to \(longest)")
         }
-        if !roster.waiting.isEmpty {
+        if !changeSet.waiting.isEmpty {
             warnings.append(
-                "pool \(roster.pool) keeps \(roster.waiting.count) surplus machines until machines of its new instance type are ready: "
+                "pool \(changeSet.pool) keeps \(changeSet.waiting.count) surplus machines until machines of its new instance type are ready: "
                     + "slipway rolling-update cluster \(cluster)")
         }
-        describeOutdated(roster.outdated, strategy: spec?.update.strategy ?? .replace, cluster: cluster)
+        describeOutdated(changeSet.outdated, strategy: spec?.update.strategy ?? .replace, cluster: cluster)
     }
 
     /// Describes the labels and taints that users added to replaced nodes. Replacements only inherit the labels.
     private mutating func describeMarks(_ fleet: Fleet, input: PlanningInput) {
-        let places = fleet.machines + fleet.controlPlaneRoster.swaps.map(\.new)
+        let places = fleet.machines + fleet.controlPlaneChanges.swaps.map(\.new)
         var nodes: [String: [String]] = [:]
         for old in places.compactMap(\.replaces) {
             guard let marks = input.marksByHand(on: old) else { continue }
@@ -114,42 +114,42 @@ struct RollForecast {
         }
     }
 
-    private mutating func describeControlPlane(_ roster: ControlPlaneRoster, input: PlanningInput) {
+    private mutating func describeControlPlane(_ changeSet: ControlPlaneChanges, input: PlanningInput) {
         let spec = input.desired.spec.controlPlane
-        describeZones(roster, input: input)
+        describeZones(changeSet, input: input)
         // Regardless of the strategy, a change that can't be made in place uses a new machine if the cloud can create one.
-        let isReplaced = roster.outdated.contains { outdated in
+        let isReplaced = changeSet.outdated.contains { outdated in
             input.state.machines[outdated.name].map { !Outdated.canChangeInPlace($0, spec, input.desired.spec) }
                 == true
         }
         describeOutdated(
-            roster.outdated, strategy: isReplaced ? .replace : spec.strategy, isOnly: roster.kept.count == 1, cluster: input.state.name)
-        if let first = roster.swaps.first {
+            changeSet.outdated, strategy: isReplaced ? .replace : spec.strategy, isOnly: changeSet.kept.count == 1, cluster: input.state.name)
+        if let first = changeSet.swaps.first {
             notes.append(
-                "control plane: \(roster.swaps.count) of \(roster.kept.count) machines replaced, one after the other; \(first.old.reason); "
+                "control plane: \(changeSet.swaps.count) of \(changeSet.kept.count) machines replaced, one after the other; \(first.old.reason); "
                     + "the new one is a healthy member before the old one goes")
-            notes.append("order: " + roster.swaps.map { "\($0.old.entry.name) -> \($0.new.name)" }.joined(separator: ", "))
+            notes.append("order: " + changeSet.swaps.map { "\($0.old.entry.name) -> \($0.new.name)" }.joined(separator: ", "))
         }
-        if let first = roster.changes.first {
-            let names = roster.changes.map(\.machine.entry.name).joined(separator: ", ")
-            if roster.kept.count == 1 {
+        if let first = changeSet.changes.first {
+            let names = changeSet.changes.map(\.machine.entry.name).joined(separator: ", ")
+            if changeSet.kept.count == 1 {
                 warnings.append("\(names): \(first.machine.reason), changed in place; \(Self.downtime)")
             } else {
                 notes.append("control plane: \(names) changed in place, one after the other; \(first.machine.reason)")
             }
         }
-        for machine in roster.leaving + roster.swaps.map(\.old) + roster.changes.map(\.machine) where machine.condition == .alive {
+        for machine in changeSet.leaving + changeSet.swaps.map(\.old) + changeSet.changes.map(\.machine) where machine.condition == .alive {
             describePods(machine.entry.name, options: input.drain.options(nil), input: input)
         }
     }
 
     /// Warns if the machines aren't spread over the spec's zones, which protect nothing until they are.
-    private mutating func describeZones(_ roster: ControlPlaneRoster, input: PlanningInput) {
+    private mutating func describeZones(_ changeSet: ControlPlaneChanges, input: PlanningInput) {
         let spec = input.desired.spec.controlPlane
-        let replaced = Set(roster.swaps.map(\.old.entry.name))
-        let machines = roster.kept.filter { !replaced.contains($0.name) } + roster.added + roster.swaps.map(\.new)
+        let replaced = Set(changeSet.swaps.map(\.old.entry.name))
+        let machines = changeSet.kept.filter { !replaced.contains($0.name) } + changeSet.added + changeSet.swaps.map(\.new)
         let zones = Set(machines.map(\.zone))
-        guard spec.hosts == nil, roster.outdated.isEmpty, machines.count == spec.count, zones.count < min(spec.count, Set(spec.zones).count)
+        guard spec.hosts == nil, changeSet.outdated.isEmpty, machines.count == spec.count, zones.count < min(spec.count, Set(spec.zones).count)
         else { return }
         warnings.append(
             "the control plane machines are only in \(zones.sorted().joined(separator: ", ")); to spread them over the spec's zones: "

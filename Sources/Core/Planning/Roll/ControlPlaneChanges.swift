@@ -1,7 +1,7 @@
 import ClusterModel
 
 /// The control plane machines to keep, create and delete, in order.
-struct ControlPlaneRoster: Equatable {
+struct ControlPlaneChanges: Equatable {
     /// The existing machines that stay for now, including the old machines of `swaps`, which serve until they are replaced.
     private(set) var kept: [DesiredMachine] = []
     /// The machines to create.
@@ -32,7 +32,7 @@ struct ControlPlaneRoster: Equatable {
 
     /// - Throws: `.invalidSpec` if the pod range is exhausted, `.refused` if the only machine needs replacing but the strategy is in place,
     ///   or `.unreachable` if a machine to change in place doesn't respond.
-    init(_ input: PlanningInput, scope: RosterScope, ranges: inout PodRanges) throws {
+    init(_ input: PlanningInput, scope: ChangeScope, ranges: inout PodRanges) throws {
         let spec = input.desired.spec.controlPlane
         let created = input.state.machines.values.filter { $0.role == .controlPlane }.sorted { $0.ordinal < $1.ordinal }
         guard scope != .start else {
@@ -209,7 +209,7 @@ struct ControlPlaneRoster: Equatable {
     /// Chooses the surplus machines. Dead members go first, because any removal needs a quorum. Next are outdated or selected machines and
     /// those never created, ordered by `Outdated.surplusRank`. Remaining ties go to the fullest zone, then the oldest machine.
     private static func surplus(
-        of machines: [MachineEntry], dead: Set<String>, spec: ControlPlaneSpec, scope: RosterScope, input: PlanningInput
+        of machines: [MachineEntry], dead: Set<String>, spec: ControlPlaneSpec, scope: ChangeScope, input: PlanningInput
     ) -> [MachineEntry] {
         var left = machines
         var victims: [MachineEntry] = []

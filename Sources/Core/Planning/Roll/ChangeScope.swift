@@ -1,7 +1,7 @@
 public import ClusterModel
 
 /// The changes that a plan may make to the set of machines.
-public enum RosterScope: Sendable, Equatable {
+public enum ChangeScope: Sendable, Equatable {
     /// Machines are started, but none is created or deleted.
     case start
     /// Lost machines are replaced, with no other change in number.

@@ -1,7 +1,7 @@
 import ClusterModel
 
 /// The machines of a worker pool to keep, create and delete, in order.
-struct PoolRoster: Equatable {
+struct PoolChanges: Equatable {
     let pool: String
     /// Whether the pool is in the spec. If not, its machines can only be started, because their desired content is unknown.
     let isInSpec: Bool
@@ -51,7 +51,7 @@ struct PoolRoster: Equatable {
     /// - Parameter spec: The pool's spec, or nil if the pool was removed, in which case all its machines are deleted.
     /// - Throws: `.unreachable` if a machine's status is unknown, `.refused` if the budget allows no progress, or `.invalidSpec` if the pod
     ///   range is exhausted.
-    init(_ pool: String, spec: PoolSpec?, input: PlanningInput, scope: RosterScope, ranges: inout PodRanges) throws {
+    init(_ pool: String, spec: PoolSpec?, input: PlanningInput, scope: ChangeScope, ranges: inout PodRanges) throws {
         self.pool = pool
         isInSpec = spec != nil
         count = spec?.count ?? 0
@@ -263,7 +263,7 @@ struct PoolRoster: Equatable {
 
     /// Chooses one machine to remove from each pair of a machine and its replacement. An autoscaled pool counts a pair as one, so removing
     /// a third machine instead would shrink it permanently.
-    private static func oneOfEachPair(in members: [Member], scope: RosterScope) -> [Member] {
+    private static func oneOfEachPair(in members: [Member], scope: ChangeScope) -> [Member] {
         var left: [String: Member] = Dictionary(members.map { ($0.entry.design.name, $0) }, uniquingKeysWith: { first, _ in first })
         var victims: [Member] = []
         for successor in members {
@@ -280,7 +280,7 @@ struct PoolRoster: Equatable {
     /// their replacements may be the surplus. Next are those out of service, then the one with the fewest pods in the fullest zone. Ties go
     /// to the newest, or the oldest when all are rolled. A machine with a local volume comes last, or last within its rank in a rolling
     /// update, which replaces it anyway.
-    private static func surplus(of members: [Member], count: Int, scope: RosterScope) -> [Member] {
+    private static func surplus(of members: [Member], count: Int, scope: ChangeScope) -> [Member] {
         let isOfAll = if case .roll(.upTo) = scope { true } else { false }
         let isRoll = if case .roll = scope { true } else { false }
         func rank(_ member: Member, inZoneOf size: Int) -> (Int, Int, Int, Int, Int, Int) {

@@ -2,7 +2,7 @@ import Bootstrap
 import ClusterModel
 
 /// The bastions to keep, create and delete. A cluster has one if its spec asks for it, and two during a replacement.
-struct BastionRoster: Equatable {
+struct BastionChanges: Equatable {
     /// The existing bastions that stay for now, including the old one of a swap.
     private(set) var kept: [MachineSituation] = []
     /// The bastions to create.
@@ -18,7 +18,7 @@ struct BastionRoster: Equatable {
     private(set) var comesFirst = false
 
     /// - Throws: `.invalidSpec` when the pod range is used up.
-    init(_ input: PlanningInput, scope: RosterScope, ranges: inout PodRanges) throws {
+    init(_ input: PlanningInput, scope: ChangeScope, ranges: inout PodRanges) throws {
         let spec = input.desired.spec
         let type = spec.cloud.settings.bastionType
         let entries = input.state.machines.values.filter { $0.role == .bastion }.sorted { $0.ordinal < $1.ordinal }
@@ -78,12 +78,12 @@ extension MachineSituation {
 extension Converge {
     /// Adds the steps that create, start and delete bastions. Logins to nodes depend on them.
     mutating func planBastions() {
-        let roster = bastions
-        for (entry, reason) in roster.leaving { removeMachine(entry, after: ground, reason: reason) }
+        let changeSet = bastions
+        for (entry, reason) in changeSet.leaving { removeMachine(entry, after: ground, reason: reason) }
         // Don't wait for an unreachable bastion that is being replaced anyway.
-        if roster.comesFirst, roster.swap != nil { return planBastionSwap() }
-        for machine in roster.kept { planBastion(machine) }
-        for design in roster.added { planBastion(MachineSituation(design, input: input)) }
+        if changeSet.comesFirst, changeSet.swap != nil { return planBastionSwap() }
+        for machine in changeSet.kept { planBastion(machine) }
+        for design in changeSet.added { planBastion(MachineSituation(design, input: input)) }
     }
 
     private mutating func planBastion(_ machine: MachineSituation) {
