@@ -14,25 +14,25 @@ struct FrozenWorkerTests {
     func frozenWorkerIsReplacedAfterTenMinutes() async throws {
         try await withHarness { harness in
             let store = harness.store("state")
-            let rough = Rough(store: store)
+            let rough = TwoZoneCluster(store: store)
             // A single failure never puts the keeper on hold, even if it is the only worker.
             try await rough.create(workers: 1)
             try await rough.deploySteady(replicas: 1)
             let frozen = try unwrap(try await rough.workers().first, "there is no worker")
             try await expectPod(on: frozen, rough)
-            let host = try await HostMachines(Rough.name, of: store)
+            let host = try await HostMachines(TwoZoneCluster.name, of: store)
 
             try await harness.withKeeper(store: store.path) { keeper in
                 try await said("watching", by: keeper)
                 try await host.withFrozen(frozen) { try await expectReplaced(frozen, by: keeper, rough, host) }
             }
             try await rough.expectSettled()
-            try await store.slipway("delete", "cluster", Rough.name, "--yes").expect(0)
+            try await store.slipway("delete", "cluster", TwoZoneCluster.name, "--yes").expect(0)
             try await EndToEndTests.expectNothing(host, harness)
         }
     }
 
-    private func expectReplaced(_ frozen: String, by keeper: RunningProgram, _ rough: Rough, _ host: HostMachines) async throws {
+    private func expectReplaced(_ frozen: String, by keeper: RunningProgram, _ rough: TwoZoneCluster, _ host: HostMachines) async throws {
         let harness = rough.harness
         let start = Date()
         let leaders = host.leaders()
@@ -78,14 +78,14 @@ struct FrozenWorkerTests {
     }
 
     /// Returns when the node stopped being ready, according to its Ready condition.
-    private func notReadySince(_ node: String, _ rough: Rough) async throws -> Date {
+    private func notReadySince(_ node: String, _ rough: TwoZoneCluster) async throws -> Date {
         let path = #"jsonpath={range .status.conditions[?(@.type=="Ready")]}{.status} {.lastTransitionTime}{end}"#
         let words = try await rough.kubectl("get", "node", node, "-o", path).split(separator: " ")
         try check(words.count == 2 && words[0] == "Unknown", "the condition Ready of \(node) is \(words)")
         return try Date(String(words[1]), strategy: .iso8601)
     }
 
-    private func expectPod(on node: String, _ rough: Rough) async throws {
-        try await Rough.expectOnlyPod(on: node) { try await rough.kubectl("get", "pods", "-o", Rough.placesOfPods) }
+    private func expectPod(on node: String, _ rough: TwoZoneCluster) async throws {
+        try await TwoZoneCluster.expectOnlyPod(on: node) { try await rough.kubectl("get", "pods", "-o", TwoZoneCluster.placesOfPods) }
     }
 }

@@ -13,7 +13,7 @@ struct HostsSparesTests {
                 let found = try await HostsBaseline(world)
                 try cluster.writeSpec(controlPlane: [.cp1], workers: [.w1, .w3], count: 1, maximum: 2, controlPlaneCount: 1)
                 try await cluster.slipway("create", "cluster", cluster.name, "-f", cluster.specFile, "--yes").expect(0)
-                try await cluster.kubectl("apply", "-f", "-", input: Rough.steady(replicas: 1))
+                try await cluster.kubectl("apply", "-f", "-", input: TwoZoneCluster.steady(replicas: 1))
                 try await cluster.kubectl("rollout", "status", "deployment/steady", "--timeout=500s")
 
                 // No other command may run beside the keeper, because the keeper's jump host logins would count against it.
@@ -101,6 +101,6 @@ private struct HostsScaling {
 
     private func expectPod(on host: Host) async throws {
         let name = try await node(on: host).name
-        try await Rough.expectOnlyPod(on: name) { try await cluster.kubectl("get", "pods", "-o", Rough.placesOfPods) }
+        try await TwoZoneCluster.expectOnlyPod(on: name) { try await cluster.kubectl("get", "pods", "-o", TwoZoneCluster.placesOfPods) }
     }
 }

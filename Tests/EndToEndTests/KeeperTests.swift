@@ -10,10 +10,10 @@ struct KeeperTests {
     func keeperRepairsWorkers() async throws {
         try await withHarness { harness in
             let store = harness.store("state")
-            let rough = Rough(store: store)
+            let rough = TwoZoneCluster(store: store)
             try await rough.create(workers: 2)
             let workers = try await rough.workers()
-            let host = try await HostMachines(Rough.name, of: store)
+            let host = try await HostMachines(TwoZoneCluster.name, of: store)
             let port = try ReservedPort()
             let served = try await store.slipway("serve", "--yes", "--port", "\(port.number)", "-o", "json") { keeper in
                 try await said("watching", by: keeper)
@@ -27,7 +27,7 @@ struct KeeperTests {
                 let lost = ContinuousClock.now
                 try await said("done: replace \(workers[1])", by: keeper)
                 harness.say("from a lost worker to a ready node: \(text(seconds(since: lost)))")
-                try await store.expectHealthy(Rough.name, wait: "2m")
+                try await store.expectHealthy(TwoZoneCluster.name, wait: "2m")
                 let metrics = try await get("/metrics", at: port, harness)
                 try check(metrics.contains("fault=\"gone\",result=\"done\"} 1"), "/metrics says \(metrics)")
                 let reasons = try await rough.kubectl(
@@ -36,7 +36,7 @@ struct KeeperTests {
 
                 try await rough.lose(workers[0])
                 try await said("repairing: replace \(workers[0])", by: keeper)
-                try await store.slipway("plan", "cluster", Rough.name).expect(0)
+                try await store.slipway("plan", "cluster", TwoZoneCluster.name).expect(0)
                 try await said("interrupted: replace \(workers[0])", by: keeper)
                 try await said("done: replace \(workers[0])", by: keeper)
                 let listed = try await store.slipway("get", "clusters").expect(0).output
@@ -48,7 +48,7 @@ struct KeeperTests {
             let listed = try await store.slipway("get", "clusters").expect(0).output
             try check(!listed.contains("KEEPER"), "the keeper is still listed: \(listed)")
             try await rough.expectSettled()
-            try await store.slipway("delete", "cluster", Rough.name, "--yes").expect(0)
+            try await store.slipway("delete", "cluster", TwoZoneCluster.name, "--yes").expect(0)
         }
     }
 
@@ -56,12 +56,12 @@ struct KeeperTests {
     func poolGrowsAndShrinks() async throws {
         try await withHarness { harness in
             let store = harness.store("state")
-            let rough = Rough(store: store)
+            let rough = TwoZoneCluster(store: store)
             try await rough.create(workers: 1)
             let first = try await rough.workers()
-            try await store.slipway("set", "cluster", Rough.name, "pools.nodes.max=2", "pools.nodes.zones=[local-a]").expect(0)
-            try await store.slipway("update", "cluster", Rough.name, "--yes").expect(0)
-            func autoscaler(_ verb: String) async throws -> String { try await harness.autoscaler(of: Rough.name, verb, Rough.name) }
+            try await store.slipway("set", "cluster", TwoZoneCluster.name, "pools.nodes.max=2", "pools.nodes.zones=[local-a]").expect(0)
+            try await store.slipway("update", "cluster", TwoZoneCluster.name, "--yes").expect(0)
+            func autoscaler(_ verb: String) async throws -> String { try await harness.autoscaler(of: TwoZoneCluster.name, verb, TwoZoneCluster.name) }
             let served = try await store.slipway("serve", "--yes", "--sockets", harness.sockets) { keeper in
                 try await said("answering cluster-autoscaler", by: keeper)
                 _ = try await autoscaler("template")
@@ -74,7 +74,7 @@ struct KeeperTests {
                 try await said("done: grow pool nodes to 2", by: keeper)
                 harness.say("from a scale request to a ready node: \(text(seconds(since: wished)))")
                 try await rough.kubectl("wait", "--for=condition=Ready", "pod/a", "pod/b", "--timeout=200s")
-                try await store.expectHealthy(Rough.name, wait: "2m")
+                try await store.expectHealthy(TwoZoneCluster.name, wait: "2m")
 
                 let pods = try await rough.kubectl(
                     "get", "pods", "--field-selector=spec.nodeName!=\(first[0])", "-o", "jsonpath={.items[*].metadata.name}")
@@ -90,7 +90,7 @@ struct KeeperTests {
             let left = try await rough.workers()
             try check(left == first, "the workers are \(left), and were \(first)")
             try await rough.expectSettled()
-            try await store.slipway("delete", "cluster", Rough.name, "--yes").expect(0)
+            try await store.slipway("delete", "cluster", TwoZoneCluster.name, "--yes").expect(0)
         }
     }
 

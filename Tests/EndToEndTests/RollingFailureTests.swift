@@ -11,20 +11,20 @@ struct RollingFailureTests {
     @Test("a roll that a budget blocks exits 77, names the pod and the budget, and leaves no node cordoned")
     func disruptionBudgetBlocksRoll() async throws {
         try await withHarness { harness in
-            let rough = Rough(store: harness.store("state"))
+            let rough = TwoZoneCluster(store: harness.store("state"))
             try await rough.create(workers: 1)
             try await rough.deploySteady(replicas: 2)
             try await rough.limit(unavailable: 0)
             let old = try await rough.workers()
             let rolled = try await rough.store.slipway(
-                "rolling-update", "cluster", Rough.name, "--machine", old[0], "--drain-timeout", "8s", "--yes"
+                "rolling-update", "cluster", TwoZoneCluster.name, "--machine", old[0], "--drain-timeout", "8s", "--yes"
             ).expect(77)
             try rolled.expectErrors(contain: "PodDisruptionBudget default/steady", "steady-")
             try await rough.expectNothingMarked()
             try check(try await rough.running() == 2, "a pod was lost")
             // The new machine has joined and is now surplus. No capacity was lost, and an update removes the extra machine.
             try await rough.kubectl("delete", "poddisruptionbudget", "steady")
-            try await rough.store.slipway("update", "cluster", Rough.name, "--yes").expect(0)
+            try await rough.store.slipway("update", "cluster", TwoZoneCluster.name, "--yes").expect(0)
             try check(try await rough.workers().count == 1, "a surplus machine is left")
             try await rough.expectSettled()
         }
@@ -33,11 +33,11 @@ struct RollingFailureTests {
     @Test("a roll stops with the old machine still serving if the new one fails to boot, and converges once that is fixed")
     func rollStopsWhenNewMachineFailsToBoot() async throws {
         try await withHarness { harness in
-            let rough = Rough(store: harness.store("state"))
+            let rough = TwoZoneCluster(store: harness.store("state"))
             let old = try await rough.workers()
             let image = try await BrokenImage(harness)
             func roll(_ onFailure: String) async throws -> ProgramResult {
-                let arguments = ["rolling-update", "cluster", Rough.name, "--on-failure", onFailure, "--yes"]
+                let arguments = ["rolling-update", "cluster", TwoZoneCluster.name, "--on-failure", onFailure, "--yes"]
                 let rolled = try await harness.run(
                     harness.binary, arguments, environment: rough.store.environment.merging(["SLIPWAY_CACHE": image.cache]) { $1 })
                 harness.say("\(text(rolled.seconds))  \(rolled.status)  slipway \(arguments.joined(separator: " "))")
@@ -52,14 +52,14 @@ struct RollingFailureTests {
                 try await rough.expectNothingMarked()
                 try check(try await rough.running() == 2, "a pod was lost")
             }
-            try await rough.store.slipway("set", "cluster", Rough.name, "spec.pools[nodes].instanceType=local.medium").expect(0)
+            try await rough.store.slipway("set", "cluster", TwoZoneCluster.name, "spec.pools[nodes].instanceType=local.medium").expect(0)
             // `OperationsTests.RollTests` covers the removal in regular runs.
             if TestDepth.isLong {
                 try await expectStopped(try await roll("remove"))
                 try check(try await rough.workers() == old, "the new machine was not removed")
             }
             try await expectStopped(try await roll("keep"))
-            let kept = try await rough.store.machines(Rough.name).filter { $0.role == "worker" && !old.contains($0.name) }
+            let kept = try await rough.store.machines(TwoZoneCluster.name).filter { $0.role == "worker" && !old.contains($0.name) }
             try check(kept.map(\.status) == ["stopped"], "the new machine was not kept: \(kept)")
             try image.fix()
             try await roll("keep").expect(0)
@@ -73,18 +73,18 @@ struct RollingFailureTests {
     @Test("reconcile replaces a lost worker, and its pods run again")
     func reconcileReplacesLostWorker() async throws {
         try await withHarness { harness in
-            let rough = Rough(store: harness.store("state"))
+            let rough = TwoZoneCluster(store: harness.store("state"))
             let lost = try await rough.workers()[0]
             try await rough.lose(lost)
-            let preview = try await rough.store.slipway("reconcile", "cluster", Rough.name).expect(0)
+            let preview = try await rough.store.slipway("reconcile", "cluster", TwoZoneCluster.name).expect(0)
             try check(
                 preview.output.contains("\(lost) with its disk (lost"), "the preview does not say what is replaced:\n\(preview.output)")
-            try await rough.store.slipway("reconcile", "cluster", Rough.name, "--yes").expect(0)
+            try await rough.store.slipway("reconcile", "cluster", TwoZoneCluster.name, "--yes").expect(0)
             try check(try await !rough.workers().contains(lost), "\(lost) is still known")
             _ = try await until("the pods run again") { try await rough.running() == 2 ? true : nil }
             try await rough.expectSettled()
-            let host = try await HostMachines(Rough.name, of: rough.store)
-            try await rough.store.slipway("delete", "cluster", Rough.name, "--yes").expect(0)
+            let host = try await HostMachines(TwoZoneCluster.name, of: rough.store)
+            try await rough.store.slipway("delete", "cluster", TwoZoneCluster.name, "--yes").expect(0)
             try await EndToEndTests.expectNothing(host, harness)
         }
     }

@@ -2,7 +2,7 @@ import Foundation
 import Glibc
 
 /// A cluster with one control plane node and a pool in two zones.
-struct Rough: Sendable {
+struct TwoZoneCluster: Sendable {
     static let name = "rough"
     /// A format for `kubectl get pods -o` that prints each pod's node and phase on a line.
     static let placesOfPods = #"jsonpath={range .items[*]}{.spec.nodeName} {.status.phase}{"\n"}{end}"#
