@@ -13,7 +13,7 @@ struct S3LoadedState: Sendable {
     var segments: [String]
 }
 
-enum S3Found: Sendable {
+enum S3LoadResult: Sendable {
     case nothing
     /// The cluster was removed, but its remaining objects haven't been purged yet.
     case removed
@@ -25,7 +25,7 @@ extension S3StateStore {
     ///
     /// No lock is needed. The journal is listed first, so each listed record is either in the document read afterwards or in a segment that
     /// still exists. A missing segment was folded in the meantime, and the read starts over.
-    func load(_ keys: ClusterKeys, name: String) async throws -> S3Found {
+    func load(_ keys: ClusterKeys, name: String) async throws -> S3LoadResult {
         for attempt in 0..<100 {
             let listed = try await objects.list(keys.journal, delimiter: nil).entries.map(\.key).sorted()
             guard let object = try await objects.get(keys.state) else { return .nothing }
