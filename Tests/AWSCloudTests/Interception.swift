@@ -22,19 +22,19 @@ private struct InterceptingTransport: AWSTransport {
 extension Account {
     /// Returns a cloud that runs `happening` before each call of `operation`, to simulate other activity in the account.
     func cloud(
-        before operation: String, said: @escaping @Sendable (String) -> Void = { _ in },
+        before operation: String, progress: @escaping @Sendable (String) -> Void = { _ in },
         _ happening: @escaping @Sendable () async throws -> AWSHTTPResponse?
     ) throws -> AWSCloud {
         let transport = InterceptingTransport(operation: operation, account: self, before: happening)
-        return try AWSCloud(settings: try settings, region: "us-east-1", transport: transport, context: .hurried, say: said)
+        return try AWSCloud(settings: try settings, region: "us-east-1", transport: transport, context: .hurried, say: progress)
     }
 
     /// Returns a cloud that is denied `operation`, as under the IAM policy of an older release.
-    func cloud(lacking operation: String, said: @escaping @Sendable (String) -> Void = { _ in }) throws -> AWSCloud {
+    func cloud(lacking operation: String, progress: @escaping @Sendable (String) -> Void = { _ in }) throws -> AWSCloud {
         let error = "<Error><Type>Sender</Type><Code>AccessDenied</Code><Message>no policy allows it</Message></Error>"
         let denial: @Sendable () async throws -> AWSHTTPResponse? = {
             AWSHTTPResponse(status: 403, body: Array("<ErrorResponse>\(error)</ErrorResponse>".utf8))
         }
-        return try cloud(before: operation, said: said, denial)
+        return try cloud(before: operation, progress: progress, denial)
     }
 }

@@ -99,11 +99,11 @@ struct LeftoverTests {
         let before = try await account.listing()
         let maker = try await ownNetwork(account)
         let endpoint = try await maker.guardDuty()
-        let said = Shared<[String]>([])
-        let cloud = try account.cloud(lacking: "DeleteVpcEndpoints", said: { line in said.value.withLock { $0.append(line) } })
+        let progress = Shared<[String]>([])
+        let cloud = try account.cloud(lacking: "DeleteVpcEndpoints", progress: { line in progress.value.withLock { $0.append(line) } })
         let held = await #expect(throws: SlipwayError.self) { try await cloud.deleteNetwork(Sample.identity) }
         #expect(held?.doing.hasPrefix("removing the subnet") == true)
-        let lines: [String] = said.value.withLock { $0 }
+        let lines: [String] = progress.value.withLock { $0 }
         #expect(lines.joined().contains("ec2:DeleteVpcEndpoints"))
         _ = try await maker.aws.send(EC2.DeleteVpcEndpointsRequest(vpcEndpointIds: [endpoint]))
         try await cloud.deleteNetwork(Sample.identity)

@@ -261,8 +261,8 @@ struct LifecycleTests {
     @Test func `Controller leftovers are deleted with the cluster, and foreign resources are kept`() async throws {
         let account = try await Account()
         let before = try await account.listing()
-        let said = Shared<[String]>([])
-        let cloud = try account.cloud { line in said.value.withLock { $0.append(line) } }
+        let progress = Shared<[String]>([])
+        let cloud = try account.cloud { line in progress.value.withLock { $0.append(line) } }
         let record = try await cloud.ensureNetwork(Sample.network())
         let ids = try #require(record.ids)
         #expect(ids["vpc"] == record.id && ids["security group nodes"]?.hasPrefix("sg-") == true && ids["route table"] != nil)
@@ -283,7 +283,7 @@ struct LifecycleTests {
                 vpcId: record.id))
         // On AWS the foreign load balancer would block this. The mock deletes the network anyway.
         try await cloud.deleteNetwork(Sample.identity)
-        let lines = said.value.withLock { $0 }
+        let lines = progress.value.withLock { $0 }
         #expect(
             lines == [
                 "removing the load balancer service, created for the cluster",

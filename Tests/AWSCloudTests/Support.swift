@@ -32,12 +32,12 @@ struct Account: Sendable {
     }
 
     /// Returns a new cloud with empty caches, as a new process would have.
-    func cloud(_ faults: Faults? = nil, said: @escaping @Sendable (String) -> Void = { _ in }) throws -> AWSCloud {
+    func cloud(_ faults: Faults? = nil, progress: @escaping @Sendable (String) -> Void = { _ in }) throws -> AWSCloud {
         let settings = try settings
         return try AWSCloud(
             settings: settings, region: "us-east-1", transport: FaultyTransport(server: server, base: HTTPTransport(), faults: faults),
             context: .hurried,
-            say: said)
+            say: progress)
     }
 
     /// Sets one of the mock's switches (Tests/Mocks/moto_limits/switches.py). An empty value turns it off.

@@ -90,9 +90,9 @@ struct AWSKeeperTests {
         let terminated = ContinuousClock.now
         _ = try await until(every: .seconds(1), "the keeper has replaced \(lost.name)") { () async throws -> Bool? in
             try await expectNoDenial(world)
-            let said: String = try await journal(of: control, in: world)
-            try check(!said.contains("could not replace"), "the keeper could not replace \(lost.name)")
-            return said.contains("done: replace \(lost.name)") ? true : nil
+            let printed: String = try await journal(of: control, in: world)
+            try check(!printed.contains("could not replace"), "the keeper could not replace \(lost.name)")
+            return printed.contains("done: replace \(lost.name)") ? true : nil
         }
         let took: Double = seconds(since: terminated)
         let nodes: String = try await store.kubectl(
@@ -157,11 +157,11 @@ struct AWSKeeperTests {
         let instances: [String: Instance] = (try? await world.query("machines", as: [String: Instance].self)) ?? [:]
         try? FileManager.default.createDirectory(atPath: harness.artifacts, withIntermediateDirectories: true)
         for (id, instance) in instances where instance.real == "running" {
-            guard let said = try? await journal(of: id, in: world), !said.isEmpty else { continue }
+            guard let printed = try? await journal(of: id, in: world), !printed.isEmpty else { continue }
             let path = "\(harness.artifacts)/keeper-\(id).journal"
-            try? Data(said.utf8).write(to: URL(filePath: path))
+            try? Data(printed.utf8).write(to: URL(filePath: path))
             harness.say("the keeper's journal on \(id), saved in full to \(path):")
-            for line in said.split(separator: "\n").suffix(60) { harness.say("| \(line)") }
+            for line in printed.split(separator: "\n").suffix(60) { harness.say("| \(line)") }
         }
         for verb in ["denials", "problems"] {
             let lines: [String] = (try? await world.query(verb, as: [String].self)) ?? ["the mock does not respond"]

@@ -23,7 +23,7 @@ struct FrozenWorkerTests {
             let host = try await HostMachines(TwoZoneCluster.name, of: store)
 
             try await harness.withKeeper(store: store.path) { keeper in
-                try await said("watching", by: keeper)
+                try await expectLogged("watching", by: keeper)
                 try await host.withFrozen(frozen) { try await expectReplaced(frozen, by: keeper, rough, host) }
             }
             try await rough.expectSettled()
@@ -41,7 +41,7 @@ struct FrozenWorkerTests {
             try unwrap(keeper.events.first { $0.message.hasPrefix(words) }, "the keeper's log has no '\(words)'").time
         }
 
-        try await said(hung, by: keeper)
+        try await expectLogged(hung, by: keeper)
         let notReady = try await notReadySince(frozen, rough)
         let seen = try time(of: hung)
         harness.say("from the freeze to a node that is not ready: \(text(notReady.timeIntervalSince(start)))")
@@ -63,7 +63,7 @@ struct FrozenWorkerTests {
         }
         harness.say("from there to the repair: \(text(first.time.timeIntervalSince(seen)))")
 
-        try await said(done, by: keeper)
+        try await expectLogged(done, by: keeper)
         harness.say("the repair: \(text(try time(of: done).timeIntervalSince(first.time)))")
         let workers = try await rough.workers()
         try check(workers.count == 1 && workers != [frozen], "the workers are \(workers)")

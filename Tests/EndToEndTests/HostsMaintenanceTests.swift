@@ -97,8 +97,8 @@ private struct HostsMaintenance {
     }
 
     private func create() async throws {
-        let said = try await cluster.slipway("create", "cluster", name, "-f", cluster.specFile, "--yes").expect(0).errors
-        #expect(said.contains("Slipway will install \(Self.package)"))
+        let printed = try await cluster.slipway("create", "cluster", name, "-f", cluster.specFile, "--yes").expect(0).errors
+        #expect(printed.contains("Slipway will install \(Self.package)"))
         let installed = try await hasPackage(.w1)
         #expect(installed)
         try await cluster.expectHealthy(controlPlane: [.cp1], workers: [.w1, .w2])
@@ -117,10 +117,10 @@ private struct HostsMaintenance {
         let next = try await RelabelledMirror.make(harness)
         let before = try await cluster.machines().map(\.name).sorted()
         try await traffic.expectNoFailure(through: .cp1) {
-            let said = try await cluster.slipway("upgrade", "cluster", name, "--to", next.version, "--assets", next.folder, "--yes")
+            let printed = try await cluster.slipway("upgrade", "cluster", name, "--to", next.version, "--assets", next.folder, "--yes")
                 .expect(0).errors
-            #expect(said.contains("has everything as it was"))
-            #expect(!said.contains("not checked"))
+            #expect(printed.contains("has everything as it was"))
+            #expect(!printed.contains("not checked"))
         }
         let after = try await cluster.machines().map(\.name).sorted()
         #expect(after == before)
@@ -144,15 +144,15 @@ private struct HostsMaintenance {
     private func rollThroughTheSpare(_ found: HostsBaseline) async throws {
         try await change("spec.pools[nodes].update.strategy=replace")
         let machine = try await cluster.machine(on: .w1)
-        var said = ""
+        var printed = ""
         try await traffic.expectNoFailure(through: .w2) {
-            said = try await cluster.slipway("rolling-update", "cluster", name, "--machine", machine, "--yes").expect(0).errors
+            printed = try await cluster.slipway("rolling-update", "cluster", name, "--machine", machine, "--yes").expect(0).errors
         }
         try await cluster.expectHealthy(controlPlane: [.cp1], workers: [.w2, .w3])
         try await traffic.expectPodsReachEachOther(on: .w2, .w3)
 
         let comparison = try unwrap(
-            said.split(separator: "\n").first { $0.contains("\(Host.w1.address) is given back") }, "no comparison is in:\n\(said)")
+            printed.split(separator: "\n").first { $0.contains("\(Host.w1.address) is given back") }, "no comparison is in:\n\(printed)")
         harness.say(String(comparison))
         let purge = try unwrap(comparison.firstMatch(of: /packages stay: (apt-get .+)/), "the comparison names no package").1
         let stayed = try await hasPackage(.w1)
@@ -166,8 +166,8 @@ private struct HostsMaintenance {
 
     private func restore() async throws {
         try await cluster.kubectl("create", "configmap", "before")
-        let said = try await cluster.slipway("backup", "cluster", name).expect(0).output
-        let backup = try unwrap(said.firstMatch(of: /backup (\S+) of cluster/), "no backup is named in: \(said)").1
+        let printed = try await cluster.slipway("backup", "cluster", name).expect(0).output
+        let backup = try unwrap(printed.firstMatch(of: /backup (\S+) of cluster/), "no backup is named in: \(printed)").1
         try await cluster.kubectl("delete", "configmap", "before")
         try await cluster.kubectl("create", "configmap", "after")
         try await cluster.slipway("restore", "cluster", name, "--backup", String(backup), "--yes").expect(0)

@@ -39,7 +39,7 @@ private struct HostsScaling {
     private var harness: Harness { cluster.harness }
 
     func run(_ found: HostsBaseline) async throws {
-        try await said("answering cluster-autoscaler", by: keeper)
+        try await expectLogged("answering cluster-autoscaler", by: keeper)
         try await expectPool(on: [.w1])
         try await expectPod(on: .w1)
         try await found.expectUnchanged([.w3])
@@ -57,7 +57,7 @@ private struct HostsScaling {
     private func grow(onto spare: Host, times: Int) async throws {
         try await ask("NodeGroupIncreaseSize", #"{"id": "nodes", "delta": 1}"#)
         let wished = ContinuousClock.now
-        try await said("done: grow pool nodes to 2", times: times, by: keeper)
+        try await expectLogged("done: grow pool nodes to 2", times: times, by: keeper)
         harness.say("from a scale request to a ready node on \(spare.rawValue): \(text(seconds(since: wished)))")
         try await expectPool(on: [.w1, .w3])
     }
@@ -68,7 +68,7 @@ private struct HostsScaling {
         try await cluster.kubectl("taint", "node", node.name, "ToBeDeletedByClusterAutoscaler=1:NoSchedule")
         try await ask("NodeGroupDeleteNodes", #"{"id": "nodes", "nodes": [{"providerID": "\#(node.id)", "name": "\#(node.name)"}]}"#)
         let named = ContinuousClock.now
-        try await said("done: remove \(node.name)", by: keeper)
+        try await expectLogged("done: remove \(node.name)", by: keeper)
         harness.say("from a removal request to a released host: \(text(seconds(since: named)))")
         let drains: [RunEvent] = keeper.events.filter { $0.kind == .stepDone && $0.action == .drainNode }
         let drained: [String] = drains.compactMap { $0.address?.name }

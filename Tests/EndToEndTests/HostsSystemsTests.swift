@@ -20,8 +20,8 @@ struct HostsSystemsTests {
                 try await world.on(.w3, "firewall-cmd --reload")
                 let found = try await HostsBaseline(world)
 
-                let said = try await cluster.slipway("create", "cluster", cluster.name, "-f", cluster.specFile, "--yes").expect(0).errors
-                #expect(said.contains("each reload of firewalld"))
+                let printed = try await cluster.slipway("create", "cluster", cluster.name, "-f", cluster.specFile, "--yes").expect(0).errors
+                #expect(printed.contains("each reload of firewalld"))
                 let traffic = HostsTraffic(cluster: cluster, replicas: 2)
                 try await traffic.deploy()
                 try await traffic.expectPodsReachEachOther(on: .w2, .w3)

@@ -16,16 +16,16 @@ struct KeeperTests {
             let host = try await HostMachines(TwoZoneCluster.name, of: store)
             let port = try ReservedPort()
             let served = try await store.slipway("serve", "--yes", "--port", "\(port.number)", "-o", "json") { keeper in
-                try await said("watching", by: keeper)
+                try await expectLogged("watching", by: keeper)
                 let health = try await get("/healthz", at: port, harness)
                 try check(health == "ok\n", "/healthz says \(health)")
 
                 kill(try unwrap(host.leaders()[workers[0]], "\(workers[0]) has no process 1"), SIGKILL)
-                try await said("done: start \(workers[0])", by: keeper)
+                try await expectLogged("done: start \(workers[0])", by: keeper)
 
                 try await rough.lose(workers[1])
                 let lost = ContinuousClock.now
-                try await said("done: replace \(workers[1])", by: keeper)
+                try await expectLogged("done: replace \(workers[1])", by: keeper)
                 harness.say("from a lost worker to a ready node: \(text(seconds(since: lost)))")
                 try await store.expectHealthy(TwoZoneCluster.name, wait: "2m")
                 let metrics = try await get("/metrics", at: port, harness)
@@ -35,10 +35,10 @@ struct KeeperTests {
                 try check(reasons.contains("Repairing") && reasons.contains("Repaired"), "the events are: \(reasons)")
 
                 try await rough.lose(workers[0])
-                try await said("repairing: replace \(workers[0])", by: keeper)
+                try await expectLogged("repairing: replace \(workers[0])", by: keeper)
                 try await store.slipway("plan", "cluster", TwoZoneCluster.name).expect(0)
-                try await said("interrupted: replace \(workers[0])", by: keeper)
-                try await said("done: replace \(workers[0])", by: keeper)
+                try await expectLogged("interrupted: replace \(workers[0])", by: keeper)
+                try await expectLogged("done: replace \(workers[0])", by: keeper)
                 let listed = try await store.slipway("get", "clusters").expect(0).output
                 try check(listed.contains("KEEPER"), "get clusters says: \(listed)")
                 keeper.send(SIGTERM)
@@ -63,7 +63,7 @@ struct KeeperTests {
             try await store.slipway("update", "cluster", TwoZoneCluster.name, "--yes").expect(0)
             func autoscaler(_ verb: String) async throws -> String { try await harness.autoscaler(of: TwoZoneCluster.name, verb, TwoZoneCluster.name) }
             let served = try await store.slipway("serve", "--yes", "--sockets", harness.sockets) { keeper in
-                try await said("answering cluster-autoscaler", by: keeper)
+                try await expectLogged("answering cluster-autoscaler", by: keeper)
                 _ = try await autoscaler("template")
                 let idle = try await autoscaler("loop")
                 try check(idle.isEmpty, "the autoscaler had nothing to do, and did: \(idle)")
@@ -71,7 +71,7 @@ struct KeeperTests {
                 try await rough.kubectl("apply", "-f", "-", input: Self.twoPodsApart)
                 _ = try await until("the autoscaler requests a machine") { try await autoscaler("loop").contains("grow") ? true : nil }
                 let wished = ContinuousClock.now
-                try await said("done: grow pool nodes to 2", by: keeper)
+                try await expectLogged("done: grow pool nodes to 2", by: keeper)
                 harness.say("from a scale request to a ready node: \(text(seconds(since: wished)))")
                 try await rough.kubectl("wait", "--for=condition=Ready", "pod/a", "pod/b", "--timeout=200s")
                 try await store.expectHealthy(TwoZoneCluster.name, wait: "2m")
@@ -82,7 +82,7 @@ struct KeeperTests {
                 let removal = try await autoscaler("loop")
                 try check(removal.contains("remove"), "the autoscaler did: \(removal)")
                 let named = ContinuousClock.now
-                try await said("done: remove", by: keeper)
+                try await expectLogged("done: remove", by: keeper)
                 harness.say("from a removal request to a deleted machine: \(text(seconds(since: named)))")
                 keeper.send(SIGTERM)
             }

@@ -15,8 +15,8 @@ struct RecoveryTests {
             let before = try await lost.starts()
             try await lost.letIn()
             for machine in try await lost.store.machines(lost.name) {
-                let said = try await lost.ssh(machine, "hostname").expect(0).output
-                try check(said == "\(machine.name)\n", "\(machine.name) says it is \(said)")
+                let printed = try await lost.ssh(machine, "hostname").expect(0).output
+                try check(printed == "\(machine.name)\n", "\(machine.name) says it is \(printed)")
             }
             try check(try await lost.starts() == before, "services were restarted for a key")
             try await lost.store.expectHealthy(lost.name)

@@ -23,7 +23,7 @@ private final class Site: Sendable {
         return site
     }
 
-    var said: [String] { sayings.withLock { $0 } }
+    var messages: [String] { sayings.withLock { $0 } }
 
     /// Returns a new cloud, as a new command would have.
     func cloud(towards desired: Cluster? = nil, forgetting: Bool = false) throws -> HostsCloud {
@@ -240,7 +240,7 @@ extension HostsCloud {
         let site = try await Site.standing()
         try await site.cloud().deleteMachine(Sample.identity, name: worker)
         #expect(site.hosts.addressesThatRan(.release) == [Sample.address(2)])
-        #expect(site.said == ["192.0.2.2 is given back as it was"])
+        #expect(site.messages == ["192.0.2.2 is given back as it was"])
     }
 
     @Test func unreachableHostIsAbandonedOnlyOnRequest() async throws {
@@ -248,11 +248,11 @@ extension HostsCloud {
         site.hosts.change(2) { $0.isSilent = true }
         let error = try await failure { try await site.cloud().deleteMachine(Sample.identity, name: worker) }
         #expect(error.code == .unreachable)
-        #expect(site.said.isEmpty)
+        #expect(site.messages.isEmpty)
         try await site.cloud(towards: Sample.cluster(workers: [])).deleteMachine(Sample.identity, name: worker)
-        #expect(site.said.last?.contains("list it again") == true)
+        #expect(site.messages.last?.contains("list it again") == true)
         try await site.cloud(forgetting: true).deleteMachine(Sample.identity, name: worker)
-        #expect(site.said.last?.contains("--uid 0011aabb") == true)
+        #expect(site.messages.last?.contains("--uid 0011aabb") == true)
     }
 
     @Test func scriptsRunOnlyOnIntendedMachine() async throws {

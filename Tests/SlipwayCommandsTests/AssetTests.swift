@@ -133,8 +133,8 @@ import Testing
 
     @Test func progressIsLoggedEveryTenSeconds() async throws {
         let clock = TestClock()
-        let said = CallLog()
-        let lines = DownloadLog(now: clock.context.now) { said.add($0) }
+        let printed = CallLog()
+        let lines = DownloadLog(now: clock.context.now) { printed.add($0) }
         for second in 0..<25 {
             lines.show(event(.received, second * 4_000_000))
             try await clock.context.sleep(.seconds(1))
@@ -143,7 +143,7 @@ import Testing
         lines.show(event(.received, 98_000_000))
         lines.show(event(.finished, 113_000_000))
         #expect(
-            said.all == [
+            printed.all == [
                 "downloading kubelet: 0 of 113 MB", "downloading kubelet: 40 of 113 MB", "downloading kubelet: 80 of 113 MB",
                 "downloading kubelet: connection reset; 97 of 113 MB received so far", "downloaded kubelet, 113 MB in 25 s",
             ])

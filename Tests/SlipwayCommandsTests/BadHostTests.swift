@@ -43,11 +43,11 @@ import Testing
             sick.hosts = Sick(
                 world: shell.world, service: service, machine: machine, log: "first words\nlisten tcp: address already in use\n")
             let run = await sick.run(LifecycleTests.create + ["--yes"])
-            let said = run.messages.replacing(/\s+/, with: " ")
+            let printed = run.messages.replacing(/\s+/, with: " ")
             #expect(run.code == 1, "\(run.messages)")
-            #expect(said.contains("error: \(address): starting \(service.rawValue): the service was not healthy within"), "\(run.messages)")
+            #expect(printed.contains("error: \(address): starting \(service.rawValue): the service was not healthy within"), "\(run.messages)")
             #expect(run.messages.contains("last lines of its log:\n    | first words\n    | listen tcp: address already in use"))
-            #expect(said.contains("try: slipway ssh demo \(machine) -- journalctl -u \(service.rawValue)"))
+            #expect(printed.contains("try: slipway ssh demo \(machine) -- journalctl -u \(service.rawValue)"))
             // Once the service is healthy, the same command resumes.
             let again = await shell.run(LifecycleTests.create + ["--yes"])
             #expect(again.code == 0, "\(again.messages)")
@@ -63,9 +63,9 @@ import Testing
             #expect(looked.code == 2 && looked.output.contains("host/demo-nodes-a-1: no answer from 100.96.8.12"), "\(looked)")
             let run = await shell.run("update", "cluster", "demo", "--yes")
             #expect(run.code == 69, "\(run.messages)")
-            let said = run.messages.replacing(/\s+/, with: " ")
-            #expect(said.contains("error: host/demo-nodes-a-1: logging in: no login at 100.96.8.12 within 180.0 seconds"))
-            #expect(said.contains("try: is the machine running? slipway get machines demo"))
+            let printed = run.messages.replacing(/\s+/, with: " ")
+            #expect(printed.contains("error: host/demo-nodes-a-1: logging in: no login at 100.96.8.12 within 180.0 seconds"))
+            #expect(printed.contains("try: is the machine running? slipway get machines demo"))
             #expect(shell.world.changes.all.isEmpty, "\(shell.world.changes.all)")
             shell.world.machine("demo-nodes-a-1") { $0.hangs = false }
             #expect(await shell.run("update", "cluster", "demo", "--yes").code == 0)

@@ -61,7 +61,7 @@ import Testing
 
     @Test func untrustedTextCannotMoveTheCursor() {
         let error = SlipwayError(.failed, doing: "reading", cause: "\u{1B}[2Jgone", hint: "\u{7}try", log: ["\u{1B}]0;title\u{7}"])
-        let text = said { $0.say(error) }
+        let text = printed { $0.say(error) }
         #expect(!text.unicodeScalars.contains { $0.value < 0x20 && $0 != "\n" })
         #expect(text.contains("[2Jgone"))
     }

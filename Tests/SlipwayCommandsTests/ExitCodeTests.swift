@@ -54,7 +54,7 @@ import Testing
 
     private func report(_ error: any Error) -> (Int32, String) {
         var code: Int32 = -1
-        let text = said { code = SlipwayMain.report(error, console: $0) }
+        let text = printed { code = SlipwayMain.report(error, console: $0) }
         return (code, text)
     }
 }

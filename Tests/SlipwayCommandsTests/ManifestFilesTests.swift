@@ -133,12 +133,12 @@ import Testing
 
             """
         try await with(["shop.yaml": object, "demo.yaml": spec]) { (folder) async throws -> Void in
-            let (console, said) = Console.heard()
+            let (console, printed) = Console.heard()
             let read = try await SpecFile.read("\(folder)/demo.yaml", console: console)
             #expect(read.spec.manifests == [ManifestSpec(name: "shop", content: object)])
             try FileManager.default.removeItem(atPath: "\(folder)/shop.yaml")
             await #expect(throws: (any Error).self) { _ = try await SpecFile.read("\(folder)/demo.yaml", console: console) }
-            #expect(said.all.isEmpty)
+            #expect(printed.all.isEmpty)
         }
     }
 

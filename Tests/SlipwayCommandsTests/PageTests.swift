@@ -61,7 +61,7 @@ import Testing
     }
 
     @Test func controlCharactersDoNotReachATerminal() {
-        func shown(_ text: String, color: Bool = true) -> String { said(color: color) { $0.print(text) } }
+        func shown(_ text: String, color: Bool = true) -> String { printed(color: color) { $0.print(text) } }
         #expect(shown("a\u{1B}[31mb\rc\u{7}\u{9B}31m\nd\te") == "a\u{FFFD}[31mb\u{FFFD}c\u{FFFD}\u{FFFD}31m\nd\te\n")
         #expect(shown("größe ✓ 漢字\u{202E}") == "größe ✓ 漢字\u{FFFD}\n")
         // Known styles that are reset again pass through, because they can't be told from Slipway's own.

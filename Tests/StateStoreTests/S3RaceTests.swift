@@ -37,7 +37,7 @@ import Testing
                 if draw(0..<12) == 0 { clock.advance(.seconds(draw(10..<130))) }
                 for _ in 0..<draw(0..<40) { await Task.yield() }
             }
-            let said = Shared<Set<String>>([])
+            let acknowledged = Shared<Set<String>>([])
             let handed = Shared<Set<String>>([])
             try await withThrowingTaskGroup(of: Void.self) { group in
                 for writer in 0..<4 {
@@ -55,7 +55,7 @@ import Testing
                                 handed.change { [name = entry.name] in _ = $0.insert(name) }
                                 do {
                                     try await session.record(.machineIntended(entry))
-                                    said.change { [name = entry.name] in _ = $0.insert(name) }
+                                    acknowledged.change { [name = entry.name] in _ = $0.insert(name) }
                                     if draw(0..<6) == 0 { try await session.checkpoint() }
                                 } catch let error as SlipwayError {
                                     #expect(error.code == .tryAgain, "\(error)")
@@ -69,7 +69,7 @@ import Testing
                 for _ in 0..<2 {
                     group.addTask {
                         for _ in 0..<20 {
-                            let before = said.value
+                            let before = acknowledged.value
                             let state = try #require(try await store.readState("demo"))
                             let missing = before.subtracting(state.machines.keys)
                             #expect(missing.isEmpty, "\(missing.sorted())")
@@ -81,8 +81,8 @@ import Testing
             objects.before { _, _ in }
             let last = try await fixture.lockAfterAll()
             let names = Set(try #require(await last.state).machines.keys)
-            #expect(said.value.isSubset(of: names) && names.isSubset(of: handed.value))
-            written.change { $0 = said.value.count }
+            #expect(acknowledged.value.isSubset(of: names) && names.isSubset(of: handed.value))
+            written.change { $0 = acknowledged.value.count }
             await last.release()
             #expect(try await fixture.names(fixture.keys.journal) == [])
         }

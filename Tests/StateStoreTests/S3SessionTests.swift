@@ -284,13 +284,13 @@ import Testing
                     }
                     if current == failing { throw fault }
                 }
-                let said = await story(fixture)
+                let acknowledged = await story(fixture)
                 let wasWhole = counted.value < failing
                 objects.before { _, _ in }
                 let next = try await fixture.lockAfterAll()
                 let found = await next.state?.serial ?? -1
-                #expect((said...said + 1).contains(found), "request \(failing): acknowledged \(said), found \(found)")
-                if said >= 2 { #expect(try await next.secrets() != nil, "request \(failing)") }
+                #expect((acknowledged...acknowledged + 1).contains(found), "request \(failing): acknowledged \(acknowledged), found \(found)")
+                if acknowledged >= 2 { #expect(try await next.secrets() != nil, "request \(failing)") }
                 if await next.state == nil { try await next.create(try Sample.state()) }
                 try await next.record(.deleting)
                 await next.release()
@@ -302,23 +302,23 @@ import Testing
 
     /// Runs a session until its first error, and returns the last acknowledged serial, or -1 if no state was created.
     private func story(_ fixture: S3Fixture) async -> Int {
-        var said = -1
+        var acknowledged = -1
         do {
             let session = try await fixture.lock()
             defer { session.lease.stop() }
             try await session.create(try Sample.state())
-            said = 0
+            acknowledged = 0
             try await session.record(.machineIntended(try Sample.machine(1)))
-            said = 1
+            acknowledged = 1
             _ = try await session.saveSecrets(["a": SecretsTests.secret])
             for ordinal in 2...6 {
                 try await session.record(.machineIntended(try Sample.machine(ordinal)))
-                said = ordinal
+                acknowledged = ordinal
                 if ordinal == 3 { try await session.checkpoint() }
             }
             await session.release()
         } catch {}
-        return said
+        return acknowledged
     }
 }
 

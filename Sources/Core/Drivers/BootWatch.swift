@@ -15,7 +15,7 @@ actor BootWatch {
     /// The time since which each machine has continuously been reported as stopped or terminated.
     private var over: [String: Date] = [:]
     /// The number of consecutive such reports for each machine.
-    private var said: [String: Int] = [:]
+    private var downReports: [String: Int] = [:]
 
     init(_ cloud: any Cloud) { self.cloud = cloud }
 
@@ -26,7 +26,7 @@ actor BootWatch {
             // A failed request leaves the known status unchanged.
             if let machines = try? await cloud.observe(cluster).machines { note(machines, now: now) }
         }
-        guard let since = over[machine], said[machine, default: 0] > 1 else { return false }
+        guard let since = over[machine], downReports[machine, default: 0] > 1 else { return false }
         return hasRun.contains(machine) || now.timeIntervalSince(since) >= Self.doubt / .seconds(1)
     }
 
@@ -39,10 +39,10 @@ actor BootWatch {
             case .running:
                 hasRun.insert(machine.name)
                 over[machine.name] = nil
-                said[machine.name] = nil
+                downReports[machine.name] = nil
             case .stopped, .terminated:
                 over[machine.name] = over[machine.name] ?? now
-                said[machine.name, default: 0] += 1
+                downReports[machine.name, default: 0] += 1
             case .unknown: break
             }
         }

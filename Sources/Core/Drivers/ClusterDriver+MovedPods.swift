@@ -159,7 +159,7 @@ extension ClusterDriver {
             } else {
                 try? await cluster.events(kind: pods.controller.kind, name: pods.controller.name)
             }
-        let said = events?.last { $0.hasPrefix("Warning ") }?.dropFirst("Warning ".count)
-        return [waiting.map { "; \($0.title)" }, said.map { ": \($0)" }].compactMap(\.self).joined()
+        let message = events?.last { $0.hasPrefix("Warning ") }?.dropFirst("Warning ".count)
+        return [waiting.map { "; \($0.title)" }, message.map { ": \($0)" }].compactMap(\.self).joined()
     }
 }

@@ -60,14 +60,14 @@ extension ClusterDriver {
             fewestPulling = min(fewestPulling, pulling)
             mayStand = pulling > 0 ? max(deadline, Self.pullTimeout) : deadline
         } while standstill < mayStand
-        var said: [String] = []
-        for pod in pods.prefix(3) { said += try await cluster.events(kind: "Pod", name: pod.name).suffix(5) }
+        var eventLines: [String] = []
+        for pod in pods.prefix(3) { eventLines += try await cluster.events(kind: "Pod", name: pod.name).suffix(5) }
         var error = SlipwayError(
             .failed, doing: "waiting for its pods to be ready",
-            cause: pods.compactMap(\.waiting).first ?? said.last { $0.hasPrefix("Warning ") }
+            cause: pods.compactMap(\.waiting).first ?? eventLines.last { $0.hasPrefix("Warning ") }
                 ?? "no progress for \(standstill): \(lines.last ?? "it does not exist")",
             hint: "\(state.kubectl) describe pods --namespace \(namespace)")
-        error.events = said
+        error.events = eventLines
         throw await error.explainingCrash(among: pods, state: state, cluster: cluster)
     }
 

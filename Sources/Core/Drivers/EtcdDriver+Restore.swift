@@ -88,16 +88,16 @@ extension EtcdDriver {
     private func unpack(_ snapshot: String, _ script: String, on seat: String, state: ClusterState) async throws {
         let result = try await login.hosts.run(script, on: login.endpoint(seat, state: state), timeout: Self.unpacking)
         guard result.exitStatus != 0 else { return }
-        let said = result.errorText.split(separator: "\n").suffix(15).map(String.init)
+        let output = result.errorText.split(separator: "\n").suffix(15).map(String.init)
         guard result.exitStatus == EtcdBackup.hasNoRoom else {
             throw SlipwayError(
                 .failed, at: Address(.host, seat), doing: "unpacking backup \(snapshot)",
                 cause: "the command ended with status \(result.exitStatus)",
-                hint: "choose another backup: slipway get backups \(state.name)", log: said)
+                hint: "choose another backup: slipway get backups \(state.name)", log: output)
         }
         throw SlipwayError(
             .failed, at: Address(.host, seat), doing: "unpacking backup \(snapshot)",
-            cause: said.last ?? "its disk has too little free space",
+            cause: output.last ?? "its disk has too little free space",
             hint: "earlier restores left old data in \(NodePaths.etcdData)/before-*: remove what you no longer need "
                 + "(slipway ssh \(state.name) \(seat)), and run the same command again")
     }

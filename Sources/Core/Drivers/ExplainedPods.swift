@@ -6,8 +6,8 @@ extension ClusterAccess {
         var pods = try await pods(namespace: namespace)
         // A few examples are enough to explain the rest.
         for index in pods.indices.filter({ pods[$0].waiting?.hasPrefix("ImagePullBackOff") == true }).prefix(5) {
-            let said = try await events(kind: "Pod", name: pods[index].name).last { $0.hasPrefix("Warning Failed: Failed to pull") }
-            pods[index].waiting = said?.replacing("Warning Failed: ", with: "", maxReplacements: 1) ?? pods[index].waiting
+            let message = try await events(kind: "Pod", name: pods[index].name).last { $0.hasPrefix("Warning Failed: Failed to pull") }
+            pods[index].waiting = message?.replacing("Warning Failed: ", with: "", maxReplacements: 1) ?? pods[index].waiting
         }
         return pods
     }

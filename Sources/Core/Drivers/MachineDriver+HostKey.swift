@@ -45,8 +45,8 @@ extension MachineDriver {
     func recordOwnHostKey(_ machine: String, context: StepContext) async throws {
         let state = await context.state()
         guard cloud?.hostKeysAreSeeds == true, let entry = state.machines[machine], entry.hostKey == nil else { return }
-        let said = try await login.run(HostKeyRenewal.readScript, on: machine, state: state, doing: "reading its host key")
-        guard let key = HostKeyRenewal.key(in: said.text), HostKeyRenewal.fingerprint(of: key) == entry.hostKeyFingerprint else {
+        let output = try await login.run(HostKeyRenewal.readScript, on: machine, state: state, doing: "reading its host key")
+        guard let key = HostKeyRenewal.key(in: output.text), HostKeyRenewal.fingerprint(of: key) == entry.hostKeyFingerprint else {
             throw failure(machine, doing: "reading its host key", "the key that the machine reports does not match the pinned fingerprint")
         }
         try await context.record(.hostKeyStaged(name: machine, key: key))

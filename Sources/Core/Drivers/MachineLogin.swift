@@ -47,10 +47,10 @@ public struct MachineLogin: Sendable {
     ) async throws -> HostResult {
         let result = try await hosts.run(script, on: endpoint(machine, state: state), input: input, timeout: timeout)
         guard result.exitStatus == 0 else {
-            let said = (result.errorText + result.text).split(separator: "\n").suffix(15).map(String.init)
+            let output = (result.errorText + result.text).split(separator: "\n").suffix(15).map(String.init)
             throw SlipwayError(
                 .failed, at: Address(.host, machine), doing: doing, cause: "the command ended with status \(result.exitStatus)",
-                hint: "log in to investigate: slipway ssh \(state.name) \(machine)", log: said)
+                hint: "log in to investigate: slipway ssh \(state.name) \(machine)", log: output)
         }
         return result
     }

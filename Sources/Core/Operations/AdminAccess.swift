@@ -123,8 +123,8 @@ public struct AdminAccess: Sendable {
                 cause: "the host key in the state does not match the one in the secrets",
                 hint: "the state and the secrets belong to different clusters; restore both from one backup")
         }
-        let said = try await infrastructure.hosts.run(HostKeyRenewal.readScript, on: endpoint, timeout: .seconds(30))
-        guard let key = HostKeyRenewal.key(in: said.text), let fingerprint = HostKeyRenewal.fingerprint(of: key),
+        let output = try await infrastructure.hosts.run(HostKeyRenewal.readScript, on: endpoint, timeout: .seconds(30))
+        guard let key = HostKeyRenewal.key(in: output.text), let fingerprint = HostKeyRenewal.fingerprint(of: key),
             endpoint.acceptedFingerprints.contains(fingerprint)
         else {
             throw SlipwayError(

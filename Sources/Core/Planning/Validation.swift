@@ -334,7 +334,7 @@ public enum Validation {
             let health = observation.cluster.api
             if health.status != .ready {
                 let controlPlaneNode = controlPlane.first?.name ?? "MACHINE"
-                problems.append(problem(Address(.cluster, state.name), said(health, of: "the API"), log(controlPlaneNode, .apiserver)))
+                problems.append(problem(Address(.cluster, state.name), describe(health, of: "the API"), log(controlPlaneNode, .apiserver)))
             }
             for controlPlaneNode in controlPlane {
                 let address = Address(.service, "\(controlPlaneNode.name)/\(NodeService.apiserver.rawValue)")
@@ -344,12 +344,12 @@ public enum Validation {
                     continue
                 }
                 guard own.status != .ready else { continue }
-                problems.append(problem(address, said(own, of: "its own API server"), log(controlPlaneNode.name, .apiserver)))
+                problems.append(problem(address, describe(own, of: "its own API server"), log(controlPlaneNode.name, .apiserver)))
             }
             return condition("api", "the API is ready, also on every control plane node", problems)
         }
 
-        private func said(_ health: APIHealth, of what: String) -> String {
+        private func describe(_ health: APIHealth, of what: String) -> String {
             (["\(what) is \(health.status == .notReady ? "not ready" : "not reachable")"] + health.details.filter { $0 != "not asked" })
                 .joined(separator: ": ")
         }

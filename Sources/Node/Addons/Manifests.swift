@@ -24,8 +24,8 @@ public enum Manifests {
             } ?? [document]
         }.filter { !isForAnotherTime($0.value) }
         // Standalone files each declare their namespace, so identical duplicates aren't conflicts.
-        var said: [AddonRecord.Reference: JSONValue] = [:]
-        return all.filter { said.updateValue($0.value, forKey: AddonRecord.Reference($0.value)) != $0.value }
+        var seen: [AddonRecord.Reference: JSONValue] = [:]
+        return all.filter { seen.updateValue($0.value, forKey: AddonRecord.Reference($0.value)) != $0.value }
     }
 
     /// Returns whether the object is a Helm hook that doesn't run on install or upgrade, such as an uninstall job or a test pod.

@@ -44,8 +44,8 @@ struct FilterProcess: Sendable {
                 output: .fileDescriptor(FileDescriptor(rawValue: output.number), closeAfterSpawningProcess: false),
                 error: .string(limit: 1 << 20))
             if result.terminationStatus == .exited(0) { return .done }
-            let said = result.standardError.split(whereSeparator: \.isNewline).last.map(String.init)
-            return .failed(said ?? "\(program) ended with \(result.terminationStatus)")
+            let lastError = result.standardError.split(whereSeparator: \.isNewline).last.map(String.init)
+            return .failed(lastError ?? "\(program) ended with \(result.terminationStatus)")
         } catch let error as SubprocessError where error.code == .executableNotFound {
             return .missing
         }

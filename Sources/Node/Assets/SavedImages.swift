@@ -98,14 +98,14 @@ public struct SavedImages: Sendable {
             case .missing:
                 throw refusal(
                     name, "the archive is compressed with \(program), which is not installed", "unpack it, or install \(program)")
-            case .failed(let said):
+            case .failed(let lastError):
                 throw refusal(
-                    name, "the archive cannot be unpacked: \(said)", "save it again; if the disk is full, set $TMPDIR to another folder")
+                    name, "the archive cannot be unpacked: \(lastError)", "save it again; if the disk is full, set $TMPDIR to another folder")
             }
         }
 
         private func save(_ name: String) async throws -> Descriptor {
-            var said: String?
+            var lastError: String?
             for (program, format) in [("docker", []), ("podman", ["--format", "docker-archive"])] {
                 let target = try Descriptor.temporary()
                 switch try await filter.run(
@@ -113,13 +113,13 @@ public struct SavedImages: Sendable {
                 {
                 case .done: return target
                 case .missing: continue
-                case .failed(let words): said = words
+                case .failed(let words): lastError = words
                 }
             }
             throw SlipwayError(
                 .notFound, doing: "looking for the image",
                 cause:
-                    "'\(name)' is neither a file nor an image that can be saved here: \(said ?? "this host has neither docker nor podman")",
+                    "'\(name)' is neither a file nor an image that can be saved here: \(lastError ?? "this host has neither docker nor podman")",
                 hint: "specify an archive created by docker save or podman save")
         }
 

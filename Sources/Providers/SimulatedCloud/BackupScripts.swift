@@ -29,7 +29,7 @@ enum BackupScripts {
         guard changes(script) != nil else { return nil }
         let copies = machine.files.filter { $0.key.hasPrefix("/var/lib/slipway/etcd-backups/") }
         func named() -> SimulatedFile? { copies.first { script.has($0.key) }?.value }
-        func said(_ text: String) -> HostResult { HostResult(exitStatus: 0, output: Array(text.utf8), errorOutput: []) }
+        func success(_ text: String) -> HostResult { HostResult(exitStatus: 0, output: Array(text.utf8), errorOutput: []) }
         let failed = HostResult(exitStatus: 1, output: [], errorOutput: [])
         let revision = etcd.revision + etcd.raised - (machine.etcdLag ?? 0)
         if script.has("snapshot save") {
@@ -41,19 +41,19 @@ enum BackupScripts {
             if let objects = contents.networks[machine.cluster.uid]?.objectsOfEtcd {
                 contents.copies = (contents.copies ?? [:]).merging([name: objects]) { $1 }
             }
-            return said("\(name)\n")
+            return success("\(name)\n")
         }
         if script == EtcdBackup.listScript {
-            return said(
+            return success(
                 copies.sorted { $0.key < $1.key }.map { "\($0.key.split(separator: "/").last ?? "") \($0.value.text.utf8.count)\n" }
                     .joined())
         }
-        if script.has("sha256sum /var/lib/slipway") { return named().map { said("\($0.sha256)  file\n") } ?? failed }
-        if script.has("status=none") { return named().map { said($0.text) } ?? failed }
-        if script.has("before-*/member") { return said("\(revision)\n") }
+        if script.has("sha256sum /var/lib/slipway") { return named().map { success("\($0.sha256)  file\n") } ?? failed }
+        if script.has("status=none") { return named().map { success($0.text) } ?? failed }
+        if script.has("before-*/member") { return success("\(revision)\n") }
         if script.has("test -e ") {
             let path = script.dropFirst("test -e ".count).trimmingCharacters(in: .newlines)
-            return machine.files[path] == nil ? failed : said("")
+            return machine.files[path] == nil ? failed : success("")
         }
         if script.has("snapshot restore") {
             guard let path = copies.keys.first(where: { script.has($0) }) else { return failed }
@@ -61,11 +61,11 @@ enum BackupScripts {
         }
         guard let id = script.firstMatch(of: /aside=before-(\S+)/).map({ String($0.1) }),
             machine.files["\(data)/member/\(mark)\(id)"] == nil
-        else { return said("") }
+        else { return success("") }
         if machine.hasEtcdData { machine.files["\(data)/before-\(id)/member"] = SimulatedFile("\(revision)") }
         machine.loseEtcdData()
         if isLast { etcd.forget() }
-        guard script.has("mv restored/member") else { return said("") }
+        guard script.has("mv restored/member") else { return success("") }
         guard let unpacked = machine.files.removeValue(forKey: "\(data)/restored")?.text.split(separator: " "), unpacked.count == 3 else {
             return failed
         }
@@ -75,7 +75,7 @@ enum BackupScripts {
         etcd.revision = Int(unpacked[1]) ?? 0
         etcd.raised = Int(unpacked[2]) ?? 0
         if let objects = contents.copies?[String(unpacked[0])] { contents.networks[machine.cluster.uid]?.objectsOfEtcd = objects }
-        return said("")
+        return success("")
     }
 
     /// Simulates unpacking a backup. Like etcd, it raises the backup's revision if the version supports that.

@@ -66,14 +66,14 @@ public struct SimulatedEtcd: Codable, Sendable, Equatable {
     /// - Parameter running: The IDs of the running members.
     mutating func answer(_ words: [String], running: Set<UInt64>) -> HostResult {
         switch words.prefix(1) {
-        case ["list"]: return SimulatedEtcd.said(listing)
+        case ["list"]: return SimulatedEtcd.success(listing)
         case ["add"]:
             let url = words.first { $0.hasPrefix("--peer-urls=") }.map { String($0.dropFirst(12)) } ?? ""
             guard !members.contains(where: { $0.url == url }) else { return SimulatedEtcd.refused("Peer URLs already exists") }
             guard voters.allSatisfy({ running.contains($0.id) }) else { return SimulatedEtcd.refused("unhealthy cluster") }
             guard !members.contains(where: \.isLearner) else { return SimulatedEtcd.refused("too many learner members in cluster") }
             _ = add(name: "", url: url, isLearner: true)
-            return SimulatedEtcd.said("")
+            return SimulatedEtcd.success("")
         case ["promote"]:
             guard let index = index(words), members[index].isLearner else {
                 return SimulatedEtcd.refused("can only promote a learner member")
@@ -82,7 +82,7 @@ public struct SimulatedEtcd: Codable, Sendable, Equatable {
                 return SimulatedEtcd.refused("can only promote a learner member which is in sync with leader")
             }
             members[index].isLearner = false
-            return SimulatedEtcd.said("")
+            return SimulatedEtcd.success("")
         case ["remove"]:
             guard let index = index(words) else { return SimulatedEtcd.refused("member not found") }
             let left = voters.filter { $0.id != members[index].id }
@@ -92,7 +92,7 @@ public struct SimulatedEtcd: Codable, Sendable, Equatable {
                 return SimulatedEtcd.refused("unhealthy cluster")
             }
             members.remove(at: index)
-            return SimulatedEtcd.said("")
+            return SimulatedEtcd.success("")
         default: return SimulatedEtcd.refused("unknown command")
         }
     }
@@ -117,7 +117,7 @@ public struct SimulatedEtcd: Codable, Sendable, Equatable {
         return String(decoding: json, as: UTF8.self)
     }
 
-    private static func said(_ text: String) -> HostResult { HostResult(exitStatus: 0, output: Array(text.utf8), errorOutput: []) }
+    private static func success(_ text: String) -> HostResult { HostResult(exitStatus: 0, output: Array(text.utf8), errorOutput: []) }
     private static func refused(_ why: String) -> HostResult {
         HostResult(exitStatus: 1, output: [], errorOutput: Array("Error: etcdserver: \(why)\n".utf8))
     }

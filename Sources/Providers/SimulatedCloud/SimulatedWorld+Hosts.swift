@@ -130,38 +130,38 @@ enum MachineScript {
             contents.networks[machine.cluster.uid]?.etcd = etcd
         }
         if script == ObservationScript.text {
-            return said(machine.facts(etcd, hasQuorum: contents.hasQuorum(machine.cluster, moment), moment))
+            return success(machine.facts(etcd, hasQuorum: contents.hasQuorum(machine.cluster, moment), moment))
         }
-        if script == RecoveryBundle.digestScript { return said(machine.recoveryDigest.map { $0 + "\n" } ?? "") }
+        if script == RecoveryBundle.digestScript { return success(machine.recoveryDigest.map { $0 + "\n" } ?? "") }
         if script == RecoveryBundle.readScript {
             guard let bundle = machine.recoveryKit.value else { return HostResult(exitStatus: 3, output: [], errorOutput: []) }
             return HostResult(exitStatus: 0, output: bundle.reveal(), errorOutput: [])
         }
-        if script == HostKeyRenewal.stageScript() { return said(machine.stageHostKey() + "\n") }
+        if script == HostKeyRenewal.stageScript() { return success(machine.stageHostKey() + "\n") }
         if let key = HostKeyScript.key(script) {
             return HostResult(exitStatus: machine.activate(key) ? 0 : HostKeyRenewal.isMissing, output: [], errorOutput: [])
         }
         if script == HostKeyRenewal.proofScript() || script == HostKeyRenewal.readScript {
-            return machine.ownHostKey.map { said($0 + "\n") } ?? status(false)
+            return machine.ownHostKey.map { success($0 + "\n") } ?? status(false)
         }
         if script == DeprecatedAPIMetrics.script {
-            return machine.isHealthy(.apiserver, moment) ? said(contents.networks[machine.cluster.uid]?.metrics ?? "") : status(false)
+            return machine.isHealthy(.apiserver, moment) ? success(contents.networks[machine.cluster.uid]?.metrics ?? "") : status(false)
         }
         if script == APIReadiness.script {
             let answers = machine.isHealthy(.apiserver, moment) && contents.hasQuorum(machine.cluster, moment)
-            return said(answers ? "ok\n200\n" : "\n000\n")
+            return success(answers ? "ok\n200\n" : "\n000\n")
         }
-        if reads.contains(script) || RequiredTools.isCheck(script) { return said("") }
+        if reads.contains(script) || RequiredTools.isCheck(script) { return success("") }
         if BinaryCheck.isCheck(script) { return checkBinaries(script, on: machine, incompatible: contents.incompatibleBinaries ?? []) }
         if script.has(RecoveryBundle.checksumPath) {
             machine.recoveryKit.value = Secret(input)
             machine.recoveryDigest = words(script, after: "printf '# %s\\n%s  %s\\n'").first.map { $0.trimmingCharacters(in: ["'"]) }
-            return said("")
+            return success("")
         }
         if script.hasPrefix(NodeDelivery.script()) {
             let changed = machine.receive(input)
             machine.start(words(script, after: "systemctl start --no-block"), &etcd, moment)
-            return said(changed.map { $0 + "\n" }.joined())
+            return success(changed.map { $0 + "\n" }.joined())
         }
         let others = contents.controlPlane(machine.cluster).contains { $0.record.name != name && $0.hasEtcdData }
         if script.hasSuffix(EtcdFormation.wipeScript) {
@@ -170,12 +170,12 @@ enum MachineScript {
             if script.has("systemctl disable") { machine.enabled.remove(.etcd) }
             machine.files[EtcdFormation.path] = nil
             machine.services[.etcd] = machine.services[.etcd].map { _ in "inactive" }
-            return said("")
+            return success("")
         }
         if let answer = BackupScripts.answer(script, on: &machine, &etcd, &contents, isLast: !others, moment) { return answer }
         if script == EtcdFormation.finishScript {
             machine.files[EtcdFormation.path] = nil
-            return said("")
+            return success("")
         }
         if let digest = ContentManifestScript.field("specDigest", script) {
             machine.specDigest = digest
@@ -183,7 +183,7 @@ enum MachineScript {
             machine.secrets = ContentManifestScript.field("secrets", script)
             machine.release = ContentManifestScript.field("release", script)
             machine.damagedFiles = []
-            return said("")
+            return success("")
         }
         if script.has("etcdctl --"), !script.has("for turn in") {
             let member = etcd.member(machine.etcdID)
@@ -204,11 +204,11 @@ enum MachineScript {
         _ script: String, _ machine: inout SimulatedWorld.Machine, _ etcd: inout SimulatedEtcd, _ contents: SimulatedWorld.Contents,
         _ moment: Moment
     ) throws -> HostResult {
-        if script.has("cat \(NodePaths.binariesVersion)") { return said(machine.text(NodePaths.binariesVersion)) }
-        if script.has("if [ -s ") { return said(machine.certificates(script)) }
+        if script.has("cat \(NodePaths.binariesVersion)") { return success(machine.text(NodePaths.binariesVersion)) }
+        if script.has("if [ -s ") { return success(machine.certificates(script)) }
         if script.has("else sha256sum ") {
             let paths = words(script, after: "else sha256sum ")
-            return said(paths.compactMap { path in machine.files[path].map { "\($0.sha256)  \(path)\n" } }.joined())
+            return success(paths.compactMap { path in machine.files[path].map { "\($0.sha256)  \(path)\n" } }.joined())
         }
         if script.has("for turn in") {
             let asked = script.words(between: "sick=\"$sick ").dropFirst().map { $0.text(beforeAnyOf: "\"") }
@@ -221,7 +221,7 @@ enum MachineScript {
                 if [.etcd, .apiserver].contains(service), !hasQuorum { return true }
                 return !machine.isHealthy(service, moment)
             }
-            return said(sick.joined(separator: " "))
+            return success(sick.joined(separator: " "))
         }
         if script.has("test -d \(NodePaths.etcdData)") { return status(machine.hasEtcdData) }
         if script.has("images ls -q") {
@@ -235,43 +235,43 @@ enum MachineScript {
             guard machine.files[words(script, after: "images import").last ?? ""] != nil else { return status(false) }
             if name == NodeImages.pause { machine.hasPauseImage = true } else { machine.images = (machine.images ?? []).union([name]) }
             for path in machine.files.keys where script.has("rm -f \(path)") { machine.files[path] = nil }
-            return said("")
+            return success("")
         }
         if script.has(":53,connect-timeout") {
             guard let server = words(script, after: "TCP4:").first.flatMap({ IPv4Address($0.prefix { $0 != ":" }) }),
                 contents.networks[machine.cluster.uid]?.objects["Deployment/kube-system/coredns"] != nil
             else { return status(false) }
-            return said(DNSProbe.answer(IPv4Address(rawValue: server.rawValue - 9)))
+            return success(DNSProbe.answer(IPv4Address(rawValue: server.rawValue - 9)))
         }
         if script.has("ping -c 1") {
             guard let target = words(script, after: "-W 2").first.flatMap({ IPv4Address($0) }) else { return status(false) }
             return status(contents.reaches(target, of: machine.cluster, moment))
         }
-        if script.has("journalctl ") { return said("a line of the log\n") }
+        if script.has("journalctl ") { return success("a line of the log\n") }
         if script.has("systemctl start --no-block") {
             machine.start(words(script, after: "systemctl start --no-block"), &etcd, moment)
-            return said("")
+            return success("")
         }
         if script == NodeBinaries.retirementScript(for: machine.record.role) {
             let units = words(script, after: "--quiet")
             for unit in units { machine.stop(unit) }
             machine.enabled = machine.enabled.filter { !units.contains($0.unit) }
             machine.files[NodePaths.binariesVersion] = nil
-            return said("")
+            return success("")
         }
         if script.hasPrefix("mv -fT ") {
             for paths in script.pieces(between: " && ").map({ words($0, after: "mv -fT") }) {
                 guard paths.count == 2, let file = machine.files.removeValue(forKey: paths[0]) else { return status(false) }
                 machine.files[paths[1]] = file
             }
-            return said("")
+            return success("")
         }
         if script.hasPrefix("systemctl stop ") {
             for unit in words(script, after: "systemctl stop") { machine.stop(unit) }
-            return said("")
+            return success("")
         }
         if script.has("daemon-reload") || script.has("try-restart") || script.has("try-reload-or-restart") {
-            return said("")
+            return success("")
         }
         throw SimulatedWorld.unknown("the script \(script)")
     }
@@ -283,14 +283,14 @@ enum MachineScript {
             let output = "\(binary.text(after: "/") ?? binary)\nunknown flag: --simulated\n"
             return HostResult(exitStatus: BinaryCheck.rejected, output: Array(output.utf8), errorOutput: [])
         }
-        return said("")
+        return success("")
     }
 
     private static func words(_ script: String, after command: String) -> [String] {
         script.text(after: command)?.text(beforeAnyOf: "\n;&>").words(between: " ") ?? []
     }
 
-    private static func said(_ text: String) -> HostResult { HostResult(exitStatus: 0, output: Array(text.utf8), errorOutput: []) }
+    private static func success(_ text: String) -> HostResult { HostResult(exitStatus: 0, output: Array(text.utf8), errorOutput: []) }
     private static func status(_ isTrue: Bool) -> HostResult { HostResult(exitStatus: isTrue ? 0 : 1, output: [], errorOutput: []) }
 }
 

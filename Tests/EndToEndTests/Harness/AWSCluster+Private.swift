@@ -149,8 +149,8 @@ extension AWSCluster {
                 "IpProtocol": "tcp", "FromPort": 22, "ToPort": 22, "IpRanges": [{"CidrIp": "\(address)/32"}]}])
             """)
         let probe = "timeout 10 bash -c 'exec 3<>/dev/tcp/\(bastion)/22; head -c 4 <&3'"
-        let said = try await store.on(worker, of: Self.name, probe)
-        try check(said.hasPrefix("SSH-"), "\(worker) does not reach the outside: \(said)")
+        let printed = try await store.on(worker, of: Self.name, probe)
+        try check(printed.hasPrefix("SSH-"), "\(worker) does not reach the outside: \(printed)")
         try await python(
             """
             group = next(g for g in ec2.describe_security_groups()["SecurityGroups"] if g["GroupName"].endswith("-bastion"))

@@ -62,7 +62,7 @@ extension RunningProgram {
 }
 
 /// Waits until the keeper's log contains `words` the given number of times.
-func said(_ words: String, times: Int = 1, by keeper: RunningProgram) async throws {
+func expectLogged(_ words: String, times: Int = 1, by keeper: RunningProgram) async throws {
     _ = try await until(within: .seconds(240), "the keeper says '\(words)':\n\(keeper.errors.suffix(3000))") { () throws -> Bool? in
         try check(keeper.isRunning, "the keeper has exited:\n\(keeper.errors.suffix(3000))")
         return keeper.errors.components(separatedBy: words).count > times ? true : nil

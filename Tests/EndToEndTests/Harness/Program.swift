@@ -51,10 +51,10 @@ struct ProgramResult: Sendable {
 
     /// - Throws: If standard error lacks one of the parts. Line wrapping is ignored.
     func expectErrors(contain parts: String...) throws {
-        let said = errors.split(whereSeparator: \.isNewline)
+        let printed = errors.split(whereSeparator: \.isNewline)
             .map { $0.drop { $0 == " " || $0 == "|" } }
             .joined(separator: " ")
-        for part in parts { try check(said.contains(part), "\(command) does not say '\(part)':\(lastWords)") }
+        for part in parts { try check(printed.contains(part), "\(command) does not say '\(part)':\(lastWords)") }
     }
 
     /// Decodes standard output as JSON.

@@ -27,9 +27,9 @@ struct Standing: Sendable {
         _ = try await until("a pod of \(image) has finished") {
             ["Succeeded", "Failed"].contains(try await kubectl("get", "pod", "once", "-o", "jsonpath={.status.phase}")) ? true : nil
         }
-        let said = try await kubectl("logs", "once")
+        let printed = try await kubectl("logs", "once")
         _ = try await kubectl("delete", "pod", "once", "--now")
-        return said
+        return printed
     }
 
     /// Returns the address at which the cluster's machines reach this host.

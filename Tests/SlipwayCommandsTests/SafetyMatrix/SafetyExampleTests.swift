@@ -22,9 +22,9 @@ import Testing
         _ code: Int32, _ line: String, _ shell: Shell, says text: String = "", sourceLocation: SourceLocation = #_sourceLocation
     ) async -> String {
         let run = await shell.run(Shell.arguments(line))
-        let said = (run.output + run.messages).replacing(/\s+/, with: " ")
-        #expect(run.code == code && (text.isEmpty || said.contains(text)), "\(line): \(said.suffix(600))", sourceLocation: sourceLocation)
-        return said
+        let printed = (run.output + run.messages).replacing(/\s+/, with: " ")
+        #expect(run.code == code && (text.isEmpty || printed.contains(text)), "\(line): \(printed.suffix(600))", sourceLocation: sourceLocation)
+        return printed
     }
 
     private func state(_ shell: Shell) async throws -> ClusterState {
@@ -79,8 +79,8 @@ import Testing
         try await with { shell in
             for line in ["set pools.nodes.count=5", "update --yes", "set pools.nodes.count=0"] { try await shell.require(line) }
             for command in ["update", "restore"] {
-                let said = await expect(0, command, shell)
-                #expect((1...5).allSatisfy { said.contains("demo-nodes-a-\($0)") }, "\(said)")
+                let printed = await expect(0, command, shell)
+                #expect((1...5).allSatisfy { printed.contains("demo-nodes-a-\($0)") }, "\(printed)")
             }
             await expect(0, "restore", shell, says: "drain, delete: demo-nodes-a-1")
         }
@@ -229,8 +229,8 @@ import Testing
 
     @Test func rotationPreviewIncludesItsRoll() async throws {
         try await with { shell in
-            let said = await expect(0, "rotate --authorities", shell, says: "drain, delete: demo-nodes-a-1, demo-nodes-a-2, demo-nodes-a-3")
-            #expect(said.contains("Afterwards, the same command continues:"))
+            let printed = await expect(0, "rotate --authorities", shell, says: "drain, delete: demo-nodes-a-1, demo-nodes-a-2, demo-nodes-a-3")
+            #expect(printed.contains("Afterwards, the same command continues:"))
         }
     }
 

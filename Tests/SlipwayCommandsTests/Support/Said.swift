@@ -3,7 +3,7 @@ import Synchronization
 @testable import SlipwayCommands
 
 /// Returns everything that `body` prints to a console, on both streams.
-func said(width: Int = 80, color: Bool = false, _ body: (Console) throws -> Void) rethrows -> String {
+func printed(width: Int = 80, color: Bool = false, _ body: (Console) throws -> Void) rethrows -> String {
     let (console, text) = Console.heard(width: width, color: color)
     try body(console)
     return text.all

@@ -37,11 +37,11 @@ extension Shell {
         var command = try await situation.happen(shell)
         var answer = await shell.run(command)
         let machines = shell.world.with { Set($0.machines.keys) }
-        var said = answer.output + answer.messages
+        var printed = answer.output + answer.messages
         let restores = situation.commands.contains { $0.hasPrefix("restore") }
-        #expect(restores || !said.contains("slipway restore"), "a restore would lose everything written since the backup")
+        #expect(restores || !printed.contains("slipway restore"), "a restore would lose everything written since the backup")
         for (number, beginning) in situation.commands.enumerated() {
-            command = try #require(Self.command(beginning, after: command, in: said), "\(beginning): \(said)")
+            command = try #require(Self.command(beginning, after: command, in: printed), "\(beginning): \(printed)")
             if !command.contains("--yes"), !["set", "get"].contains(command[0]) {
                 // Preview the command before applying it.
                 shell.world.changes.clear()
@@ -52,7 +52,7 @@ extension Shell {
             answer = await shell.run(command)
             // Earlier commands may fail and print further advice.
             if number == situation.commands.count - 1 { #expect(answer.code == 0, "\(command): \(answer.messages)") }
-            said = answer.output + answer.messages + said
+            printed = answer.output + answer.messages + printed
         }
         switch situation.end {
         case .healthy(let clusters, let without):

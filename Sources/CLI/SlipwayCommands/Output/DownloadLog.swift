@@ -6,7 +6,7 @@ import Synchronization
 final class DownloadLog: Sendable {
     private struct File {
         var began: Date
-        var said: Date
+        var lastLogged: Date
     }
 
     private static let interval: TimeInterval = 10
@@ -24,18 +24,18 @@ final class DownloadLog: Sendable {
         let line = files.withLock { files -> String? in
             let time = now()
             let known = files[progress.file]
-            var file = known ?? File(began: time, said: time)
+            var file = known ?? File(began: time, lastLogged: time)
             defer { files[progress.file] = file }
             switch progress.kind {
             case .finished:
                 let took = max(1, Int(time.timeIntervalSince(file.began).rounded()))
                 return "downloaded \(progress.file), \(Megabytes.text(progress.received)) in \(took) s"
             case .retrying(let cause):
-                file.said = time
+                file.lastLogged = time
                 return "downloading \(progress.file): \(cause); \(Megabytes.text(progress.received, of: progress.total)) received so far"
             case .received:
-                guard known == nil || time.timeIntervalSince(file.said) >= Self.interval else { return nil }
-                file.said = time
+                guard known == nil || time.timeIntervalSince(file.lastLogged) >= Self.interval else { return nil }
+                file.lastLogged = time
                 return "downloading \(progress.file): \(Megabytes.text(progress.received, of: progress.total))"
             }
         }

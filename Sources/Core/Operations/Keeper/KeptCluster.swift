@@ -14,7 +14,7 @@ final class KeptCluster: Sendable {
         var leads = false
         /// The status that was last written to the store.
         var stored: KeeperStatus?
-        var said = ""
+        var lastMessage = ""
         /// Another keeper's last status, and when this keeper first read it.
         var heard: (status: KeeperStatus, since: Date)?
     }
@@ -262,9 +262,9 @@ final class KeptCluster: Sendable {
         let news = memory.withLock { memory -> String? in
             memory.status.phase = phase
             memory.status.detail = detail
-            guard memory.said != memory.status.text else { return nil }
-            memory.said = memory.status.text
-            return memory.said
+            guard memory.lastMessage != memory.status.text else { return nil }
+            memory.lastMessage = memory.status.text
+            return memory.lastMessage
         }
         scaler.note(status)
         if let news { keeper.say(news, of: name) }

@@ -158,13 +158,13 @@ struct ScalerDoor {
     let scaler: PoolScaler
     let keeper: Keeper
     var close: (@Sendable () async -> Void)?
-    var said = ""
+    var lastMessage = ""
 
     mutating func open() async {
         if scaler.pools.isEmpty {
             await close?()
             close = nil
-            said = ""
+            lastMessage = ""
         }
         guard close == nil, let listen = keeper.listen, !scaler.pools.isEmpty else { return }
         var news = "answering cluster-autoscaler"
@@ -174,7 +174,7 @@ struct ScalerDoor {
             let failure = SlipwayError(wrapping: error, doing: "listening for cluster-autoscaler")
             news = "\(failure)" + (failure.hint.map { "; \($0)" } ?? "")
         }
-        if news != said { keeper.say(news, of: cluster) }
-        said = news
+        if news != lastMessage { keeper.say(news, of: cluster) }
+        lastMessage = news
     }
 }

@@ -15,8 +15,8 @@ public enum APIReadiness {
     public static func health(from output: String, errors: String) -> APIHealth {
         let lines = output.split(whereSeparator: \.isNewline)
         guard let status = lines.last.flatMap({ Int($0) }), status > 0 else {
-            let said = errors.split(whereSeparator: \.isNewline).last.map(String.init)
-            return APIHealth(status: .unreachable, details: [said ?? "the API server does not answer on the machine itself"])
+            let lastError = errors.split(whereSeparator: \.isNewline).last.map(String.init)
+            return APIHealth(status: .unreachable, details: [lastError ?? "the API server does not answer on the machine itself"])
         }
         guard status != 200 else { return APIHealth(status: .ready) }
         let failing = APIHealth.failures(in: output)

@@ -40,11 +40,11 @@ public enum DNSProbe {
         let bytes = output.split(whereSeparator: \.isWhitespace).compactMap { UInt8($0) }
         // A two-byte length precedes the header. Header byte 4 ends with the response code, and bytes 7 and 8 count the answers.
         guard bytes.count > 14 else {
-            let said = errors.split(whereSeparator: \.isNewline).last.map { line in
+            let lastError = errors.split(whereSeparator: \.isNewline).last.map { line in
                 // Socat starts its messages with a timestamp and its process id, and ends them with the cause.
                 line.contains("socat[") ? line.split(separator: ": ").last.map(String.init) ?? "" : String(line)
             }
-            return APIHealth(status: .unreachable, details: [said ?? "the DNS server does not answer"])
+            return APIHealth(status: .unreachable, details: [lastError ?? "the DNS server does not answer"])
         }
         let verdict = bytes[5] & 15
         guard verdict == 0, bytes[8] > 0 || bytes[9] > 0 else {

@@ -7,7 +7,7 @@ public final class StepHarness: Sendable {
     public let log: CallLog
     public let clock: TestClock
     private let current: Mutex<ClusterState>
-    private let said = Mutex<[String]>([])
+    private let progressLines = Mutex<[String]>([])
 
     public init(_ state: ClusterState = Fixtures.state, log: CallLog = CallLog(), clock: TestClock = TestClock()) {
         current = Mutex(state)
@@ -17,7 +17,7 @@ public final class StepHarness: Sendable {
 
     public var state: ClusterState { current.withLock { $0 } }
     /// The progress lines that the driver reported.
-    public var progress: [String] { said.withLock { $0 } }
+    public var progress: [String] { progressLines.withLock { $0 } }
 
     public var context: StepContext {
         StepContext(
@@ -26,6 +26,6 @@ public final class StepHarness: Sendable {
                 self.log.add("record \(change.label)")
                 self.current.withLock { $0.apply(change) }
             },
-            progress: { line in self.said.withLock { $0.append(line) } })
+            progress: { line in self.progressLines.withLock { $0.append(line) } })
     }
 }
