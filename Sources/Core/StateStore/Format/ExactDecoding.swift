@@ -3,7 +3,7 @@ import Foundation
 
 extension StateCoding {
     /// The input has fields that the decoded value lacks, and that would be lost if it were written back.
-    struct SaysMore: Error, Equatable {}
+    struct UnknownFieldsError: Error, Equatable {}
 
     /// Decodes a value, and throws if that loses any data. Plain decoding would silently drop fields added by a newer version, and the next
     /// write would make the loss permanent.
@@ -14,7 +14,7 @@ extension StateCoding {
         // Data written by this version round-trips byte for byte. Anything else needs a structural comparison.
         if again == bytes { return value }
         let before = try decode(JSONValue.self, bytes)
-        guard try decode(JSONValue.self, again).contains(before) else { throw SaysMore() }
+        guard try decode(JSONValue.self, again).contains(before) else { throw UnknownFieldsError() }
         return value
     }
 }

@@ -54,7 +54,7 @@ struct Journal: Equatable {
             throw version > upgrades.current
                 ? newer("its format version is \(version), this version of Slipway reads up to \(upgrades.current)")
                 : newer(
-                    error is StateCoding.SaysMore
+                    error is StateCoding.UnknownFieldsError
                         ? "it has fields that this version does not know" : "this version cannot decode it")
         }
     }

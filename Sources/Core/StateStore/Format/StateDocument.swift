@@ -56,7 +56,7 @@ struct StateDocument: Sendable, Equatable {
             }
         } catch let damage as StateDamage {
             throw damage
-        } catch is StateCoding.SaysMore {
+        } catch is StateCoding.UnknownFieldsError {
             throw StateDamage.newer(cause: "the file is intact, but has fields that this version does not know")
         } catch let missing as FormatUpgrades.Missing {
             throw StateDamage.newer(cause: "its format version is \(version), and this Slipway no longer reads version \(missing.version)")
