@@ -318,7 +318,7 @@ import Testing
                 open: { _ in Keeper.Ways(context, close: {}) })
             let close: @Sendable () async -> Void = { closed.request() }
             keeper.listen = { _, _ in close }
-            var door = ScalerDoor(cluster: "demo", scaler: kept.scaler, keeper: keeper)
+            var door = AutoscalerListener(cluster: "demo", scaler: kept.scaler, keeper: keeper)
             await door.open()
             #expect(!closed.isRequested)
             #expect(try await harness.turn(harness.keeper(), after: 200) == .watching)

@@ -39,7 +39,7 @@ final class KeptCluster: Sendable {
 
     /// Runs until the keeper stops or the cluster is deleted.
     func keep() async {
-        var door = ScalerDoor(cluster: name, scaler: scaler, keeper: keeper)
+        var door = AutoscalerListener(cluster: name, scaler: scaler, keeper: keeper)
         repeat {
             let bell = scaler.newBell()
             guard await round() else { break }

@@ -153,7 +153,7 @@ public final class PoolScaler: Sendable {
 }
 
 /// Serves a scaler to cluster-autoscaler while it has pools. A standby keeper has none, and leaves the socket to the active one.
-struct ScalerDoor {
+struct AutoscalerListener {
     let cluster: String
     let scaler: PoolScaler
     let keeper: Keeper
