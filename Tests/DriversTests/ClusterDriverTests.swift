@@ -40,7 +40,7 @@ import Testing
             conditions: [.init(type: "Ready", status: ready, message: "container runtime network not ready")], resourceVersion: "7")
     }
 
-    private struct Scene {
+    private struct Scenario {
         let harness = StepHarness(Fixtures.state([Fixtures.machine(.controlPlane), Fixtures.machine(.worker)]))
         let hosts: FakeHosts
         let nodes: Nodes
@@ -73,7 +73,7 @@ import Testing
     /// A heartbeat from the second in which the kubelet started counts as fresh, because the next one is minutes away.
     @Test(arguments: [(1_767_225_610, true), (1_767_225_611, false)])
     func heartbeatFromKubeletStartSecondCounts(start: Int, isNews: Bool) async throws {
-        let scene = Scene([ClusterDriverTests.registered()])
+        let scene = Scenario([ClusterDriverTests.registered()])
         scene.hosts.on("ActiveEnterTimestamp", says: "\(start)\n")
         scene.hosts.on("ping -c 1 -W 2 10.244.21.1 ")
         let queries = Mutex(0)
@@ -91,7 +91,7 @@ import Testing
     }
 
     @Test func startupTaintIsRemovedLast() async throws {
-        let scene = Scene([ClusterDriverTests.registered()])
+        let scene = Scenario([ClusterDriverTests.registered()])
         scene.hosts.on("ping -c 1 -W 2 10.244.21.1 ")
         let states = Mutex<[NodeObservation]>([])
         let nodes = scene.nodes
@@ -121,7 +121,7 @@ import Testing
     @Test(arguments: [Int32(0), Int32(124)]) func podRangeIsSetAfterKubeletHasStarted(status: Int32) async throws {
         var node = ClusterDriverTests.registered()
         node.conditions[0].message = "[PLEG is not healthy: pleg has yet to be successful, CSINode is not yet initialized]"
-        let scene = Scene([node])
+        let scene = Scenario([node])
         scene.hosts.on("kubelet main sync loop", status: status)
         scene.hosts.on("ping -c 1 -W 2 10.244.21.1 ")
         #expect(try await scene.driver().perform(step, in: scene.harness.context) == .changed)
@@ -132,7 +132,7 @@ import Testing
     /// A cloud's route may appear late, and a node must get no pods while they would be unreachable.
     @Test(arguments: [(20, true), (1000, false)])
     func nodeIsAdmittedOnceItsPodRangeIsReachable(unansweredPings: Int, isOpened: Bool) async throws {
-        let scene = Scene([ClusterDriverTests.registered()])
+        let scene = Scenario([ClusterDriverTests.registered()])
         scene.hosts.on("ping -c 1", times: unansweredPings, status: 1)
         if isOpened { scene.hosts.on("ping -c 1") }
         let driver = try scene.driver()
@@ -145,7 +145,7 @@ import Testing
     }
 
     @Test func startupTaintIsRemovedAfterNotReadyTaint() async throws {
-        let scene = Scene([ClusterDriverTests.registered()])
+        let scene = Scenario([ClusterDriverTests.registered()])
         scene.hosts.on("ping -c 1")
         let own = Taint(key: "node.kubernetes.io/not-ready", effect: .noSchedule)
         scene.nodes.all.withLock { $0[0].taints.append(own) }
@@ -165,7 +165,7 @@ import Testing
     }
 
     @Test func reappearedStartupTaintIsRemovedAgain() async throws {
-        let scene = Scene([ClusterDriverTests.registered()])
+        let scene = Scenario([ClusterDriverTests.registered()])
         let nodes = scene.nodes
         let driver = try scene.driver(problems: { _ in
             nodes.worker?.taints.contains(DesiredNode.startupTaint) == true ? ["the startup taint is there"] : []
@@ -175,7 +175,7 @@ import Testing
     }
 
     @Test(arguments: [Int32(0), 1]) func upgradeFinishesEvenIfBinaryCleanupFails(status: Int32) async throws {
-        let scene = Scene([ClusterDriverTests.registered()])
+        let scene = Scenario([ClusterDriverTests.registered()])
         scene.hosts.on(NodeBinaries.cleanupScript, status: status)
         try await scene.harness.context.record(.machineUpgrading(name: Sample.worker))
         _ = try await scene.driver().perform(Sample.step(.node, Sample.worker, .cluster(.validateNode)), in: scene.harness.context)
@@ -186,7 +186,7 @@ import Testing
     }
 
     @Test func missingCSINodeDelaysAdmissionOnlyBriefly() async throws {
-        let scene = Scene([ClusterDriverTests.registered()])
+        let scene = Scenario([ClusterDriverTests.registered()])
         scene.hosts.on("ping -c 1")
         let start = scene.harness.clock.now
         let driver = try scene.driver { $0.get = { _ in nil } }
@@ -195,7 +195,7 @@ import Testing
     }
 
     @Test func admittedNodeIsVerifiedButNotPatched() async throws {
-        let scene = Scene([ClusterDriverTests.registered()])
+        let scene = Scenario([ClusterDriverTests.registered()])
         scene.hosts.on("ping -c 1")
         let driver = try scene.driver()
         _ = try await driver.perform(step, in: scene.harness.context)
@@ -206,7 +206,7 @@ import Testing
     }
 
     @Test func admissionWaitsForRegistrationAndReadiness() async throws {
-        let scene = Scene([])
+        let scene = Scenario([])
         scene.hosts.on("ping -c 1")
         let queries = Mutex(0)
         let nodes = scene.nodes
@@ -235,7 +235,7 @@ import Testing
     }
 
     @Test func patchIsRetriedAfterAConflict() async throws {
-        let scene = Scene([ClusterDriverTests.registered()])
+        let scene = Scenario([ClusterDriverTests.registered()])
         scene.hosts.on("ping -c 1")
         let conflicts = Mutex(3)
         let nodes = scene.nodes
@@ -264,7 +264,7 @@ import Testing
 
     @Test func nodeWithForeignProviderIDIsRefused() async throws {
         for foreign in ["aws:///i-123", nil] {
-            let scene = Scene([ClusterDriverTests.registered(providerID: foreign)])
+            let scene = Scenario([ClusterDriverTests.registered(providerID: foreign)])
             let error = try await expectError(.refused) { _ = try await scene.driver().perform(step, in: scene.harness.context) }
             #expect(error.cause.contains(foreign ?? "absent"))
             #expect(scene.harness.log.all("api.patchNode").isEmpty)
@@ -272,14 +272,14 @@ import Testing
     }
 
     @Test func unreachableNodeKeepsItsStartupTaint() async throws {
-        let scene = Scene([ClusterDriverTests.registered()])
+        let scene = Scenario([ClusterDriverTests.registered()])
         scene.hosts.on("ping -c 1", status: 1)
         try await expectError(.failed) { _ = try await scene.driver().perform(step, in: scene.harness.context) }
         #expect(scene.nodes.worker?.taints.contains(DesiredNode.startupTaint) == true)
     }
 
     @Test func notReadyErrorIncludesKubeletLog() async throws {
-        let scene = Scene([ClusterDriverTests.registered(ready: "False")])
+        let scene = Scenario([ClusterDriverTests.registered(ready: "False")])
         scene.hosts.on("journalctl", says: "cni plugin not initialized\n")
         let error = try await expectError(.failed) { _ = try await scene.driver().perform(step, in: scene.harness.context) }
         #expect(error.log == ["cni plugin not initialized"] && error.doing.contains("ready"))
@@ -303,7 +303,7 @@ import Testing
 
     /// The kubelet only registers when it starts.
     @Test func deletedNodeIsRestoredByRestartingKubelet() async throws {
-        let scene = Scene([])
+        let scene = Scenario([])
         scene.hosts.on("ping -c 1")
         scene.hosts.on("systemctl restart kubelet") { [nodes = scene.nodes] _ in
             nodes.all.withLock { $0.append(ClusterDriverTests.registered()) }
@@ -316,7 +316,7 @@ import Testing
     // MARK: Other steps
 
     @Test func waitForAPIReportsFailingChecks() async throws {
-        let scene = Scene([])
+        let scene = Scenario([])
         let queries = Mutex(0)
         let driver = try scene.driver { stubs in
             stubs.health = {
@@ -333,7 +333,7 @@ import Testing
     }
 
     @Test func apiTimeoutErrorIncludesServerLog() async throws {
-        let scene = Scene([])
+        let scene = Scenario([])
         scene.hosts.on("journalctl", says: "bind: address already in use\n")
         let driver = try scene.driver { $0.health = { APIHealth(status: .unreachable, details: ["connection refused", "more"]) } }
         let error = try await expectError(.failed) {
@@ -344,7 +344,7 @@ import Testing
     }
 
     @Test func manifestsAreAppliedWithTheRecordLast() async throws {
-        let scene = Scene([])
+        let scene = Scenario([])
         let driver = try scene.driver { $0.apply = { _ in } }
         _ = try await driver.perform(Sample.step(.manifests, "demo", .cluster(.applyManifests(digest: "d"))), in: scene.harness.context)
         let applied = scene.harness.log.all("api.apply")
@@ -352,7 +352,7 @@ import Testing
     }
 
     @Test func recordIsNotWrittenAfterAFailedApply() async throws {
-        let scene = Scene([])
+        let scene = Scenario([])
         let driver = try scene.driver { $0.apply = { _ in throw Sample.transient("no answer") } }
         try await expectError(.unreachable) {
             _ = try await driver.perform(Sample.step(.manifests, "demo", .cluster(.applyManifests(digest: "d"))), in: scene.harness.context)
@@ -362,7 +362,7 @@ import Testing
 
     /// Otherwise Services would route to the pods until Kubernetes notices that the node is gone.
     @Test func nodeIsDeletedWithItsPods() async throws {
-        let scene = Scene([])
+        let scene = Scenario([])
         let pod = PodObservation(
             namespace: "shop", name: "web-1", uid: "u", node: "demo-nodes-a-9", phase: "Running", isReady: true, podIP: nil, labels: [:])
         let driver = try scene.driver {

@@ -11,7 +11,7 @@ import Testing
     private static let names = (1...3).map { "demo-control-plane-a-\($0)" }
 
     /// Three control plane nodes, some with unhealthy services.
-    private struct Scene {
+    private struct Scenario {
         let harness = StepHarness(Fixtures.state((1...3).map { Fixtures.machine(.controlPlane, $0) }, etcd: .initialised(token: "t")))
         let hosts: FakeHosts
         let turn: ControlPlaneGate
@@ -32,42 +32,42 @@ import Testing
     }
 
     @Test func changeIsAllowedWhenOtherNodesAreHealthy() async throws {
-        let scene = try Scene()
+        let scene = try Scenario()
         try await scene.turn.begin(scene.harness.context)
         #expect(Set(scene.hosts.calls.map(\.machine)) == Set(Self.names))
     }
 
     @Test func changeIsRefusedWhileAnotherNodeIsUnhealthy() async throws {
-        let scene = try Scene(sick: [Self.names[2]: [.apiserver]])
+        let scene = try Scenario(sick: [Self.names[2]: [.apiserver]])
         let error = try await expectError(.refused) { try await scene.turn.begin(scene.harness.context) }
         #expect(error.cause.contains("kube-apiserver on \(Self.names[2]) is not healthy"), "\(error)")
     }
 
     /// The change may fix the node, so it's allowed as long as etcd keeps its quorum.
     @Test func unhealthyNodeOnlyNeedsQuorumToBeChanged() async throws {
-        let others = try Scene(sick: [Self.names[0]: [.apiserver], Self.names[2]: [.apiserver]])
+        let others = try Scenario(sick: [Self.names[0]: [.apiserver], Self.names[2]: [.apiserver]])
         try await others.turn.begin(others.harness.context)
-        let quorum = try Scene(sick: [Self.names[0]: [.apiserver], Self.names[2]: [.etcd]])
+        let quorum = try Scenario(sick: [Self.names[0]: [.apiserver], Self.names[2]: [.etcd]])
         try await expectError(.refused) { try await quorum.turn.begin(quorum.harness.context) }
-        let etcd = try Scene(sick: [Self.names[0]: [.etcd], Self.names[2]: [.etcd]])
+        let etcd = try Scenario(sick: [Self.names[0]: [.etcd], Self.names[2]: [.etcd]])
         try await etcd.turn.begin(etcd.harness.context)
     }
 
     /// Happens after a kill between joining etcd and starting the API servers.
     @Test func nodesThatNeverStartedDoNotBlockEachOther() async throws {
-        let scene = try Scene(stopped: [Self.names[0]: [.apiserver], Self.names[1]: [.apiserver]])
+        let scene = try Scenario(stopped: [Self.names[0]: [.apiserver], Self.names[1]: [.apiserver]])
         try await scene.turn.begin(scene.harness.context)
     }
 
     @Test func changeIsAllowedWhenQuorumIsAlreadyLost() async throws {
-        let scene = try Scene(sick: [Self.names[1]: [.apiserver]], hasQuorum: false)
+        let scene = try Scenario(sick: [Self.names[1]: [.apiserver]], hasQuorum: false)
         try await scene.turn.begin(scene.harness.context)
     }
 
     @Test func nodeNeededForQuorumIsNotStopped() async throws {
-        let scene = try Scene(sick: [Self.names[1]: [.etcd]])
+        let scene = try Scenario(sick: [Self.names[1]: [.etcd]])
         let error = try await expectError(.refused) { try await scene.turn.checkRest() }
         #expect(error.cause.contains("etcd on \(Self.names[1]) is not healthy"))
-        try await Scene(sick: [Self.names[1]: [.apiserver]]).turn.checkRest()
+        try await Scenario(sick: [Self.names[1]: [.apiserver]]).turn.checkRest()
     }
 }

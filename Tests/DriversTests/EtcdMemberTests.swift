@@ -12,7 +12,7 @@ import Testing
     private static let names = (1...3).map { "demo-control-plane-a-\($0)" }
 
     /// Three machines and their etcd member list.
-    private final class Scene: Sendable {
+    private final class Scenario: Sendable {
         struct Member: Encodable {
             var ID: UInt64
             var name: String
@@ -55,10 +55,10 @@ import Testing
         func ran(_ fragment: String) -> Bool { hosts.calls.contains { $0.script.contains(fragment) } }
     }
 
-    private func all() throws -> [Scene.Member] { try (1...3).map { try Scene.member($0) } }
+    private func all() throws -> [Scenario.Member] { try (1...3).map { try Scenario.member($0) } }
 
     @Test func leavingMemberIsRemovedByAPeerAndWiped() async throws {
-        let scene = Scene(members: try all(), healthy: Self.names)
+        let scene = Scenario(members: try all(), healthy: Self.names)
         scene.hosts.on("move-leader", status: 1)
         scene.hosts.on("member remove 1") { [scene] call in
             #expect(call.machine == Self.names[1], "a member never removes itself")
@@ -71,7 +71,7 @@ import Testing
     }
 
     @Test func unlistedMemberIsNotRemovedAgain() async throws {
-        let scene = Scene(members: Array(try all().dropFirst()), healthy: Self.names)
+        let scene = Scenario(members: Array(try all().dropFirst()), healthy: Self.names)
         scene.hosts.on(EtcdFormation.wipeScript)
         #expect(try await scene.perform(.etcd(.leaveEtcd), on: Self.names[0]) == .unchanged)
         #expect(!scene.ran("member remove"))
@@ -79,7 +79,7 @@ import Testing
 
     /// Only one of the two remaining members is healthy, which is not a quorum.
     @Test func removalIsRefusedIfQuorumWouldBeLost() async throws {
-        let scene = Scene(members: try all(), healthy: [Self.names[0], Self.names[1]])
+        let scene = Scenario(members: try all(), healthy: [Self.names[0], Self.names[1]])
         let error = try await expectError(.refused) { _ = try await scene.perform(.etcd(.leaveEtcd), on: Self.names[0]) }
         #expect(error.cause.contains("1 are healthy"))
         #expect(!scene.ran("member remove") && !scene.ran("rm -rf"))
@@ -88,7 +88,7 @@ import Testing
     // MARK: Pausing
 
     @Test func leadershipMovesBeforeAMemberPauses() async throws {
-        let scene = Scene(members: try all(), healthy: Self.names)
+        let scene = Scenario(members: try all(), healthy: Self.names)
         scene.hosts.on("move-leader 2")
         #expect(try await scene.perform(.etcd(.handOverEtcd), on: Self.names[0]) == .changed)
         #expect(scene.hosts.calls.last?.machine == Self.names[0])
@@ -97,20 +97,20 @@ import Testing
 
     /// A paused member still counts toward the quorum, so both other members must be healthy.
     @Test func pauseIsRefusedIfQuorumWouldBeLost() async throws {
-        let scene = Scene(members: try all(), healthy: Array(Self.names.prefix(2)))
+        let scene = Scenario(members: try all(), healthy: Array(Self.names.prefix(2)))
         let error = await #expect(throws: SlipwayError.self) { try await scene.perform(.etcd(.handOverEtcd), on: Self.names[0]) }
         #expect(error?.code == .refused && error?.cause.contains("1 are healthy") == true)
         #expect(!scene.ran("move-leader"))
     }
 
     @Test func lastMemberIsNeverRemoved() async throws {
-        let scene = Scene(members: [try Scene.member(1)], healthy: [Self.names[0]])
+        let scene = Scenario(members: [try Scenario.member(1)], healthy: [Self.names[0]])
         _ = try await expectError(.refused) { _ = try await scene.perform(.etcd(.leaveEtcd), on: Self.names[0]) }
         #expect(!scene.ran("member remove"))
     }
 
     @Test func votingMemberIsNotAddedAgain() async throws {
-        let scene = Scene(members: try all(), healthy: Self.names)
+        let scene = Scenario(members: try all(), healthy: Self.names)
         scene.hosts.on(EtcdFormation.finishScript)
         #expect(try await scene.perform(.etcd(.joinEtcd), on: Self.names[2]) == .unchanged)
         #expect(!scene.ran("member add"))
@@ -118,7 +118,7 @@ import Testing
 
     /// An earlier attempt was interrupted after the learner had started.
     @Test func runningLearnerIsPromotedWithoutBeingAddedAgain() async throws {
-        let scene = Scene(members: try all().prefix(2) + [try Scene.member(3, isLearner: true)], healthy: Array(Self.names.prefix(2)))
+        let scene = Scenario(members: try all().prefix(2) + [try Scenario.member(3, isLearner: true)], healthy: Array(Self.names.prefix(2)))
         scene.hosts.on("endpoint status")
         scene.hosts.on(EtcdFormation.finishScript)
         scene.hosts.on(
@@ -134,11 +134,11 @@ import Testing
     }
 
     @Test func newMemberStartsAsLearnerWithFullMemberList() async throws {
-        let scene = Scene(members: Array(try all().prefix(2)), healthy: Array(Self.names.prefix(2)))
+        let scene = Scenario(members: Array(try all().prefix(2)), healthy: Array(Self.names.prefix(2)))
         let runs = Mutex(false)
         scene.hosts.on("member add") { [scene] call in
             #expect(call.script.contains("--learner"))
-            let member = try Scene.member(3, name: "", isLearner: true)
+            let member = try Scenario.member(3, name: "", isLearner: true)
             scene.members.withLock { $0.append(member) }
             return HostResult(exitStatus: 0, output: [], errorOutput: [])
         }

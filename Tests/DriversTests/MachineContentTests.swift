@@ -10,7 +10,7 @@ import Testing
 
 @Suite struct MachineContentTests {
     /// A worker, its desired content, and a fake host that responds for it.
-    private struct Scene {
+    private struct Scenario {
         /// A fragment that only occurs in the script that records the delivered files.
         static let finish = ContentManifest.path + ".new"
 
@@ -69,7 +69,7 @@ import Testing
     }
 
     @Test func upToDateContentIsLeftAlone() async throws {
-        let scene = try Scene()
+        let scene = try Scenario()
         scene.facts(digest: scene.content.specDigest, until: Int(Sample.start.timeIntervalSince1970) + 91 * 86_400)
         #expect(try await scene.run() == .unchanged)
         #expect(scene.hosts.calls.count == 1)
@@ -80,7 +80,7 @@ import Testing
         for (secrets, release, cause) in [
             ("1-0abc", "", "they were rotated since"), ("", "99.0.0", "the machine has files from Slipway 99.0.0"),
         ] {
-            let scene = try Scene()
+            let scene = try Scenario()
             scene.facts(digest: "0000", secrets: secrets, release: release)
             let error = try await expectError(.refused) { _ = try await scene.run() }
             #expect(error.cause.contains(cause))
@@ -89,12 +89,12 @@ import Testing
     }
 
     @Test func newMachineGetsAllFilesAndTheManifestLast() async throws {
-        let scene = try Scene()
+        let scene = try Scenario()
         scene.facts()
         scene.hosts.on("if [ -s ")
         scene.delivery(changed: scene.content.files.map(\.path))
         scene.hosts.on("systemctl daemon-reload")
-        scene.hosts.on(Scene.finish)
+        scene.hosts.on(Scenario.finish)
         #expect(try await scene.run() == .changed)
         for file in scene.content.files { #expect(scene.sent(file.path), "\(file.path)") }
         let scripts = scene.hosts.calls.map(\.script)
@@ -104,24 +104,24 @@ import Testing
     }
 
     @Test func lostManifestRestartsRunningServices() async throws {
-        let scene = try Scene()
+        let scene = try Scenario()
         scene.facts(services: #""kubelet.service":"active""#)
         scene.hosts.on("if [ -s ")
         scene.delivery(changed: scene.content.files.map(\.path))
-        for fragment in ["systemctl daemon-reload", "for turn in", Scene.finish] { scene.hosts.on(fragment) }
+        for fragment in ["systemctl daemon-reload", "for turn in", Scenario.finish] { scene.hosts.on(fragment) }
         _ = try await scene.run()
         #expect(scene.call("try-restart")?.script.contains("kubelet.service") == true)
         #expect(scene.call("for turn in") != nil, "restarted services are awaited")
     }
 
     @Test func secretsAreSentOnlyOnStandardInput() async throws {
-        let scene = try Scene(Sample.controlPlaneNode)
+        let scene = try Scenario(Sample.controlPlaneNode)
         scene.facts()
         scene.hosts.on("if [ -s ")
         scene.delivery(changed: scene.content.files.map(\.path))
         scene.hosts.on("systemctl daemon-reload")
         scene.hosts.on("for turn in")
-        scene.hosts.on(Scene.finish)
+        scene.hosts.on(Scenario.finish)
         _ = try await scene.run()
         #expect(scene.archive.contains("PRIVATE KEY"))
         let encryption = Data(scene.secrets.encryptionKey.reveal()).base64EncodedString()
@@ -134,19 +134,19 @@ import Testing
         let request = try #require(scene.content.certificates.first).request
         let end = try scene.secrets.issue(request, now: Sample.start, lifetime: CertificateAuthority.lifetime).notAfter
         #expect(end.timeIntervalSince(Sample.start) > 9 * 365 * 86_400)
-        let finish = try #require(scene.call(Scene.finish)).script
+        let finish = try #require(scene.call(Scenario.finish)).script
         #expect(finish.contains("\"certificatesUntil\":\"\(Int(end.timeIntervalSince1970))\""))
     }
 
     @Test func validCertificatesAreKept() async throws {
-        let scene = try Scene()
+        let scene = try Scenario()
         scene.facts(digest: "0000")
         try scene.present()
         scene.delivery(changed: [])
-        scene.hosts.on(Scene.finish)
+        scene.hosts.on(Scenario.finish)
         _ = try await scene.run()
         #expect(!scene.archive.contains("PRIVATE KEY"), "their keys exist only on the machine")
-        let finish = try #require(scene.call(Scene.finish)).script
+        let finish = try #require(scene.call(Scenario.finish)).script
         for certificate in scene.content.certificates {
             for path in certificate.paths where scene.content.file(at: path)?.inDigest == true {
                 #expect(finish.contains("\(FakeAssets.digest(path))  \(path)"), "\(path) is still in the checksums")
@@ -159,26 +159,26 @@ import Testing
 
     @Test func certificatesWithLessThanNinetyDaysAreIssuedAgain() async throws {
         for (days, isKept) in [(89, false), (91, true)] {
-            let scene = try Scene()
+            let scene = try Scenario()
             scene.facts(digest: scene.content.specDigest, until: Int(Sample.start.timeIntervalSince1970) + 89 * 86_400)
             try scene.present(.seconds(days * 86_400))
             scene.delivery(changed: [])
-            scene.hosts.on(Scene.finish)
+            scene.hosts.on(Scenario.finish)
             _ = try await scene.run()
             #expect(scene.archive.contains("PRIVATE KEY") == !isKept, "\(days) days")
         }
     }
 
     @Test func onlyTheDamagedOrMissingCertificateIsReissued() async throws {
-        let whole = try Scene()
+        let whole = try Scenario()
         let victim = try #require(whole.content.certificates.first { $0.paths.contains { whole.content.file(at: $0)?.inDigest == true } })
         let others = whole.content.certificates.filter { $0.name != victim.name }
         for isDamaged in [true, false] {
-            let scene = try Scene()
+            let scene = try Scenario()
             scene.facts(digest: scene.content.specDigest, damaged: isDamaged ? [victim.paths[0]] : ["/etc/other"])
             try scene.present(without: isDamaged ? [] : [victim.name])
             scene.delivery(changed: [])
-            scene.hosts.on(Scene.finish)
+            scene.hosts.on(Scenario.finish)
             _ = try await scene.run()
             for path in victim.paths { #expect(scene.sent(path), "\(path)") }
             for path in others.flatMap(\.paths) { #expect(!scene.sent(path), "\(path)") }
@@ -186,14 +186,14 @@ import Testing
     }
 
     @Test func onlyServicesWithChangedFilesAreRestarted() async throws {
-        let scene = try Scene()
+        let scene = try Scenario()
         scene.facts(digest: "0000")
         try scene.present()
         let config = try #require(scene.content.files.first { $0.effect == .restart([.proxy]) && !$0.path.hasPrefix(NodePaths.units) })
         scene.delivery(changed: [config.path])
         scene.hosts.on("systemctl try-restart kube-proxy.service")
         scene.hosts.on("for turn in")
-        scene.hosts.on(Scene.finish)
+        scene.hosts.on(Scenario.finish)
         _ = try await scene.run()
         let effect = try #require(scene.call("try-restart")).script
         #expect(!effect.contains("kubelet") && !effect.contains("daemon-reload"))
@@ -201,14 +201,14 @@ import Testing
     }
 
     @Test func failedReloadLeavesDeliveryUnrecorded() async throws {
-        let scene = try Scene()
+        let scene = try Scenario()
         scene.facts()
         scene.hosts.on("if [ -s ")
         scene.delivery(changed: scene.content.files.map(\.path))
         scene.hosts.on("systemctl daemon-reload", status: 1, error: "Job for kubelet.service failed.\n")
         let error = try await expectError(.failed) { _ = try await scene.run() }
         #expect(error.doing == "applying what changed" && error.log == ["Job for kubelet.service failed."])
-        #expect(scene.call(Scene.finish) == nil, "the delivery is not recorded as complete")
+        #expect(scene.call(Scenario.finish) == nil, "the delivery is not recorded as complete")
     }
 
     @Test func installFailsWithoutANetwork() async throws {

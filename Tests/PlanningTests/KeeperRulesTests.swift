@@ -7,7 +7,7 @@ import Testing
 
 @Suite struct KeeperRulesTests {
     @Test func machinesBeingScaledDownCountTowardMassFailure() {
-        var scene = Scene(workers: 10)
+        var scene = Scenario(workers: 10)
         scene.observation.maxima["nodes"] = 12
         scene.set(.hung, "w1", "w2", "w3", "w4")
         scene.observation.wishes = [KeeperRepair(kind: .shrink, pool: "nodes", machines: ["w1", "w2", "w3", "w4"])]
@@ -15,7 +15,7 @@ import Testing
     }
 
     /// The keeper's rules and their inputs, without running any operation.
-    private struct Scene {
+    private struct Scenario {
         var observation: KeeperObservation
         var watch = FaultTracker()
         var history = KeeperHistory()
@@ -73,13 +73,13 @@ import Testing
         }
     }
 
-    private func phases(_ scene: Scene, after times: TimeInterval...) -> [String] {
+    private func phases(_ scene: Scenario, after times: TimeInterval...) -> [String] {
         var scene = scene
         return times.map { scene.phase(after: $0) }
     }
 
     @Test func eachFaultHasItsGracePeriod() {
-        var scene = Scene(workers: 3)
+        var scene = Scenario(workers: 3)
         #expect(phases(scene, after: 0) == ["calm"])
         scene.set(.gone, "w1")
         #expect(phases(scene, after: 0, 15) == ["waiting", "replace w1 (gone)"])
@@ -94,7 +94,7 @@ import Testing
     }
 
     @Test func timeWithoutObservationsDoesNotCount() {
-        var scene = Scene(workers: 3)
+        var scene = Scenario(workers: 3)
         scene.set(.hung, "w1")
         _ = scene.after(590)
         scene.observation.blindness = "cut off"
@@ -105,7 +105,7 @@ import Testing
     }
 
     @Test func massFailureThresholdIsRelativeToPoolSize() {
-        var scene = Scene(workers: 10)
+        var scene = Scenario(workers: 10)
         scene.set(.hung, "w1", "w2")
         #expect(phases(scene, after: 600) == ["replace w1 (hung)"])
         scene.set(.notReady, "w3")
@@ -117,7 +117,7 @@ import Testing
     }
 
     @Test func reclaimedSpotMachinesAreNotAMassFailure() {
-        var scene = Scene(workers: 3)
+        var scene = Scenario(workers: 3)
         for index in 1...3 { scene.observation.machines[index].isSpot = true }
         scene.set(.gone, "w1", "w2", "w3")
         #expect(phases(scene, after: 15) == ["replace w1, w2, w3 (gone)"])
@@ -126,12 +126,12 @@ import Testing
     }
 
     @Test func otherProblemsNeedAnOperator() {
-        let changes: [(inout Scene) -> Void] = [
+        let changes: [(inout Scenario) -> Void] = [
             { $0.observation.begun = "an upgrade" }, { $0.observation.isSpecApplied = false }, { $0.observation.counts["nodes"] = 4 },
             { $0.observation.machines[3].isNew = true }, { $0.observation.makesMachines = false }, { $0.set(.stopped, "c") },
         ]
         for change in changes {
-            var scene = Scene(workers: 3)
+            var scene = Scenario(workers: 3)
             scene.set(.gone, "w1")
             change(&scene)
             #expect(phases(scene, after: 600) == ["operator"], "\(scene.observation)")
@@ -139,7 +139,7 @@ import Testing
     }
 
     @Test func failedRepairsBackOffExponentially() {
-        var scene = Scene(workers: 3)
+        var scene = Scenario(workers: 3)
         scene.set(.gone, "w1")
         let repair = KeeperRepair(kind: .gone, pool: "nodes", machines: ["w1"])
         let pauses: [TimeInterval] = [60, 120, 240, 480, 960, 1920, 3600, 3600]
@@ -151,7 +151,7 @@ import Testing
     }
 
     @Test func retryThatYieldedDoesNotBackOffAgain() {
-        var scene = Scene(workers: 3)
+        var scene = Scenario(workers: 3)
         scene.set(.gone, "w1")
         let repair = KeeperRepair(kind: .gone, pool: "nodes", machines: ["w1"])
         scene.fail(repair)
@@ -163,7 +163,7 @@ import Testing
 
     /// An operator finished the repair, and its new machine hangs later.
     @Test func laterFaultDoesNotResumeAnOldRepair() {
-        var scene = Scene(workers: 3)
+        var scene = Scenario(workers: 3)
         scene.history.apply(KeeperRepair(kind: .hung, pool: "nodes", machines: ["w0"], made: ["w1"]), at: scene.now)
         scene.set(.hung, "w1")
         #expect(phases(scene, after: 15) == ["waiting"])
@@ -171,7 +171,7 @@ import Testing
 
     @Test(arguments: Array(UInt64(1)...(TestDepth.isLong ? 20 : 1))) func limitsHoldOverThirtyDaysOfFaults(_ seed: UInt64) throws {
         var random = SeededGenerator(seed: seed)
-        var scene = Scene(workers: 5)
+        var scene = Scenario(workers: 5)
         var done: [(time: Date, repair: KeeperRepair)] = []
         var kinds: Set<KeeperRepair.Kind> = []
         var holds = 0
@@ -217,7 +217,7 @@ import Testing
     }
 
     @Test(arguments: [KeeperRepair.Kind.gone, .stopped, .hung]) func repairLimitResetsAfterAnHour(_ kind: KeeperRepair.Kind) throws {
-        var scene = Scene(workers: 3)
+        var scene = Scenario(workers: 3)
         let condition = try #require(KeeperObservation.Condition(rawValue: kind.rawValue))
         var repairs = 0
         for _ in 1...4 {
