@@ -61,7 +61,7 @@ extension CloudSpec {
 extension SpecForm where Value == CloudProvider {
     fileprivate static let cloud = SpecForm(
         read: { reader, entry in reader.value(entry, parse: { CloudProvider(rawValue: $0) }, explain: SpecTextProblem.provider) },
-        write: { .plain($0.rawValue) }, schema: { SchemaPiece.choice(CloudProvider.offered.map(\.rawValue), $0) })
+        write: { .plain($0.rawValue) }, schema: { SchemaBuilder.choice(CloudProvider.offered.map(\.rawValue), $0) })
 }
 
 extension FieldPath {

@@ -9,10 +9,10 @@ extension SpecField {
         written: @escaping @Sendable ([Item]) -> SpecValue
     ) -> SpecField<Root> {
         let outlines = fields.map(\.outline)
-        var item = SchemaPiece.mapping(outlines).members
+        var item = SchemaBuilder.mapping(outlines).members
         item["type"] = JSONValue.array([.string("string"), .string("object")])
         return SpecField<Root>(
-            outline: FieldOutline(key: key, schema: SchemaPiece.list(of: .object(item)), fields: outlines, isList: true),
+            outline: FieldOutline(key: key, schema: SchemaBuilder.list(of: .object(item)), fields: outlines, isList: true),
             read: { reader, entry, root in
                 guard let entries = reader.list(entry, example: "\(key): [\(example)]") else { return }
                 reader.record(valueAt: entry.path)

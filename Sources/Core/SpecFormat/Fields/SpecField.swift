@@ -68,7 +68,7 @@ extension SpecField {
         example: String
     ) {
         outline = FieldOutline(
-            key: key, remedy: remedy, schema: SchemaPiece.mapping(fields.map(\.outline)), fields: fields.map(\.outline))
+            key: key, remedy: remedy, schema: SchemaBuilder.mapping(fields.map(\.outline)), fields: fields.map(\.outline))
         read = { reader, entry, root in _ = reader.read(fields, of: entry, example: example, into: &root[keyPath: path]) }
         write = { root, cloud in
             let entries = fields.compactMap { $0.write(root[keyPath: path], cloud) }
@@ -81,7 +81,7 @@ extension SpecField {
     init<Part>(
         _ key: String, _ path: any WritableKeyPath<Root, Part?> & Sendable, blank: Part, _ fields: [SpecField<Part>], example: String
     ) {
-        outline = FieldOutline(key: key, schema: SchemaPiece.mapping(fields.map(\.outline)), fields: fields.map(\.outline))
+        outline = FieldOutline(key: key, schema: SchemaBuilder.mapping(fields.map(\.outline)), fields: fields.map(\.outline))
         read = { reader, entry, root in
             var part = root[keyPath: path] ?? blank
             if reader.read(fields, of: entry, example: example, into: &part) { root[keyPath: path] = part }
@@ -169,7 +169,7 @@ private struct ListBox<Item: Sendable>: Sendable {
 
 extension FieldOutline {
     fileprivate static func list(_ key: String, _ fields: [FieldOutline]) -> FieldOutline {
-        FieldOutline(key: key, schema: SchemaPiece.list(of: SchemaPiece.mapping(fields)), fields: fields, isList: true)
+        FieldOutline(key: key, schema: SchemaBuilder.list(of: SchemaBuilder.mapping(fields)), fields: fields, isList: true)
     }
 }
 

@@ -11,19 +11,19 @@ struct SpecForm<Value: Sendable>: Sendable {
 // MARK: Strings
 
 extension SpecForm where Value == String {
-    static let text = SpecForm(read: { $0.text($1) }, write: { .text($0) }, schema: { SchemaPiece.scalar($0) })
+    static let text = SpecForm(read: { $0.text($1) }, write: { .text($0) }, schema: { SchemaBuilder.scalar($0) })
 
     /// Like `text`, but an empty string counts as no value.
     static let wordOrNothing = SpecForm(
         read: { reader, entry in reader.text(entry).flatMap { $0.isEmpty ? nil : $0 } }, write: { .text($0) },
-        schema: { SchemaPiece.scalar($0) })
+        schema: { SchemaBuilder.scalar($0) })
 
     /// A name that becomes part of a host name.
-    static let name = SpecForm(read: { $0.text($1) }, write: { .text($0) }, schema: { SchemaPiece.name($0) })
+    static let name = SpecForm(read: { $0.text($1) }, write: { .text($0) }, schema: { SchemaBuilder.name($0) })
 
     /// - Parameter pattern: the pattern for the JSON Schema only. A validation rule reports invalid values.
     static func text(like pattern: String) -> SpecForm {
-        SpecForm(read: { $0.text($1) }, write: { .text($0) }, schema: { SchemaPiece.text($0, pattern: pattern) })
+        SpecForm(read: { $0.text($1) }, write: { .text($0) }, schema: { SchemaBuilder.text($0, pattern: pattern) })
     }
 
     /// - Parameter explain: describes the problem with a text that `accepted` rejects.
@@ -32,31 +32,31 @@ extension SpecForm where Value == String {
     ) -> SpecForm {
         SpecForm(
             read: { reader, entry in reader.value(entry, parse: { accepted($0) ? $0 : nil }, explain: explain) }, write: { .text($0) },
-            schema: { SchemaPiece.text($0, pattern: pattern) })
+            schema: { SchemaBuilder.text($0, pattern: pattern) })
     }
 }
 
 extension SpecForm where Value == [String] {
     static let names = SpecForm(
-        read: { $0.texts(inListOf: $1) }, write: { .list($0) }, schema: { SchemaPiece.list(of: SchemaPiece.name($0)) })
+        read: { $0.texts(inListOf: $1) }, write: { .list($0) }, schema: { SchemaBuilder.list(of: SchemaBuilder.name($0)) })
 
     /// A list of strings, each trimmed of surrounding whitespace.
     static let lines = SpecForm(
         read: { reader, entry in reader.texts(inListOf: entry)?.map { String($0.trimmingSpaces) } }, write: { .list($0) },
-        schema: { SchemaPiece.list(of: SchemaPiece.scalar($0)) })
+        schema: { SchemaBuilder.list(of: SchemaBuilder.scalar($0)) })
 }
 
 extension SpecForm where Value == [String: String] {
     static let labels = SpecForm(
         read: { $0.texts($1) }, write: { .map($0) },
         schema: {
-            SchemaPiece.map(of: .object(["type": .array(["string", "number", "boolean", "null"].map(JSONValue.string))]), $0)
+            SchemaBuilder.map(of: .object(["type": .array(["string", "number", "boolean", "null"].map(JSONValue.string))]), $0)
         })
 
     /// - Parameter each: the description of a value in the JSON Schema.
     static func map(of pattern: String, _ each: String) -> SpecForm {
         SpecForm(
-            read: { $0.texts($1) }, write: { .map($0) }, schema: { SchemaPiece.map(of: SchemaPiece.text(each, pattern: pattern), $0) })
+            read: { $0.texts($1) }, write: { .map($0) }, schema: { SchemaBuilder.map(of: SchemaBuilder.text(each, pattern: pattern), $0) })
     }
 }
 
@@ -64,12 +64,12 @@ extension SpecForm where Value == [String: String] {
 
 extension SpecForm where Value == Int {
     static func integer(from minimum: Int) -> SpecForm {
-        SpecForm(read: { $0.integer($1) }, write: { .plain(String($0)) }, schema: { SchemaPiece.integer($0, minimum: minimum) })
+        SpecForm(read: { $0.integer($1) }, write: { .plain(String($0)) }, schema: { SchemaBuilder.integer($0, minimum: minimum) })
     }
 }
 
 extension SpecForm where Value == Bool {
-    static let flag = SpecForm(read: { $0.flag($1) }, write: { .plain(String($0)) }, schema: { SchemaPiece.flag($0) })
+    static let flag = SpecForm(read: { $0.flag($1) }, write: { .plain(String($0)) }, schema: { SchemaBuilder.flag($0) })
 }
 
 extension SpecForm where Value: RawRepresentable & CaseIterable, Value.RawValue == String {
@@ -79,7 +79,7 @@ extension SpecForm where Value: RawRepresentable & CaseIterable, Value.RawValue 
         return SpecForm(
             read: { reader, entry in
                 reader.value(entry, parse: { Value(rawValue: $0) }, explain: { SpecTextProblem.choice(what, $0, all) })
-            }, write: { .plain($0.rawValue) }, schema: { SchemaPiece.choice(all, $0) })
+            }, write: { .plain($0.rawValue) }, schema: { SchemaBuilder.choice(all, $0) })
     }
 }
 
@@ -93,18 +93,18 @@ extension SpecForm where Value: CustomStringConvertible {
     ) -> SpecForm {
         SpecForm(
             read: { reader, entry in reader.value(entry, parse: parse, explain: explain) },
-            write: { isPlain ? .plain($0.description) : .text($0.description) }, schema: { SchemaPiece.text($0, pattern: pattern) })
+            write: { isPlain ? .plain($0.description) : .text($0.description) }, schema: { SchemaBuilder.text($0, pattern: pattern) })
     }
 }
 
 extension SpecForm where Value == IPv4CIDR {
-    static let range = value(like: SchemaPiece.rangePattern, parse: { IPv4CIDR($0) }, explain: SpecTextProblem.range)
+    static let range = value(like: SchemaBuilder.rangePattern, parse: { IPv4CIDR($0) }, explain: SpecTextProblem.range)
 }
 
 extension SpecForm where Value == [IPv4CIDR] {
     static let ranges = SpecForm(
         read: { $0.ranges(inListOf: $1) }, write: { .list($0.map(\.description)) },
-        schema: { SchemaPiece.list(of: SchemaPiece.text($0, pattern: SchemaPiece.rangePattern)) })
+        schema: { SchemaBuilder.list(of: SchemaBuilder.text($0, pattern: SchemaBuilder.rangePattern)) })
 }
 
 extension SpecForm where Value == KubernetesVersion {
@@ -119,5 +119,5 @@ extension SpecForm where Value == Seconds {
 extension SpecForm where Value == CountOrPercent {
     static let countOrPercent = SpecForm(
         read: { reader, entry in reader.value(entry, parse: { CountOrPercent($0) }, explain: SpecTextProblem.countOrPercent) },
-        write: { .plain($0.description) }, schema: { SchemaPiece.countOrPercent($0) })
+        write: { .plain($0.description) }, schema: { SchemaBuilder.countOrPercent($0) })
 }

@@ -79,7 +79,7 @@ extension SpecField {
 }
 
 extension SpecForm where Value == IPv4Address {
-    fileprivate static let address = value(like: SchemaPiece.addressPattern, parse: { IPv4Address($0) }, explain: SpecTextProblem.address)
+    fileprivate static let address = value(like: SchemaBuilder.addressPattern, parse: { IPv4Address($0) }, explain: SpecTextProblem.address)
 }
 
 extension SpecForm where Value == String {

@@ -1,7 +1,7 @@
 import ClusterModel
 
 /// Builders for the subset of JSON Schema (draft 7) that Slipway's schemas use.
-enum SchemaPiece {
+enum SchemaBuilder {
     static let rangePattern = "^([0-9]{1,3}\\.){3}[0-9]{1,3}/[0-9]{1,2}$"
     static let addressPattern = "^([0-9]{1,3}\\.){3}[0-9]{1,3}$"
 

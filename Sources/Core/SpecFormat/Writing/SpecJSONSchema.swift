@@ -3,30 +3,30 @@ public import ClusterModel
 /// The spec's JSON Schema, for editors: keys, types, choices and descriptions. Rules that a schema can't express, such as unique names and
 /// overlapping ranges, are left to `slipway validate spec`.
 public enum SpecJSONSchema {
-    public static var document: JSONValue { SchemaPiece.document(cluster(ClusterSpec.fields.map(\.outline)), title: "A Slipway cluster") }
+    public static var document: JSONValue { SchemaBuilder.document(cluster(ClusterSpec.fields.map(\.outline)), title: "A Slipway cluster") }
 
     /// The schema of a spec as stored in a state, for any provider.
     static var stored: JSONValue {
         let fields = ClusterSpec.fields.map(\.outline).map { field in
             guard field.key == "assets" else { return field }
-            return FieldOutline(key: field.key, schema: SchemaPiece.mapping(field.fields + [mirrorVersions]))
+            return FieldOutline(key: field.key, schema: SchemaBuilder.mapping(field.fields + [mirrorVersions]))
         }
         return withoutRules(cluster(fields))
     }
 
     private static var mirrorVersions: FieldOutline {
         var fields = Dictionary(
-            uniqueKeysWithValues: (ComponentsSpec.all.map(\.name) + ["crictl"]).map { ($0, SchemaPiece.text("A version.")) })
-        fields["images"] = SchemaPiece.map(of: SchemaPiece.text("A tag."), "By image name.")
+            uniqueKeysWithValues: (ComponentsSpec.all.map(\.name) + ["crictl"]).map { ($0, SchemaBuilder.text("A version.")) })
+        fields["images"] = SchemaBuilder.map(of: SchemaBuilder.text("A tag."), "By image name.")
         return FieldOutline(
             key: "mirrorVersions",
-            schema: SchemaPiece.map(
-                of: SchemaPiece.object(fields, optional: Set(fields.keys)), "What the mirror holds, by Kubernetes release."))
+            schema: SchemaBuilder.map(
+                of: SchemaBuilder.object(fields, optional: Set(fields.keys)), "What the mirror holds, by Kubernetes release."))
     }
 
     /// The schema of the host entry that a machine was claimed with.
     static var storedHost: JSONValue {
-        var schema = withoutRules(SchemaPiece.mapping(HostSpec.fields.map(\.outline))).members
+        var schema = withoutRules(SchemaBuilder.mapping(HostSpec.fields.map(\.outline))).members
         schema["description"] = JSONValue.string("The existing host, with its complete login. Absent on clouds that create machines.")
         return .object(schema)
     }
@@ -48,13 +48,13 @@ public enum SpecJSONSchema {
 
     private static func cluster(_ fields: [FieldOutline]) -> JSONValue {
         func required(_ key: String, _ schema: JSONValue) -> FieldOutline { FieldOutline(key: key, remedy: "", schema: schema) }
-        return SchemaPiece.mapping([
-            required("apiVersion", SchemaPiece.constant(.string(Cluster.apiVersion))),
-            required("kind", SchemaPiece.constant(.string(Cluster.kind))),
+        return SchemaBuilder.mapping([
+            required("apiVersion", SchemaBuilder.constant(.string(Cluster.apiVersion))),
+            required("kind", SchemaBuilder.constant(.string(Cluster.kind))),
             required(
                 "metadata",
-                SchemaPiece.mapping([required("name", SchemaPiece.name("The cluster's name, part of its machines' names."))])),
-            required("spec", SchemaPiece.mapping(fields)),
+                SchemaBuilder.mapping([required("name", SchemaBuilder.name("The cluster's name, part of its machines' names."))])),
+            required("spec", SchemaBuilder.mapping(fields)),
         ])
     }
 }
