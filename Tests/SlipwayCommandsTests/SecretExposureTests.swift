@@ -87,7 +87,7 @@ import Testing
             texts.append(("scripts", shell.world.scripts.all.joined(separator: "\n")))
             texts.append(("the simulator's change log", shell.world.changes.all.joined(separator: "\n")))
             let needles = secrets.flatMap { secret in
-                (SecretForms.of(secret.bytes) + SecretForms.ofLines(String(decoding: secret.bytes, as: UTF8.self))).map {
+                (SecretEncodings.of(secret.bytes) + SecretEncodings.ofLines(String(decoding: secret.bytes, as: UTF8.self))).map {
                     (secret.name, $0)
                 }
             }

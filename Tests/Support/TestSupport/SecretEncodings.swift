@@ -2,7 +2,7 @@ import ClusterModel
 public import Foundation
 
 /// The encodings in which a secret could leak: raw, hexadecimal, and base64 at each of the three possible alignments.
-public enum SecretForms {
+public enum SecretEncodings {
     /// The length of the sample: long enough to be unique, but short enough that a line break is unlikely to hide it.
     private static let length = 24
 
