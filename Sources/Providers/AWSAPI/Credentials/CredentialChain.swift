@@ -19,7 +19,7 @@ public actor CredentialChain {
 
     /// Creates the default chain: environment, profile role, web identity, profile, container, instance.
     init(_ settings: AWSSettings, transport: any AWSTransport, context: RunContext) {
-        let tokens = SecurityTokens(settings: settings, transport: transport, context: context)
+        let tokens = STSClient(settings: settings, transport: transport, context: context)
         self.init(
             [
                 EnvironmentCredentials(settings: settings),

@@ -5,7 +5,7 @@ import Foundation
 struct ProfileCredentials: CredentialSource {
     let settings: AWSSettings
     let transport: any AWSTransport
-    let tokens: SecurityTokens
+    let tokens: STSClient
     /// If true, only a profile that assumes a role is used. A role takes precedence over a web identity in the environment; keys don't.
     var rolesOnly = false
 

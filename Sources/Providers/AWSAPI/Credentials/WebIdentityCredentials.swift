@@ -4,7 +4,7 @@ import Foundation
 /// Role credentials obtained with a token from another identity provider, such as a Kubernetes pod's token.
 struct WebIdentityCredentials: CredentialSource {
     let settings: AWSSettings
-    let tokens: SecurityTokens
+    let tokens: STSClient
 
     func credentials() async throws -> AWSCredentials? {
         guard let file = settings.variable("AWS_WEB_IDENTITY_TOKEN_FILE") else { return nil }
@@ -17,7 +17,7 @@ struct WebIdentityCredentials: CredentialSource {
     }
 
     /// Exchanges the token in `file` for the role's credentials. The file is read every time, because its issuer rotates it.
-    static func exchange(_ file: String, for role: AssumedRole, tokens: SecurityTokens) async throws -> AWSCredentials {
+    static func exchange(_ file: String, for role: AssumedRole, tokens: STSClient) async throws -> AWSCredentials {
         guard let text = try? String(contentsOfFile: file, encoding: .utf8) else {
             throw CredentialChain.error("the web identity token in \(file) cannot be read", hint: "is the file there, and readable?")
         }

@@ -2,7 +2,7 @@ import ClusterModel
 import Foundation
 
 /// A client for the two STS calls that return credentials.
-struct SecurityTokens: Sendable {
+struct STSClient: Sendable {
     let settings: AWSSettings
     let transport: any AWSTransport
     let context: RunContext
@@ -97,7 +97,7 @@ struct SecurityTokens: Sendable {
 
     private struct AssumeRole: AWSOperation {
         typealias Output = AssumeRoleResult
-        static var service: AWSService { SecurityTokens.service }
+        static var service: AWSService { STSClient.service }
         static let name = "AssumeRole"
         static let isReadOnly = true
         var role: AssumedRole
@@ -110,7 +110,7 @@ struct SecurityTokens: Sendable {
 
     private struct AssumeRoleWithWebIdentity: AWSOperation {
         typealias Output = AssumeRoleResult
-        static var service: AWSService { SecurityTokens.service }
+        static var service: AWSService { STSClient.service }
         static let name = "AssumeRoleWithWebIdentity"
         static let isReadOnly = true
         var role: AssumedRole
