@@ -105,7 +105,7 @@ import Testing
         let padding = 2 * BackupShelf.partSize
         try await withCopies(padding: padding) { harness, context, ids in
             let state = try await harness.state()
-            let sent = try #require(try SentBackups(Self.store, of: state.identity, state.desired.spec, context))
+            let sent = try #require(try UploadedBackups(Self.store, of: state.identity, state.desired.spec, context))
             let key = BackupKey(try ClusterSecrets(decoding: try #require(try await harness.store.readSecrets("demo"))))
             let copy = try await sent.open(ids[2], key: key)
             #expect(copy.file.size == "etcd at \(ids[2])".utf8.count + padding)

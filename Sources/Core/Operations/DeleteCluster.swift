@@ -67,7 +67,7 @@ public struct DeleteCluster: Sendable {
                 preview(plan)
                 guard yes, !plan.isEmpty else { return OperationResult(plan: plan, report: nil) }
                 let sent = try state.flatMap { state in
-                    try SentBackups(state.desired.spec.backups?.store, of: state.identity, state.desired.spec, context)
+                    try UploadedBackups(state.desired.spec.backups?.store, of: state.identity, state.desired.spec, context)
                 }
                 if let state, !deletingBackups {
                     if let sent { try await keep(sent, of: state) }
@@ -108,7 +108,7 @@ public struct DeleteCluster: Sendable {
         }
         let ids = records.map(\.id).joined(separator: ", ")
         if yes {
-            for record in records { try await SentBackups(record.sent, of: record.cluster, record.desired.spec, context)?.removeAll() }
+            for record in records { try await UploadedBackups(record.sent, of: record.cluster, record.desired.spec, context)?.removeAll() }
             try await shelf.remove(records)
             if try await context.store.readState(name) == nil, try await shelf.records(uid: nil).isEmpty {
                 try await ImageShelf(name, in: context.store).removeAll()
@@ -119,7 +119,7 @@ public struct DeleteCluster: Sendable {
     }
 
     /// Saves the secrets with a record of each uploaded backup. Only they can decrypt it, and they are deleted with the state.
-    private func keep(_ sent: SentBackups, of state: ClusterState) async throws {
+    private func keep(_ sent: UploadedBackups, of state: ClusterState) async throws {
         guard let sealed = try await context.store.sealedSecrets(state.name) else { return }
         let shelf = BackupShelf(state.name, in: context.store)
         let known = Set(try await shelf.records(uid: state.uid).map(\.id))

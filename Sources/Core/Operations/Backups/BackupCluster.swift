@@ -91,7 +91,7 @@ extension Inspect {
                 summary.places += places.filter { !summary.places.contains($0) }
                 found[id] = summary
             }
-            let sent = await SentBackups.all(of: state, context)
+            let sent = await UploadedBackups.all(of: state, context)
             for (id, size) in sent.sizes { add(id, size, [sent.url]) }
             let secrets = try await context.store.readSecrets(name)
             for (id, snapshots) in try await ControlPlaneMachines(state, secrets: secrets, context: context).backups() {

@@ -21,7 +21,7 @@ public struct BackupRecord: Codable, Sendable, Equatable {
     /// The spec. With `highWater` and the secrets stored beside the record, it is enough to recreate the cluster.
     public var desired: Cluster
     public var highWater: [String: Int]
-    /// The location that the control plane uploaded the backup to (`SentBackups`), if the store has only what is needed to decrypt it.
+    /// The location that the control plane uploaded the backup to (`UploadedBackups`), if the store has only what is needed to decrypt it.
     public var sent: String?
 
     var parts: Int { (size + partSize - 1) / partSize }

@@ -80,7 +80,7 @@ public struct RestoreCluster: Sendable {
         guard let secrets else { throw missing(wanted, of: state.name, known: []) }
         let shelf = BackupShelf(state.name, in: context.store)
         let records = try await shelf.records(uid: state.uid)
-        let sent = await SentBackups.all(of: state, context)
+        let sent = await UploadedBackups.all(of: state, context)
         var snapshots = try await machines.backups()
         func known() -> [String] {
             Set(records.map(\.id) + snapshots.keys + sent.sizes.keys).filter { BackupID.date($0) != nil }
@@ -167,7 +167,7 @@ public struct RestoreCluster: Sendable {
     private func open(
         _ id: String, sentTo store: String, by cluster: ClusterIdentity, _ spec: ClusterSpec, key: BackupKey
     ) async throws -> LocatedBackup {
-        guard let sent = try SentBackups(store, of: cluster, spec, context) else { throw missing(id, of: cluster.name, known: []) }
+        guard let sent = try UploadedBackups(store, of: cluster, spec, context) else { throw missing(id, of: cluster.name, known: []) }
         let (hidden, file) = try await sent.open(id, key: key)
         return LocatedBackup(id: id, file: file, hidden: hidden)
     }

@@ -2,7 +2,7 @@ import ClusterModel
 import StateStore
 
 /// The etcd backups that the control plane uploads by itself to the bucket in the spec (`slipway-etcd-backup-send`).
-struct SentBackups: Sendable {
+struct UploadedBackups: Sendable {
     /// The URL of the folder that holds the backups.
     let url: String
     private let cluster: ClusterIdentity
@@ -24,7 +24,7 @@ struct SentBackups: Sendable {
         let spec = state.desired.spec
         let url = spec.backups?.store ?? ""
         do {
-            return (url, try await SentBackups(url, of: state.identity, spec, context)?.list() ?? [:])
+            return (url, try await UploadedBackups(url, of: state.identity, spec, context)?.list() ?? [:])
         } catch {
             context.say("could not list the backups in \(url): \((error as? SlipwayError)?.cause ?? "\(error)")")
             return (url, [:])
