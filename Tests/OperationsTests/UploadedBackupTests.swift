@@ -12,7 +12,7 @@ import Testing
 @testable import Operations
 
 /// Backups that a control plane uploads to S3 with its role's permissions can be read with the cluster's secrets.
-@Suite(.enabled(if: S3Server.python != nil, "$SLIPWAY_TEST_S3_PYTHON names a Python with the server")) struct SentBackupTests {
+@Suite(.enabled(if: S3Server.python != nil, "$SLIPWAY_TEST_S3_PYTHON names a Python with the server")) struct UploadedBackupTests {
     private static let store = "s3://slipway-test/clusters"
     private static let made = CreatedCluster(
         {
