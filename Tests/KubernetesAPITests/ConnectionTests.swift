@@ -144,7 +144,7 @@ import Testing
         for _ in 1...2 {
             let script = Script()
             script.plan("GET /version", [.json(Recorded.version)])
-            let server = try await ServerDouble.start(
+            let server = try await MockAPIServer.start(
                 script, as: certificates.server, trusting: certificates.authority, port: Int(port.number))
             let version = try? await client.version()
             await server.stop()

@@ -15,9 +15,9 @@ import Testing
     /// - Parameter refusing: a closed port, listed before the servers' ports.
     private func withServers(_ scripts: [Script], refusing: Int? = nil, _ body: (KubernetesClient) async throws -> Void) async throws {
         let certificates = try await TestCertificates.shared
-        var servers: [ServerDouble] = []
+        var servers: [MockAPIServer] = []
         for script in scripts {
-            servers.append(try await ServerDouble.start(script, as: certificates.server, trusting: certificates.authority))
+            servers.append(try await MockAPIServer.start(script, as: certificates.server, trusting: certificates.authority))
         }
         var ports: [Int] = servers.map(\.port)
         if let refusing { ports.insert(refusing, at: 0) }

@@ -11,12 +11,12 @@ func scenario(
     serverIdentity: any KeyPath<TestCertificates, TestCertificates.Leaf> & Sendable = \.server,
     clientIdentity: any KeyPath<TestCertificates, TestCertificates.Leaf> & Sendable = \.client,
     sourceLocation: SourceLocation = #_sourceLocation,
-    _ body: (KubernetesClient, ServerDouble) async throws -> Void
+    _ body: (KubernetesClient, MockAPIServer) async throws -> Void
 ) async throws {
     let certificates = try await TestCertificates.shared
     let script = Script()
     for (request, answers) in plans { script.plan(request, answers) }
-    let server = try await ServerDouble.start(
+    let server = try await MockAPIServer.start(
         script, as: certificates[keyPath: serverIdentity], trusting: certificates.authority)
     do {
         let client = try KubernetesClient(

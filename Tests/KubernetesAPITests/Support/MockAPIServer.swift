@@ -7,7 +7,7 @@ import Synchronization
 
 /// A real HTTPS server on loopback that requires a client certificate and follows a script.
 /// Unexpected requests get a 501 and are recorded, so that the test can fail.
-final class ServerDouble: Sendable {
+final class MockAPIServer: Sendable {
     let script: Script
     let port: Int
     private let listener: any Channel
@@ -25,7 +25,7 @@ final class ServerDouble: Sendable {
     ///   - port: 0 picks a free port.
     static func start(
         _ script: Script, as identity: TestCertificates.Leaf, trusting authority: String, port: Int = 0
-    ) async throws -> ServerDouble {
+    ) async throws -> MockAPIServer {
         var tls = TLSConfiguration.makeServerConfiguration(
             certificateChain: try NIOSSLCertificate.fromPEMBytes(Array(identity.certificate.utf8)).map { .certificate($0) },
             privateKey: .privateKey(try NIOSSLPrivateKey(bytes: Array(identity.key.utf8), format: .pem)))
@@ -49,7 +49,7 @@ final class ServerDouble: Sendable {
         while true {
             do {
                 let listener = try await bootstrap.bind(host: "127.0.0.1", port: port).get()
-                return ServerDouble(script: script, port: listener.localAddress?.port ?? 0, listener: listener, connections: connections)
+                return MockAPIServer(script: script, port: listener.localAddress?.port ?? 0, listener: listener, connections: connections)
             } catch let error as IOError where error.errnoCode == EADDRINUSE && port != 0 {
                 // A child process that another test is spawning may briefly hold a copy of the previous server's socket.
                 try await Task.sleep(for: .milliseconds(10))
