@@ -50,7 +50,7 @@ import Testing
                 made.append(try await BackupCluster(harness.context)("demo", keep: 2).id)
                 try await harness.clock.context.sleep(.seconds(5))
             }
-            let records = try await BackupShelf("demo", in: harness.store).records(uid: nil)
+            let records = try await BackupStore("demo", in: harness.store).records(uid: nil)
             #expect(records.map(\.id) == made.suffix(2))
             #expect(try await harness.store.backups.list("demo").count == 6, "the pruned backups leave no files")
         }

@@ -35,7 +35,7 @@ import Testing
             #expect(
                 try await harness.state().desired.spec.images?.map(\.name) == ["docker.io/library/web:1", "docker.io/library/web:latest"])
             #expect(try await harness.store.images.list("demo").count == 3, "two parts and the end marker")
-            let (file, size) = try #require(try await ImageShelf("demo", in: harness.store).open(web.file.sha256))
+            let (file, size) = try #require(try await ImageStore("demo", in: harness.store).open(web.file.sha256))
             #expect(size == 12_000_000 && FileManager.default.contents(atPath: file.path)?.count == size)
             #expect(try await load([web], harness).plan.isEmpty, "it is already loaded")
             #expect(try await harness.update().plan.isEmpty)
@@ -65,7 +65,7 @@ import Testing
             // The images outlive the cluster along with its backup, unless they are removed explicitly.
             for count in [1, 0] {
                 try await harness.delete()
-                if count == 0 { try await ImageShelf("demo", in: harness.store).removeAll() }
+                if count == 0 { try await ImageStore("demo", in: harness.store).removeAll() }
                 _ = try await RestoreCluster(harness.context)("demo", yes: true) { _ in }
                 #expect(try await harness.state().desired.spec.images?.count == count)
             }
@@ -81,7 +81,7 @@ import Testing
             let other = harness.other(store: "other")
             _ = try await MoveState(harness.context, to: other.store)("demo")
             #expect(try await harness.store.images.list("demo").isEmpty)
-            #expect(try await ImageShelf("demo", in: other.store).open(web.file.sha256) != nil)
+            #expect(try await ImageStore("demo", in: other.store).open(web.file.sha256) != nil)
         }
     }
 
@@ -137,7 +137,7 @@ import Testing
             }
             #expect(try await harness.store.images.list("demo").isEmpty)
             _ = try await load([web], harness)
-            #expect(try await ImageShelf("demo", in: harness.store).open(web.file.sha256) != nil)
+            #expect(try await ImageStore("demo", in: harness.store).open(web.file.sha256) != nil)
             #expect(try FileManager.default.subpathsOfDirectory(atPath: folder).count == 3, "a folder, the part and the end marker")
             _ = try await harness.update(Fixtures.cluster(workers: 2))
             #expect(try await harness.validate() == [:])

@@ -212,13 +212,13 @@ import Testing
     @Test func futureDatedBackupDoesNotDisplaceNewOne() async throws {
         try await Harness.withCluster { harness in
             _ = try await BackupCluster(harness.context)("demo")
-            let shelf = BackupShelf("demo", in: harness.store)
-            var early = try #require(try await shelf.records(uid: nil).first)
+            let backupStore = BackupStore("demo", in: harness.store)
+            var early = try #require(try await backupStore.records(uid: nil).first)
             early.id = "20990101T000000Z-0"
-            try await shelf.save(early, secrets: [1])
+            try await backupStore.save(early, secrets: [1])
             let made = try await BackupCluster(harness.context)("demo", keep: 1)
-            #expect(try await shelf.records(uid: nil).map(\.id) == [made.id])
-            try await shelf.save(early, secrets: [1])
+            #expect(try await backupStore.records(uid: nil).map(\.id) == [made.id])
+            try await backupStore.save(early, secrets: [1])
             #expect(taken(try await restore(harness, yes: false)) == made.id)
         }
     }

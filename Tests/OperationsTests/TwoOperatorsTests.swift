@@ -77,8 +77,8 @@ import Testing
                 _ = try await (first, second)
             }
             #expect(try await harness.state().desired.spec.images?.count == 2)
-            let shelf = ImageShelf("demo", in: harness.store)
-            for archive in [web, api] { #expect(try await shelf.open(archive.file.sha256) != nil) }
+            let imageStore = ImageStore("demo", in: harness.store)
+            for archive in [web, api] { #expect(try await imageStore.open(archive.file.sha256) != nil) }
             #expect(try await harness.update().plan.isEmpty)
         }
     }

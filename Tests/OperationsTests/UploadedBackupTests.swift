@@ -102,7 +102,7 @@ import Testing
     }
 
     @Test func largeBackupIsDownloadedInRanges() async throws {
-        let padding = 2 * BackupShelf.partSize
+        let padding = 2 * BackupStore.partSize
         try await withCopies(padding: padding) { harness, context, ids in
             let state = try await harness.state()
             let sent = try #require(try UploadedBackups(Self.store, of: state.identity, state.desired.spec, context))

@@ -55,7 +55,7 @@ struct ClusterSession: Sendable {
         self.context = context
         self.session = session
         var infrastructure = try context.infrastructure(place).behind(Fence(session, interrupt: context.interrupt))
-        let images = LoadedImages(ImageShelf(session.cluster, in: context.store)) { await session.state?.desired.spec.images ?? [] }
+        let images = LoadedImages(ImageStore(session.cluster, in: context.store)) { await session.state?.desired.spec.images ?? [] }
         infrastructure.assets = { [assets = infrastructure.assets] in SourceWithImages(base: try assets($0, $1), images: images) }
         clients = ClusterClients(
             infrastructure,

@@ -30,7 +30,7 @@ public struct CreateCluster: Sendable {
                 if yes || cloud.provider.traits.isCheckedInPreview { try await cloud.preflight(cluster) }
             }
             try await refuseSecond(cluster, state: await session.state, yes: yes)
-            if isNew { try await ImageShelf(cluster.name, in: context.store).check(cluster) }
+            if isNew { try await ImageStore(cluster.name, in: context.store).check(cluster) }
             try await store(cluster, in: session)
             let run = PlanRun(
                 command: .create(isNew: isNew), planners: [{ open, desired, _ in try await open.plan(desired, intent: .create) }])

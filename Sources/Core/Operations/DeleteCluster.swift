@@ -59,7 +59,7 @@ public struct DeleteCluster: Sendable {
                     on: cloud.provider)
                 plan.warnings += try await cloud.warnings(onDeleting: identity)
                 if deletingBackups {
-                    let ids = try await BackupShelf(name, in: context.store).records(uid: identity.uid).map(\.id)
+                    let ids = try await BackupStore(name, in: context.store).records(uid: identity.uid).map(\.id)
                     if !ids.isEmpty { plan.warnings.append("these backups are deleted, too: \(ids.joined(separator: ", "))") }
                 }
                 let audited = try AuditedPlan(
@@ -73,7 +73,7 @@ public struct DeleteCluster: Sendable {
                     if let sent { try await keep(sent, of: state) }
                     // With --uid, this may be an older copy of the store, whose secrets can't decrypt later backups.
                     if try await !Admission(context).hasOlderSpec(state, seen: seen), !state.deleting, seen.network != nil {
-                        try await BackupShelf(name, in: context.store).refreshSecrets(of: identity, from: context.store)
+                        try await BackupStore(name, in: context.store).refreshSecrets(of: identity, from: context.store)
                     }
                 }
                 // Without a state there is nothing to record: after a kill, the tags show what is left.
@@ -86,7 +86,7 @@ public struct DeleteCluster: Sendable {
                 if stored == nil { try await open.forget() }
                 // A cluster that is restored from a backup needs its images, and so does the stored one if it stays.
                 if try await !keepsBackups(of: identity, removing: deletingBackups), stored?.uid == state?.uid {
-                    try await ImageShelf(name, in: context.store).removeAll()
+                    try await ImageStore(name, in: context.store).removeAll()
                 }
                 // Last, so that an unreachable bucket leaves nothing else undone.
                 if deletingBackups { try await sent?.removeAll() }
@@ -98,8 +98,8 @@ public struct DeleteCluster: Sendable {
     /// Removes the backups that an earlier delete kept.
     /// - Returns: nil if there are none.
     private func removeBackups(ofDeleted name: String, uid: String?, yes: Bool) async throws -> OperationResult? {
-        let shelf = BackupShelf(name, in: context.store)
-        let records = try await shelf.records(uid: uid)
+        let backupStore = BackupStore(name, in: context.store)
+        let records = try await backupStore.records(uid: uid)
         guard let cluster = records.last?.cluster else { return nil }
         // The search may have used the wrong cloud, and the backups may be the only way to recover the cluster.
         for record in records {
@@ -109,9 +109,9 @@ public struct DeleteCluster: Sendable {
         let ids = records.map(\.id).joined(separator: ", ")
         if yes {
             for record in records { try await UploadedBackups(record.sent, of: record.cluster, record.desired.spec, context)?.removeAll() }
-            try await shelf.remove(records)
-            if try await context.store.readState(name) == nil, try await shelf.records(uid: nil).isEmpty {
-                try await ImageShelf(name, in: context.store).removeAll()
+            try await backupStore.remove(records)
+            if try await context.store.readState(name) == nil, try await backupStore.records(uid: nil).isEmpty {
+                try await ImageStore(name, in: context.store).removeAll()
             }
         }
         context.say("the cluster is already deleted; " + (yes ? "removed its backups: \(ids)" : "--yes removes its backups: \(ids)"))
@@ -121,25 +121,25 @@ public struct DeleteCluster: Sendable {
     /// Saves the secrets with a record of each uploaded backup. Only they can decrypt it, and they are deleted with the state.
     private func keep(_ sent: UploadedBackups, of state: ClusterState) async throws {
         guard let sealed = try await context.store.sealedSecrets(state.name) else { return }
-        let shelf = BackupShelf(state.name, in: context.store)
-        let known = Set(try await shelf.records(uid: state.uid).map(\.id))
+        let backupStore = BackupStore(state.name, in: context.store)
+        let known = Set(try await backupStore.records(uid: state.uid).map(\.id))
         for (id, size) in try await sent.list() where !known.contains(id) {
             let record = BackupRecord(
                 formatVersion: BackupRecord.sentFormatVersion, id: id, cluster: state.identity, lineage: state.lineage, machine: "",
-                size: size, partSize: BackupShelf.partSize, sha256: "", desired: state.specOfData, highWater: state.highWater,
+                size: size, partSize: BackupStore.partSize, sha256: "", desired: state.specOfData, highWater: state.highWater,
                 sent: sent.url)
-            try await shelf.save(record, secrets: sealed)
+            try await backupStore.save(record, secrets: sealed)
         }
     }
 
     /// Keeps or removes the backups and reports which. They allow recreating a cluster that was deleted by mistake.
     private func keepsBackups(of cluster: ClusterIdentity, removing: Bool) async throws -> Bool {
-        let shelf = BackupShelf(cluster.name, in: context.store)
-        let records = try await shelf.records(uid: cluster.uid)
-        if removing { try await shelf.removeUnfinished() }
+        let backupStore = BackupStore(cluster.name, in: context.store)
+        let records = try await backupStore.records(uid: cluster.uid)
+        if removing { try await backupStore.removeUnfinished() }
         guard !records.isEmpty else { return false }
-        if removing { try await shelf.remove(records) }
-        let places = Set(records.map { $0.sent ?? shelf.files.location }).sorted().joined(separator: " and ")
+        if removing { try await backupStore.remove(records) }
+        let places = Set(records.map { $0.sent ?? backupStore.files.location }).sorted().joined(separator: " and ")
         context.say(
             "\(removing ? "removed" : "kept") \(records.count == 1 ? "1 backup" : "\(records.count) backups") in \(places)"
                 + (removing ? "" : ": slipway restore cluster \(cluster.name) re-creates the cluster"))

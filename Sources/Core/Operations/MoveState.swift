@@ -65,8 +65,8 @@ public struct MoveState: Sendable {
             try await admit(state)
             try await session.record(.moving(to: destination.location))
         }
-        let images = ImageShelf(state.name, in: context.store)
-        try await images.copy(to: ImageShelf(state.name, in: destination))
+        let images = ImageStore(state.name, in: context.store)
+        try await images.copy(to: ImageStore(state.name, in: destination))
         let backups = try await backups(of: state.name)
         try await context.store.backups.copy(backups, of: state.name, to: state.name, in: destination.backups)
         if await target.state == nil {
@@ -109,9 +109,9 @@ public struct MoveState: Sendable {
     /// the spec puts them, even if that is this store.
     private func backups(of name: String) async throws -> [String] {
         let all = try await context.store.backups.list(name)
-        let records = all.filter { $0.hasSuffix("/\(BackupShelf.recordName)") }
+        let records = all.filter { $0.hasSuffix("/\(BackupStore.recordName)") }
         return records.flatMap { record in
-            all.filter { $0.hasPrefix(record.dropLast(BackupShelf.recordName.count)) && $0 != record } + [record]
+            all.filter { $0.hasPrefix(record.dropLast(BackupStore.recordName.count)) && $0 != record } + [record]
         }
     }
 

@@ -63,7 +63,7 @@ extension OperationContext {
         }
         try OpenToWorld.check(desired, stored: state.desired, allowed: run.consents.contains(.openToWorld))
         if command.checksCloud { try checkKeeper(of: desired) }
-        if run.needsImages { try await ImageShelf(state.name, in: store).check(desired, stored: state.desired) }
+        if run.needsImages { try await ImageStore(state.name, in: store).check(desired, stored: state.desired) }
         if yes, command.appliesSpec { try await replaceUnusedFutureCAs(in: session) }
         return try await ClusterSession.open(self, session, place: state.place(towards: desired)) { open in
             if command.checksCloud, yes || open.cloud.provider.traits.isCheckedInPreview {

@@ -26,7 +26,7 @@ public struct ReplaceSpec: Sendable {
             }
             try OpenToWorld.check(cluster, stored: stored, allowed: opensToWorld)
             let cluster = try await context.identifyingMovedHosts(in: cluster.resolved(as: stored), state: try await session.known())
-            try await ImageShelf(cluster.name, in: context.store).check(cluster, stored: stored)
+            try await ImageStore(cluster.name, in: context.store).check(cluster, stored: stored)
             try Planner.checkUnchangeable(try await session.known(), desired: cluster)
             let differences = SpecDiff.differences(old: stored, new: cluster)
             if !differences.isEmpty { try await session.record(.desired(cluster)) }

@@ -10,7 +10,7 @@ public struct RotateKey: Sendable {
 
     /// - Throws: `.notFound` for a name that has neither a cluster nor backups.
     public func check(_ names: [String]) async throws {
-        for name in names where try await BackupShelf(name, in: context.store).records(uid: nil).isEmpty {
+        for name in names where try await BackupStore(name, in: context.store).records(uid: nil).isEmpty {
             _ = try await context.recoveredState(of: name)
         }
     }
@@ -20,7 +20,7 @@ public struct RotateKey: Sendable {
     public func callAsFunction(_ names: [String]) async throws -> [(cluster: String, key: String?)] {
         try await check(names)
         let stored = try await context.store.clusters()
-        let chosen = try await names.isEmpty ? Set(stored + BackupShelf.names(in: context.store)).sorted() : names
+        let chosen = try await names.isEmpty ? Set(stored + BackupStore.names(in: context.store)).sorted() : names
         var done: [(cluster: String, key: String?)] = []
         for name in chosen {
             let key = try await rotate(name)
@@ -30,7 +30,7 @@ public struct RotateKey: Sendable {
     }
 
     private func resealBackups(of name: String, besides uid: String?) async throws {
-        let (key, failures) = try await BackupShelf(name, in: context.store).resealSecrets(besides: uid, in: context.store)
+        let (key, failures) = try await BackupStore(name, in: context.store).resealSecrets(besides: uid, in: context.store)
         if let key { context.say("the backups of the deleted cluster \(name) are encrypted with the key \(key) now") }
         // A key that was lost long ago must not keep the rest of the store from getting the new one.
         for (backup, error) in failures {
@@ -52,7 +52,7 @@ public struct RotateKey: Sendable {
                     cause: "the new key does not decrypt the secrets",
                     hint: "the old key decrypts the copy in the store's backups")
             }
-            try await BackupShelf(name, in: context.store).refreshSecrets(of: state.identity, from: context.store)
+            try await BackupStore(name, in: context.store).refreshSecrets(of: state.identity, from: context.store)
             try await resealBackups(of: name, besides: state.uid)
             return use.id
         }

@@ -81,7 +81,7 @@ public struct ValidateCluster: Sendable {
         var history = HealthWarnings.History()
         history.isRotating = secrets?.rotation != nil
         history.upgradeTarget = try await ClusterMetadata.read(for: state, in: context.store).upgradeTarget
-        let backups = try await BackupShelf(state.name, in: context.store).records(uid: state.uid)
+        let backups = try await BackupStore(state.name, in: context.store).records(uid: state.uid)
         history.lastBackup = backups.compactMap { BackupID.date($0.id) }.max()
         return history
     }

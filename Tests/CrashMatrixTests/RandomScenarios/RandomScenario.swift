@@ -146,7 +146,7 @@ struct RandomScenario {
     mutating func take(_ backups: [String], deletes: Bool) async throws {
         let copies = stage.world.with { $0.copies ?? [:] }
         let state = try await stage.store.readState("demo")
-        let there = try await BackupShelf("demo", in: stage.store).records(uid: state?.uid).count
+        let there = try await BackupStore("demo", in: stage.store).records(uid: state?.uid).count
         if there != self.backups || deletes { olderStore = nil }
         self.backups = there
         if let backup = backups.last, let copy = copies[backup] { notes = Set(copy.objects.keys.filter { $0.contains("/note-") }) }

@@ -22,24 +22,24 @@ public struct BackupCluster: Sendable {
         }
         let machines = try await ControlPlaneMachines(admitting: state, secrets: secrets, context: context)
         let snapshot = try await snapshot(machines)
-        let shelf = BackupShelf(name, in: context.store)
+        let backupStore = BackupStore(name, in: context.store)
         let record = BackupRecord(
             id: snapshot.id, cluster: state.identity, lineage: state.lineage, machine: snapshot.machine,
             size: try await machines.backups()[snapshot.id]?.first { $0.machine == snapshot.machine }?.size ?? 0,
-            partSize: BackupShelf.partSize,
+            partSize: BackupStore.partSize,
             sha256: try await machines.digest(of: snapshot.id, on: snapshot.machine), desired: state.specOfData, highWater: state.highWater)
         let key = BackupKey(try ClusterSecrets(decoding: secrets))
-        try await shelf.save(record, secrets: sealed, key: key) { part in
+        try await backupStore.save(record, secrets: sealed, key: key) { part in
             try await RunContext.waiting { try await machines.read(record.id, part: part, size: record.partSize, on: record.machine) }
         } progress: { done in
             if record.parts > 1 { context.say("backup \(record.id): \(done) of \(record.parts) parts") }
         }
         if let keep {
-            let others = try await shelf.records(uid: state.uid).filter { $0.id != record.id }
-            try await shelf.remove(Array(others.dropLast(max(1, keep) - 1)))
+            let others = try await backupStore.records(uid: state.uid).filter { $0.id != record.id }
+            try await backupStore.remove(Array(others.dropLast(max(1, keep) - 1)))
         }
-        try await shelf.removeUnfinished(besides: record.id)
-        return BackupSummary(id: record.id, taken: BackupID.date(record.id), size: record.size, places: [shelf.files.location])
+        try await backupStore.removeUnfinished(besides: record.id)
+        return BackupSummary(id: record.id, taken: BackupID.date(record.id), size: record.size, places: [backupStore.files.location])
     }
 
     /// Takes a snapshot on the leader. Without a leader, returns the newest snapshot that any machine can take.
@@ -78,11 +78,11 @@ extension Inspect {
     /// Returns the backups in the store, including those of deleted clusters, and on reachable machines. Oldest first.
     public func backups(_ name: String) async throws -> [BackupSummary] {
         let state = try await context.store.readState(name)
-        let shelf = BackupShelf(name, in: context.store)
+        let backupStore = BackupStore(name, in: context.store)
         var found: [String: BackupSummary] = [:]
-        for record in try await shelf.records(uid: nil) {
+        for record in try await backupStore.records(uid: nil) {
             found[record.id] = BackupSummary(
-                id: record.id, taken: BackupID.date(record.id), size: record.size, places: [record.sent ?? shelf.files.location],
+                id: record.id, taken: BackupID.date(record.id), size: record.size, places: [record.sent ?? backupStore.files.location],
                 earlierCluster: state.map { $0.uid != record.cluster.uid } == true ? record.cluster.uid : nil)
         }
         if let state {

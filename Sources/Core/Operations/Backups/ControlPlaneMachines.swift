@@ -135,12 +135,12 @@ struct ControlPlaneMachines: Sendable {
         let hidden = try TemporaryFile()
         var (hash, size, part) = (SHA256(), 0, 0)
         while true {
-            let bytes = try await read(snapshot, part: part, size: BackupShelf.partSize, on: machine)
+            let bytes = try await read(snapshot, part: part, size: BackupStore.partSize, on: machine)
             hash.update(data: bytes)
             try hidden.append(bytes)
             size += bytes.count
             part += 1
-            if bytes.count < BackupShelf.partSize { break }
+            if bytes.count < BackupStore.partSize { break }
         }
         return (hidden, AssetFile(path: hidden.path, sha256: hash.finalize().hexadecimal, size: size))
     }

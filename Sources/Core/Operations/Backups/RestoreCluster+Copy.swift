@@ -10,18 +10,18 @@ extension RestoreCluster {
     /// A backup of another cluster, with that cluster's secrets.
     struct Original: Sendable {
         var record: BackupRecord
-        var shelf: BackupShelf
+        var backupStore: BackupStore
         var secrets: ClusterSecrets
     }
 
     func original(_ source: String, _ wanted: String?) async throws -> Original {
-        let shelf = BackupShelf(source, in: context.store)
+        let backupStore = BackupStore(source, in: context.store)
         // Without --backup, the name means the cluster that has it now, not an earlier one.
         let state = try? await context.store.readState(source)
         let isPreviewed = try await context.isOnlyPreviewed(state)
         let uid = wanted != nil || isPreviewed ? nil : state?.uid
-        let records = try await shelf.records(uid: uid)
-        guard let record = records.chosen(wanted), let sealed = try await shelf.secrets(of: record)
+        let records = try await backupStore.records(uid: uid)
+        guard let record = records.chosen(wanted), let sealed = try await backupStore.secrets(of: record)
         else {
             var error = missing(wanted, of: source, known: records.map(\.id))
             // The machines' own copies stay with their cluster.
@@ -29,7 +29,7 @@ extension RestoreCluster {
             throw error
         }
         let secrets = try ClusterSecrets(decoding: try await context.store.openSecrets(sealed, cluster: source))
-        return Original(record: record, shelf: shelf, secrets: secrets)
+        return Original(record: record, backupStore: backupStore, secrets: secrets)
     }
 
     /// Returns the source backup of a copy whose restore is unfinished, so that it can resume without naming the source again. Returns nil
@@ -71,7 +71,7 @@ extension RestoreCluster {
                 .exists, at: Address(.cluster, name), doing: "planning the restore",
                 cause: "the cluster exists and is not a copy of \(original.record.cluster.name)", hint: "choose another name for the copy")
         }
-        return try await open(original.record, on: original.shelf, key: BackupKey(original.secrets))
+        return try await open(original.record, on: original.backupStore, key: BackupKey(original.secrets))
     }
 }
 

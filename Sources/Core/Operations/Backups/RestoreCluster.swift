@@ -78,8 +78,8 @@ public struct RestoreCluster: Sendable {
     ) async throws -> LocatedBackup {
         let state = machines.state
         guard let secrets else { throw missing(wanted, of: state.name, known: []) }
-        let shelf = BackupShelf(state.name, in: context.store)
-        let records = try await shelf.records(uid: state.uid)
+        let backupStore = BackupStore(state.name, in: context.store)
+        let records = try await backupStore.records(uid: state.uid)
         let sent = await UploadedBackups.all(of: state, context)
         var snapshots = try await machines.backups()
         func known() -> [String] {
@@ -100,7 +100,7 @@ public struct RestoreCluster: Sendable {
         let all = known()
         guard let id = chosen ?? all.last, snapshots[id] != nil || all.contains(id) else {
             var error = missing(chosen, of: state.name, known: all)
-            let earlier = try await shelf.records(uid: nil).filter { $0.cluster.uid != state.uid }
+            let earlier = try await backupStore.records(uid: nil).filter { $0.cluster.uid != state.uid }
             if let record = earlier.chosen(chosen) {
                 error.cause =
                     "backup \(record.id) belongs to an earlier cluster of this name (\(record.cluster.uid)), and "
@@ -125,7 +125,7 @@ public struct RestoreCluster: Sendable {
         } else {
             let key = BackupKey(try ClusterSecrets(decoding: secrets))
             found =
-                if let record = records.first(where: { $0.id == id }) { try await open(record, on: shelf, key: key) } else {
+                if let record = records.first(where: { $0.id == id }) { try await open(record, on: backupStore, key: key) } else {
                     try await open(id, sentTo: sent.url, by: state.identity, state.desired.spec, key: key)
                 }
         }
@@ -158,9 +158,9 @@ public struct RestoreCluster: Sendable {
         return snapshots.last.map { LocatedBackup(id: $0.id, machine: $0.machine) }
     }
 
-    func open(_ record: BackupRecord, on shelf: BackupShelf, key: BackupKey) async throws -> LocatedBackup {
+    func open(_ record: BackupRecord, on backupStore: BackupStore, key: BackupKey) async throws -> LocatedBackup {
         if let sent = record.sent { return try await open(record.id, sentTo: sent, by: record.cluster, record.desired.spec, key: key) }
-        let hidden = try await shelf.open(record, key: key)
+        let hidden = try await backupStore.open(record, key: key)
         return LocatedBackup(id: record.id, file: AssetFile(path: hidden.path, sha256: record.sha256, size: record.size), hidden: hidden)
     }
 
@@ -206,13 +206,13 @@ public struct RestoreCluster: Sendable {
 
     /// Recreates the cluster's state from its backup, with the same identity, secrets and spec, and no machines.
     private func recreate(_ name: String, _ wanted: String?, yes: Bool) async throws {
-        let shelf = BackupShelf(name, in: context.store)
-        let records = try await shelf.records(uid: nil)
+        let backupStore = BackupStore(name, in: context.store)
+        let records = try await backupStore.records(uid: nil)
         guard let record = records.chosen(wanted) else { return }
         let cloud = try context.infrastructure(record.desired.spec.place).cloud
         guard try await !cloud.clusters().contains(where: { $0.identity == record.cluster }) else { return }
         guard yes else { throw wouldBeCreated(name, "the cluster no longer exists: it would be re-created from", record) }
-        guard let sealed = try await shelf.secrets(of: record) else { throw missing(record.id, of: name, known: []) }
+        guard let sealed = try await backupStore.secrets(of: record) else { throw missing(record.id, of: name, known: []) }
         let secrets = try await context.store.openSecrets(sealed, cluster: name)
         var state = ClusterState(lineage: record.lineage, uid: record.cluster.uid, desired: record.desired)
         // The backup brings back the nodes of the old machines, so their names must not be reused.
@@ -231,8 +231,8 @@ public struct RestoreCluster: Sendable {
     func begin(_ state: ClusterState, secrets: [String: Secret], imagesOf source: String) async throws {
         var state = state
         state.etcd = .initialised(token: "\(state.name)-\(state.uid)")
-        let images = ImageShelf(state.name, in: context.store)
-        if source != state.name { try await ImageShelf(source, in: context.store).copy(to: images) }
+        let images = ImageStore(state.name, in: context.store)
+        if source != state.name { try await ImageStore(source, in: context.store).copy(to: images) }
         for image in state.desired.spec.images ?? [] where try await !images.has(image.sha256) {
             state.desired.spec.images?.removeAll { $0 == image }
             context.say("the store no longer has the image \(image.name): slipway load image \(state.name) \(image.name) --yes loads it")

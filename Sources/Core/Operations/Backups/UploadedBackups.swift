@@ -47,13 +47,13 @@ struct UploadedBackups: Sendable {
         let sealed = try TemporaryFile()
         var size = 0
         while true {
-            guard let bytes = try await files.read(path(id), from: size, count: BackupShelf.partSize) else {
+            guard let bytes = try await files.read(path(id), from: size, count: BackupStore.partSize) else {
                 throw damage(id, "the backup is not there any more")
             }
             try sealed.append(bytes)
             size += bytes.count
-            guard bytes.count == BackupShelf.partSize else { break }
-            if size.isMultiple(of: 8 * BackupShelf.partSize) { say("backup \(id): read \(size >> 20) MiB") }
+            guard bytes.count == BackupStore.partSize else { break }
+            if size.isMultiple(of: 8 * BackupStore.partSize) { say("backup \(id): read \(size >> 20) MiB") }
         }
         guard let copy = try key.openSent(sealed) else { throw damage(id, "none of the cluster's keys decrypts it") }
         return copy

@@ -34,9 +34,9 @@ public struct LoadImages: Sendable {
         run.needsImages = yes
         // Hold one lock throughout: other commands would remove an archive that no spec lists yet.
         return try await context.locked(name, "load images into") { session in
-            let shelf = ImageShelf(name, in: context.store)
+            let imageStore = ImageStore(name, in: context.store)
             if yes {
-                for archive in archives { try await shelf.save(archive.file) }
+                for archive in archives { try await imageStore.save(archive.file) }
             }
             let earlier = replacing ? [] : (try await session.known().desired.spec.images ?? []).filter(isEarlier).map(\.name)
             let result = try await context.execute(run, in: session, yes: yes) { plan in
@@ -46,7 +46,7 @@ public struct LoadImages: Sendable {
                 }
                 preview(plan)
             }.told
-            if yes { try await shelf.removeAll(but: Set((try await session.known().desired.spec.images ?? []).map(\.sha256))) }
+            if yes { try await imageStore.removeAll(but: Set((try await session.known().desired.spec.images ?? []).map(\.sha256))) }
             return result
         }
     }

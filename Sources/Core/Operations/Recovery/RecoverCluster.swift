@@ -232,9 +232,9 @@ public struct RecoverCluster: Sendable {
     /// the machines, which hold the newer secrets.
     private func knownSecrets(of cluster: ClusterIdentity, in session: any StateSession) async throws -> ClusterSecrets? {
         if let stored = try await session.secrets() { return try ClusterSecrets(decoding: stored) }
-        let shelf = BackupShelf(cluster.name, in: context.store)
-        for record in try await shelf.records(uid: cluster.uid).reversed() {
-            guard let sealed = try await shelf.secrets(of: record),
+        let backupStore = BackupStore(cluster.name, in: context.store)
+        for record in try await backupStore.records(uid: cluster.uid).reversed() {
+            guard let sealed = try await backupStore.secrets(of: record),
                 let opened = try? await context.store.openSecrets(sealed, cluster: cluster.name)
             else { continue }
             return try ClusterSecrets(decoding: opened)

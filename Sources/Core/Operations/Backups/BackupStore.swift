@@ -5,7 +5,7 @@ import StateStore
 
 /// A cluster's backups in the state store. Each has a folder with the etcd snapshot in encrypted parts, the cluster's secrets as the store
 /// encrypts them, and the record. The record is written last, and a backup without one doesn't count.
-struct BackupShelf: Sendable {
+struct BackupStore: Sendable {
     /// Small enough for a slow connection, and for the output of a single SSH command.
     static let partSize = 8 << 20
     static let recordName = "backup.json"

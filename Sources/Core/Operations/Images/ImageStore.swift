@@ -5,7 +5,7 @@ import StateStore
 
 /// The image archives in a cluster's store. Each has a folder named after its digest, with numbered parts. The last part is empty, which
 /// distinguishes a complete archive from a truncated one.
-struct ImageShelf: Sendable {
+struct ImageStore: Sendable {
     private static let partSize = 8 << 20
 
     let cluster: String
@@ -85,31 +85,31 @@ struct ImageShelf: Sendable {
     }
 
     /// Copies the archives to another store or cluster.
-    func copy(to other: ImageShelf) async throws {
+    func copy(to other: ImageStore) async throws {
         try await files.copy(try await files.list(cluster), of: cluster, to: other.cluster, in: other.files)
     }
 }
 
 /// Fetches the images that the user has loaded, once per run for all machines.
 actor LoadedImages {
-    private let shelf: ImageShelf
+    private let imageStore: ImageStore
     private let wanted: @Sendable () async -> [ImageSpec]
     private var opened: [String: Task<(file: TemporaryFile, size: Int)?, any Error>] = [:]
 
-    init(_ shelf: ImageShelf, wanted: @escaping @Sendable () async -> [ImageSpec]) {
-        self.shelf = shelf
+    init(_ imageStore: ImageStore, wanted: @escaping @Sendable () async -> [ImageSpec]) {
+        self.imageStore = imageStore
         self.wanted = wanted
     }
 
     /// Returns the image's archive, or nil if the image was not loaded.
     func archive(of image: ContainerImage) async throws -> AssetFile? {
         guard let spec = await wanted().first(where: { $0.name == "\(image)" }) else { return nil }
-        let task = opened[spec.sha256] ?? Task { [shelf] in try await shelf.open(spec.sha256) }
+        let task = opened[spec.sha256] ?? Task { [imageStore] in try await imageStore.open(spec.sha256) }
         opened[spec.sha256] = task
         guard let (file, size) = try await task.value else {
             throw SlipwayError(
-                .notFound, doing: "fetching the image \(image)", cause: "\(shelf.files.location) does not have its archive",
-                hint: "load it again: slipway load image \(shelf.cluster) ARCHIVE --yes")
+                .notFound, doing: "fetching the image \(image)", cause: "\(imageStore.files.location) does not have its archive",
+                hint: "load it again: slipway load image \(imageStore.cluster) ARCHIVE --yes")
         }
         return AssetFile(path: file.path, sha256: spec.sha256, size: size)
     }
