@@ -11,7 +11,7 @@ import Testing
         let name = "answers/\(Operation.service.name).\(Operation.name)"
         let answer = AWSHTTPResponse(status: 200, body: try Golden.input("\(name).\(ending)"))
         let output = Operation.decode(try Operation.service.node(of: answer, operation: Operation.name))
-        try Golden.expect(Shown.text(output), equals: "\(name).txt")
+        try Golden.expect(ResponseDump.text(output), equals: "\(name).txt")
     }
 
     @Test func networks() throws {

@@ -23,7 +23,7 @@ import Testing
     private static let made = CreatedCluster(spec(), provider: .aws)
     private static let bastion = "demo-bastion-a-1"
 
-    private final class Shown: Sendable {
+    private final class PlanLog: Sendable {
         private let list = Mutex<[Plan]>([])
         func add(_ plan: Plan) { list.withLock { $0.append(plan) } }
         var plans: [Plan] { list.withLock { $0 } }
@@ -56,7 +56,7 @@ import Testing
         try await withCluster { harness in
             try await harness.world.deleteMachine(try await harness.state().identity, name: Self.bastion)
             harness.world.machine(Harness.worker) { $0.services[.kubelet] = "inactive" }
-            let shown = Shown()
+            let shown = PlanLog()
             _ = try await UpdateCluster(harness.context)("demo", yes: false) { shown.add($0) }
             #expect(shown.plans.count == 1, "the second plan can't be known yet")
             _ = try await UpdateCluster(harness.context)("demo", yes: true) { shown.add($0) }

@@ -1,7 +1,7 @@
 import Foundation
 
 /// Renders a decoded response as lines, omitting nil and empty values.
-enum Shown {
+enum ResponseDump {
     static func text(_ value: Any) -> String { lines(value, indent: "").joined(separator: "\n") + "\n" }
 
     private static func lines(_ value: Any, indent: String) -> [String] {
