@@ -9,7 +9,7 @@ import Testing
 /// Exit codes and error messages for broken machines.
 @Suite struct BadHostTests {
     /// The simulated machines, except that one service on one of them never becomes healthy.
-    private struct Sick: HostAccess {
+    private struct UnhealthyHosts: HostAccess {
         let world: SimulatedWorld
         let service: NodeService
         let machine: String
@@ -40,7 +40,7 @@ import Testing
     func unhealthyServiceIsReportedWithItsLog(_ service: NodeService, _ machine: String, _ address: String) async throws {
         try await Shell.with { shell in
             var sick = shell
-            sick.hosts = Sick(
+            sick.hosts = UnhealthyHosts(
                 world: shell.world, service: service, machine: machine, log: "first words\nlisten tcp: address already in use\n")
             let run = await sick.run(LifecycleTests.create + ["--yes"])
             let printed = run.messages.replacing(/\s+/, with: " ")
