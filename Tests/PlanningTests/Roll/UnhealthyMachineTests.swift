@@ -5,7 +5,7 @@ import Testing
 @testable import Planning
 
 /// Tests that an unhealthy machine can always be replaced, and never blocks other machines.
-@Suite struct SickMachineTests {
+@Suite struct UnhealthyMachineTests {
     private static let worker = "demo-nodes-a-1"
     private static let controlPlane = ["demo-control-plane-a-1", "demo-control-plane-b-2", "demo-control-plane-c-3"]
 
