@@ -9,7 +9,7 @@ import Testing
     private static let worker = "demo-nodes-a-1"
     private static let controlPlane = ["demo-control-plane-a-1", "demo-control-plane-b-2", "demo-control-plane-c-3"]
 
-    enum Sickness: CaseIterable {
+    enum MachineFault: CaseIterable {
         case withoutLogin, deadKubelet, silent
 
         func strike(_ machine: String, _ world: inout World) {
@@ -43,7 +43,7 @@ import Testing
     }
 
     /// Stopping through the cloud needs no login, and terminates the containers before Kubernetes starts the same pods elsewhere.
-    @Test(arguments: [Sickness.withoutLogin, .deadKubelet]) func workerIsDrainedAndStoppedThroughTheCloud(_ sickness: Sickness) throws {
+    @Test(arguments: [MachineFault.withoutLogin, .deadKubelet]) func workerIsDrainedAndStoppedThroughTheCloud(_ sickness: MachineFault) throws {
         var world = try converged()
         sickness.strike(Self.worker, &world)
         let plan = try Planner.roll(world.input, .machine(Self.worker))
@@ -68,7 +68,7 @@ import Testing
     @Test func controlPlaneNodeIsReplacedWithoutLoggingIn() throws {
         var world = try converged(controlPlane: 3)
         let sick = Self.controlPlane[1]
-        Sickness.withoutLogin.strike(sick, &world)
+        MachineFault.withoutLogin.strike(sick, &world)
         let plan = try Planner.roll(world.input, .machine(sick))
         #expect(
             actions(on: sick, plan) == [.cordonNode, .drainNode, .leaveEtcd, .stopMachine, .deleteNode, .deleteRoute, .deleteMachine])
@@ -94,7 +94,7 @@ import Testing
         #expect(try world.plan().isEmpty)
     }
 
-    @Test(arguments: Sickness.allCases) func unhealthyMachineDoesNotBlockReplacingAnother(_ sickness: Sickness) throws {
+    @Test(arguments: MachineFault.allCases) func unhealthyMachineDoesNotBlockReplacingAnother(_ sickness: MachineFault) throws {
         var world = try converged(workers: 3)
         sickness.strike(Self.worker, &world)
         let other = "demo-nodes-a-2"
