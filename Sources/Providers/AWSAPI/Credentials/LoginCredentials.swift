@@ -20,7 +20,7 @@ struct LoginCredentials: Sendable {
         do {
             let token = try await cache.token()
             return Self.keys(token["accessToken"])
-        } catch let problem as SignOnProblem {
+        } catch let problem as SignInError {
             throw problem.error("profile \(name) has a login_session", command: "aws login --profile \(name.shellWord)")
         }
     }
@@ -37,7 +37,7 @@ struct LoginCredentials: Sendable {
     /// - Parameter region: the fallback for cache files from older CLIs, which don't record the sign-in region.
     private func renew(_ token: JSONValue, region: String?) async throws -> [String: JSONValue] {
         guard let region = token["signInRegion"]?.text ?? region else {
-            throw SignOnProblem(cause: "no region is set in which it could be renewed", hint: "set $AWS_REGION, or region in the profile")
+            throw SignInError(cause: "no region is set in which it could be renewed", hint: "set $AWS_REGION, or region in the profile")
         }
         let server = try AWSEndpoint.url(id: "Signin", region: region, settings: settings, host: { $0.signIn })
         let renewal = TokenRenewal(server: server, path: "/v1/token", transport: transport)
@@ -58,7 +58,7 @@ struct LoginCredentials: Sendable {
     private func proof(for url: String, key pem: String) throws -> String {
         let body = pem.split(whereSeparator: \.isNewline).filter { !$0.hasPrefix("-----") }.joined()
         guard let der = Base64.decode(body), let key = try? P256.Signing.PrivateKey(derRepresentation: der) else {
-            throw SignOnProblem(cause: "its dpopKey is not a valid key")
+            throw SignInError(cause: "its dpopKey is not a valid key")
         }
         let point = [UInt8](key.publicKey.rawRepresentation)
         let x = Base64.encodeForURL(Array(point.prefix(32)))

@@ -43,7 +43,7 @@ struct SSOCredentials: Sendable {
         let answer = try await ask(place, token)
         switch answer.status {
         case 200: break
-        case 401: throw Self.error(name, SignOnProblem(cause: "the portal no longer accepts its token"))
+        case 401: throw Self.error(name, SignInError(cause: "the portal no longer accepts its token"))
         case 403, 404:
             throw CredentialChain.error(
                 "the single sign-on of profile \(name) gives no role \(place.role) in account \(place.account)",
@@ -89,9 +89,9 @@ struct SSOCredentials: Sendable {
             end: { Self.time($0["expiresAt"]) }, renew: { try await self.renew($0, place) })
         do {
             let found = try await cache.token()
-            guard let text = found["accessToken"]?.text else { throw SignOnProblem(cause: "you are not signed in") }
+            guard let text = found["accessToken"]?.text else { throw SignInError(cause: "you are not signed in") }
             return Secret(text)
-        } catch let problem as SignOnProblem {
+        } catch let problem as SignInError {
             throw Self.error(name, problem)
         }
     }
@@ -103,9 +103,9 @@ struct SSOCredentials: Sendable {
     }
 
     private func renew(_ token: JSONValue, _ place: SSOProfile) async throws -> [String: JSONValue] {
-        guard place.isSession else { throw SignOnProblem(cause: "only profiles with an sso_session can be renewed") }
+        guard place.isSession else { throw SignInError(cause: "only profiles with an sso_session can be renewed") }
         guard let registered = Self.time(token["registrationExpiresAt"]), registered > context.now() else {
-            throw SignOnProblem(cause: "it has no valid registration to be renewed with")
+            throw SignInError(cause: "it has no valid registration to be renewed with")
         }
         let server = try AWSEndpoint.url(id: "SSO OIDC", region: place.region, settings: settings, host: { $0.regional("oidc") })
         let renewal = TokenRenewal(server: server, path: "/token", transport: transport)
@@ -130,7 +130,7 @@ struct SSOCredentials: Sendable {
         }
     }
 
-    private static func error(_ name: String, _ problem: SignOnProblem) -> SlipwayError {
+    private static func error(_ name: String, _ problem: SignInError) -> SlipwayError {
         problem.error("profile \(name) uses single sign-on", command: "aws sso login --profile \(name.shellWord)")
     }
 }

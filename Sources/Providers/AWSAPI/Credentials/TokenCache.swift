@@ -3,7 +3,7 @@ import Foundation
 import HostFiles
 
 /// The reason that a cached sign-in can't be used.
-struct SignOnProblem: Error {
+struct SignInError: Error {
     var cause: String
     /// A hint for the user, or nil if signing in again is the fix.
     var hint: String?
@@ -26,7 +26,7 @@ struct TokenCache: Sendable {
     let margin: TimeInterval
     let context: RunContext
     let end: @Sendable (JSONValue) -> Date?
-    /// Renews the token and returns the changed JSON members, or throws `SignOnProblem`.
+    /// Renews the token and returns the changed JSON members, or throws `SignInError`.
     let renew: @Sendable (JSONValue) async throws -> [String: JSONValue]
 
     /// Deduplicates lookups. The store, KMS and the cloud each load credentials, and a refresh token may be single-use.
@@ -44,15 +44,15 @@ struct TokenCache: Sendable {
     }
 
     /// Returns the cached token, renewing it if it expires soon.
-    /// - Throws: `SignOnProblem` if there is no token, or it has expired and can't be renewed.
+    /// - Throws: `SignInError` if there is no token, or it has expired and can't be renewed.
     func token() async throws -> JSONValue { try await Lookups.shared.token(of: self) }
 
     private func load() async throws -> JSONValue {
-        guard let found = read() else { throw SignOnProblem(cause: "you are not signed in") }
+        guard let found = read() else { throw SignInError(cause: "you are not signed in") }
         guard found.end.timeIntervalSince(context.now()) < margin else { return found.token }
         do {
             return try await renewed(found.token)
-        } catch var problem as SignOnProblem {
+        } catch var problem as SignInError {
             // The token may still be valid, or another program may have renewed it in the meantime.
             if let latest = read(), latest.end > context.now() { return latest.token }
             problem.cause = "the sign-on expired at \(AWSTime.text(found.end)): \(problem.cause)"
@@ -71,7 +71,7 @@ struct TokenCache: Sendable {
         let folder = URL(fileURLWithPath: path).deletingLastPathComponent().path
         // Check first. Otherwise the refresh token would be used up and its replacement lost.
         guard FileManager.default.isWritableFile(atPath: folder) else {
-            throw SignOnProblem(cause: "it is not renewed, because \(folder) cannot be written")
+            throw SignInError(cause: "it is not renewed, because \(folder) cannot be written")
         }
         let changes = try await renew(old)
         let token = JSONValue.object(old.members.merging(changes) { $1 })

@@ -16,13 +16,13 @@ struct TokenRenewal {
 
     /// Sends the request and returns the response and the new token's expiry time.
     /// - Parameter names: the members of `token` that are sent.
-    /// - Throws: `SignOnProblem`.
+    /// - Throws: `SignInError`.
     func ask(
         with names: [String], of token: JSONValue, headers: [(name: String, value: String)] = [], at now: Date
     ) async throws -> (answer: JSONValue, end: JSONValue) {
         var fields = ["grantType": "refresh_token"]
         for name in names {
-            guard let value = token[name]?.text else { throw SignOnProblem(cause: "it has no \(name) to be renewed with") }
+            guard let value = token[name]?.text else { throw SignInError(cause: "it has no \(name) to be renewed with") }
             fields[name] = value
         }
         var message = HTTPMessage(method: "POST", url: url, headers: headers, body: [UInt8](try JSONEncoder().encode(fields)))
@@ -31,7 +31,7 @@ struct TokenRenewal {
         do {
             answer = try await transport.send(message, within: Self.timeout)
         } catch let failure as TransportFailure {
-            throw SignOnProblem(cause: "renewing it at \(url): \(failure)", hint: "check the network connection", retry: .transient)
+            throw SignInError(cause: "renewing it at \(url): \(failure)", hint: "check the network connection", retry: .transient)
         }
         let body = try? JSONDecoder().decode(JSONValue.self, from: Data(answer.body))
         guard answer.status == 200 else { throw problem(answer, code: body?["error"]?.text) }
@@ -39,16 +39,16 @@ struct TokenRenewal {
         return (body, JSONValue.string(AWSTime.text(now.addingTimeInterval(Double(seconds)))))
     }
 
-    static var noToken: SignOnProblem { SignOnProblem(cause: "the renewal response contains no token") }
+    static var noToken: SignInError { SignInError(cause: "the renewal response contains no token") }
 
     /// Reports only the error code, because the rest of the response may echo the request.
-    private func problem(_ answer: AWSHTTPResponse, code: String?) -> SignOnProblem {
+    private func problem(_ answer: AWSHTTPResponse, code: String?) -> SignInError {
         let error = AWSError(answer)
         let cause = "its renewal was refused (\(code ?? error.code), status \(answer.status))"
         if answer.status == 429 || code == "slow_down" || RetryTable.isTransient(error) {
-            return SignOnProblem(cause: cause, hint: "run the same command again", retry: .transient)
+            return SignInError(cause: cause, hint: "run the same command again", retry: .transient)
         }
-        guard code == "INSUFFICIENT_PERMISSIONS" else { return SignOnProblem(cause: cause) }
-        return SignOnProblem(cause: cause, hint: "the signed-in user needs the permission signin:CreateOAuth2Token")
+        guard code == "INSUFFICIENT_PERMISSIONS" else { return SignInError(cause: cause) }
+        return SignInError(cause: cause, hint: "the signed-in user needs the permission signin:CreateOAuth2Token")
     }
 }
