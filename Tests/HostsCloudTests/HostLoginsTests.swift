@@ -84,7 +84,7 @@ extension HostLogins {
     @Test(.timeLimit(.minutes(20)), arguments: [false, true])
     func unreachableHostIsRetriedInBackground(hasResponded: Bool) async throws {
         let memory: Duration = hasResponded ? .seconds(3600) : .zero
-        let logins = HostLogins(ssh: MockHosts(), localUser: Sample.localUser(), silenceMemory: memory)
+        let logins = HostLogins(ssh: MockHosts(), localUser: Sample.localUser(), failureCacheDuration: memory)
         let silence = SlipwayError(.unreachable, doing: "connecting", cause: "silent")
         let error = await #expect(throws: SlipwayError.self) {
             try await logins.logIn(to: Sample.host(1), rightAfter: silence, hasResponded: hasResponded)
@@ -108,7 +108,7 @@ extension HostLogins {
             questions.add(name)
             return .failure(SlipwayError(.unreachable, doing: "finding the jump host", cause: "no such name"))
         })
-        let logins = HostLogins(ssh: MockHosts(), localUser: Sample.localUser(), silenceMemory: .seconds(3600), lookup: lookup)
+        let logins = HostLogins(ssh: MockHosts(), localUser: Sample.localUser(), failureCacheDuration: .seconds(3600), lookup: lookup)
         let reached: [Bool] = try await Array(1...20).concurrentMap { (number: Int) async -> Bool in
             let endpoint = try? await logins.endpoint(of: Self.behindGate(number), claimedKey: nil)
             return endpoint != nil
@@ -127,7 +127,7 @@ extension HostLogins {
             answers.add(name)
             return .success(Sample.address(9))
         })
-        let logins = HostLogins(ssh: MockHosts(), localUser: Sample.localUser(), silenceMemory: .seconds(3600), lookup: lookup)
+        let logins = HostLogins(ssh: MockHosts(), localUser: Sample.localUser(), failureCacheDuration: .seconds(3600), lookup: lookup)
         await #expect(throws: CancellationError.self) {
             try await interrupt.cancelling { _ = try await logins.endpoint(of: Self.behindGate(1), claimedKey: nil) }
         }

@@ -30,7 +30,7 @@ private final class Site: Sendable {
         let known = state.withLock { $0 }
         let found = HostInventory((desired ?? known.desired).spec, state: known)
         var inventory = try #require(found)
-        inventory.forgetsSilentHosts = forgetting
+        inventory.forgetsUnreachableHosts = forgetting
         return HostsCloud(inventory, logins: HostLogins(ssh: hosts, localUser: Sample.localUser())) { text in
             self.sayings.withLock { $0.append(text) }
         }

@@ -117,7 +117,7 @@ import Testing
     }
 
     /// Machines that accept a call and never respond.
-    private struct Silent: HostAccess {
+    private struct HangingHosts: HostAccess {
         let asked: @Sendable () -> Void
 
         private func wait() async throws -> Never {
@@ -137,7 +137,7 @@ import Testing
             var context = harness.context
             context.infrastructure = { [world = harness.world, interrupt = harness.interrupt] _ in
                 Infrastructure(
-                    cloud: world, hosts: Silent { interrupt.request() }, assets: { _, _ in world.assets }, connect: { world.connect($0) })
+                    cloud: world, hosts: HangingHosts { interrupt.request() }, assets: { _, _ in world.assets }, connect: { world.connect($0) })
             }
             await #expect(throws: CancellationError.self) {
                 try await Interrupt.$current.withValue(harness.interrupt) { [context] in

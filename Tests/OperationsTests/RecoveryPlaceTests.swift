@@ -36,7 +36,7 @@ import Testing
     @Test func onlyStrictSearchRequiresAllHostsAndNoneIsForgotten() {
         let place = RecoveryPlace(cluster(on: "192.0.2.1"))
         #expect(place.first.inventory?.requiresAllResponses == false)
-        #expect(place.first.inventory?.forgetsSilentHosts == false)
+        #expect(place.first.inventory?.forgetsUnreachableHosts == false)
         #expect(place.strict?.inventory?.requiresAllResponses == true)
     }
 }

@@ -123,7 +123,7 @@ import Testing
 
     // MARK: Running but unreachable nodes
 
-    private func withSilent() throws -> World {
+    private func withUnreachableNode() throws -> World {
         var world = try converged()
         world.observation.hosts[Self.controlPlane[1]] = .unreachable(reason: "no answer")
         world.node(Self.controlPlane[1]) { $0.conditions = [.init(type: "Ready", status: "Unknown")] }
@@ -131,7 +131,7 @@ import Testing
     }
 
     @Test func unreachableNodeDoesNotBlockWorkers() throws {
-        var world = try withSilent()
+        var world = try withUnreachableNode()
         world.desired.spec.pools[0].count += 1
         let steps = Dictionary(uniqueKeysWithValues: try world.plan().steps.map { ($0.id, $0) })
         let admitted = try #require(steps["node/demo-nodes-a-2#admit-node"])
@@ -144,7 +144,7 @@ import Testing
 
     /// Etcd accepts no new member while an existing one is down.
     @Test func unreachableNodeLeavesEtcdBeforeItsReplacementJoins() throws {
-        var world = try withSilent()
+        var world = try withUnreachableNode()
         let plan = try Planner.roll(world.input, .machine(Self.controlPlane[1]))
         #expect(plan.newMachines.map(\.replaces) == [Self.controlPlane[1]])
         let own = plan.steps.filter { $0.address.name.hasPrefix(Self.controlPlane[1]) }

@@ -61,7 +61,7 @@ import Testing
         return all
     }
 
-    private func silence(_ name: String, in world: inout World) {
+    private func makeUnreachable(_ name: String, in world: inout World) {
         for index in world.observation.cloud.machines.indices where world.observation.cloud.machines[index].name == name {
             world.observation.cloud.machines[index].isSilent = true
         }
@@ -175,7 +175,7 @@ import Testing
     @Test func unreachableWorkerIsLeftAloneWithAWarning() throws {
         var world = try standing()
         let name = try machine(on: 12, world).name
-        silence(name, in: &world)
+        makeUnreachable(name, in: &world)
         let plan = try world.plan()
         let warnings = plan.warnings.filter { $0.contains(name) && $0.contains("192.0.2.12") }
         #expect(plan.steps.map(\.id) == [])
@@ -236,7 +236,7 @@ import Testing
         let first = try Planner.roll(world.input, .all)
         let new = try step(.createMachine, in: first).address.name
         for step in first.steps where step.address.name.hasPrefix(new) { world.perform(step) }
-        silence(silent, in: &world)
+        makeUnreachable(silent, in: &world)
         let plan = try Planner.roll(world.input, .all)
         let going: [String] = plan.steps.filter { $0.action.name == .deleteMachine }.map(\.address.name)
         #expect(going == [old])
@@ -259,7 +259,7 @@ import Testing
     @Test func rollProceedsDespiteAnUnreachableWorker() throws {
         var world = World(cluster([pool("nodes", [host(11), host(12), host(13)])]))
         try world.converge()
-        silence(try machine(on: 13, world).name, in: &world)
+        makeUnreachable(try machine(on: 13, world).name, in: &world)
         let cordon = try step(.cordonNode, try machine(on: 11, world).name, in: Planner.roll(world.input, .all))
         #expect(cordon.guards == [.poolAvailable(pool: "nodes", least: 1)])
     }
@@ -296,7 +296,7 @@ import Testing
     @Test func stopSkipsAnUnreachableWorker() throws {
         var world = try standing()
         let name = try machine(on: 12, world).name
-        silence(name, in: &world)
+        makeUnreachable(name, in: &world)
         let plan = try Planner.stop(world.state, observation: world.observation)
         let stopped = plan.steps.filter { $0.action.name == .stopMachine }.map(\.address.name)
         #expect(stopped.count == 2)

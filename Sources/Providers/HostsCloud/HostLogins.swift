@@ -5,7 +5,7 @@ public actor HostLogins {
     /// The `doing` of errors where the login succeeded but sudo failed.
     static let becomingRoot = "becoming root"
     /// A cached failure is considered stale once the host hasn't been requested for this long.
-    private static let staleSilence: Duration = .seconds(120)
+    private static let staleFailureAge: Duration = .seconds(120)
 
     private struct Way: Hashable {
         var host: HostSpec
@@ -16,7 +16,7 @@ public actor HostLogins {
     private let localUser: Operator
     /// How long a failure is cached. A command contacts each host many times, so it waits for an unreachable host only once and then
     /// retries in the background at this interval.
-    private let silenceMemory: Duration
+    private let failureCacheDuration: Duration
     private var endpoints: [Way: HostEndpoint] = [:]
     private var jumpHosts: [JumpHostSpec: HostEndpoint] = [:]
     /// Sudo results, including failures, because more attempts with a wrong password could lock the account.
@@ -29,14 +29,14 @@ public actor HostLogins {
     private let asking = SerialQueue()
     private var password: Secret??
 
-    public init(ssh: any HostAccess, localUser: Operator, silenceMemory: Duration = .seconds(30)) {
-        self.init(ssh: ssh, localUser: localUser, silenceMemory: silenceMemory, lookup: NameLookup())
+    public init(ssh: any HostAccess, localUser: Operator, failureCacheDuration: Duration = .seconds(30)) {
+        self.init(ssh: ssh, localUser: localUser, failureCacheDuration: failureCacheDuration, lookup: NameLookup())
     }
 
-    init(ssh: any HostAccess, localUser: Operator, silenceMemory: Duration, lookup: NameLookup) {
+    init(ssh: any HostAccess, localUser: Operator, failureCacheDuration: Duration, lookup: NameLookup) {
         self.ssh = ssh
         self.lookup = lookup
-        self.silenceMemory = silenceMemory
+        self.failureCacheDuration = failureCacheDuration
         self.localUser = localUser
     }
 
@@ -64,7 +64,7 @@ public actor HostLogins {
     /// Returns the host's endpoint, set up to run scripts as root.
     func root(on host: HostSpec, claimedKey: String?, timeout: Duration) async throws -> HostEndpoint {
         let way = Way(host: host, claimedKey: claimedKey)
-        if let error = knownSilence(of: way, timeout: timeout) { throw error }
+        if let error = cachedFailure(of: way, timeout: timeout) { throw error }
         var endpoint = try await endpoint(of: host, claimedKey: claimedKey)
         guard endpoint.user != HostLogin.defaultUser else { return endpoint }
         if sudo[way] == nil {
@@ -83,20 +83,20 @@ public actor HostLogins {
     }
 
     /// - Parameter hasResponded: whether the host responded earlier in this command. If so it may be rebooting, and a step would run out of
-    ///   attempts before `silenceMemory` has passed.
+    ///   attempts before `failureCacheDuration` has passed.
     func recordFailure(of host: HostSpec, claimedKey: String?, hasResponded: Bool, _ error: SlipwayError) {
         let way = Way(host: host, claimedKey: claimedKey)
         guard silences[way].map({ $0.until <= .now }) ?? true else { return }
-        let memory: Duration = hasResponded && error.code == .unreachable ? .zero : silenceMemory
+        let memory: Duration = hasResponded && error.code == .unreachable ? .zero : failureCacheDuration
         silences[way] = (error, ContinuousClock.now + memory)
     }
 
-    private func knownSilence(of way: Way, timeout: Duration) -> SlipwayError? {
+    private func cachedFailure(of way: Way, timeout: Duration) -> SlipwayError? {
         guard let silence = silences[way] else { return nil }
         let now = ContinuousClock.now
         if now < silence.until { return silence.error }
-        guard silence.error.code == .unreachable, now < silence.until + Self.staleSilence else { return nil }
-        silences[way] = (silence.error, now + silenceMemory)
+        guard silence.error.code == .unreachable, now < silence.until + Self.staleFailureAge else { return nil }
+        silences[way] = (silence.error, now + failureCacheDuration)
         Task { await self.tryAgain(way, timeout: timeout) }
         return silence.error
     }
@@ -138,7 +138,7 @@ public actor HostLogins {
     private func cacheAddress(of name: String) async {
         if let known = names[name], ContinuousClock.now < known.until { return }
         guard let answer = await lookup.answer(for: name) else { return }
-        names[name] = (answer: answer, until: ContinuousClock.now + silenceMemory)
+        names[name] = (answer: answer, until: ContinuousClock.now + failureCacheDuration)
     }
 
     // MARK: sudo

@@ -62,7 +62,7 @@ extension HostsCloud {
         } else if case .failure(let error)? = surveys[host.address] {
             say(
                 "\(host.address) does not answer (\(error.cause)), and keeps what \(name) has put on it. If it comes back, "
-                    + (inventory.forgetsSilentHosts
+                    + (inventory.forgetsUnreachableHosts
                         ? "clean it with: slipway delete cluster \(cluster.name) -f FILE --uid \(cluster.uid) --yes"
                         : "list it again: the next update cleans it"))
         }
@@ -77,7 +77,7 @@ extension HostsCloud {
             let output = try await run(
                 HostTemplates.releaseScript, on: host, token: claimFile.token, values, doing: "giving the host back", timeout: .seconds(280))
             say(Self.comparison(HostLines(output), of: host))
-        } catch let error as SlipwayError where inventory.forgetsSilentHosts && error.retry == .permanent {
+        } catch let error as SlipwayError where inventory.forgetsUnreachableHosts && error.retry == .permanent {
             say("\(host.address) keeps some of what \(claimFile.machine) has put on it: \(error.cause)")
         }
         amendSurvey(of: host) { survey in (survey.claimFile, survey.tags, survey.peersDigest, survey.isStopped) = (nil, nil, nil, false) }

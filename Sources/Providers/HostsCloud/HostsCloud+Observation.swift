@@ -7,7 +7,7 @@ extension HostsCloud {
         if let preflighted, ContinuousClock.now < preflighted.until { asked = preflighted.hosts }
         preflighted = nil
         try await survey(allHosts.values.filter { !asked.contains($0.address) })
-        if inventory.requiresAllResponses, let (address, error) = silentHosts.min(by: { $0.key < $1.key }) {
+        if inventory.requiresAllResponses, let (address, error) = unreachableHosts.min(by: { $0.key < $1.key }) {
             throw SlipwayError(
                 .unreachable, at: Address(.host, "\(address)"), doing: "checking who owns it", cause: error.cause,
                 hint: (error.hint.map { "\($0); " } ?? "") + "if the host is gone for good, remove its line from the spec")
@@ -49,7 +49,7 @@ extension HostsCloud {
         members.values.reduce(into: inventory.listed) { all, member in all[member.host.address] = all[member.host.address] ?? member.host }
     }
 
-    var silentHosts: [IPv4Address: SlipwayError] {
+    var unreachableHosts: [IPv4Address: SlipwayError] {
         surveys.compactMapValues { if case .failure(let error) = $0 { error } else { nil } }
     }
 
@@ -106,7 +106,7 @@ extension HostsCloud {
             else { continue }
             records[claimFile.machine] = MachineRecord(claimFile, at: address, isStopped: survey.isStopped)
         }
-        let silent = silentHosts
+        let silent = unreachableHosts
         for member in members.values where silent[member.host.address] != nil {
             records[member.design.name] = record(ofSilent: member, in: cluster)
         }
@@ -128,7 +128,7 @@ extension HostsCloud {
     /// only lacks sudo or has a claim file from a later release, because such a host would keep running unchanged.
     func isGivenUp(_ host: HostSpec) -> Bool {
         guard case .failure(let error)? = surveys[host.address] else { return false }
-        if inventory.forgetsSilentHosts { return true }
+        if inventory.forgetsUnreachableHosts { return true }
         return inventory.listed[host.address] == nil && !heard.contains(host.address)
             && ![HostLogins.becomingRoot, HostSurvey.readingClaimFile].contains(error.doing)
     }

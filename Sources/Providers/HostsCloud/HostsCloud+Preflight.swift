@@ -24,7 +24,7 @@ extension HostsCloud: HostChecking {
         let claimed = members.values.filter { $0.address != nil }.sorted { $0.design.name < $1.design.name }
         try await survey(claimed.map(\.host))
         preflighted = (hosts: Set(claimed.map(\.host.address)), until: ContinuousClock.now + Self.responseTimeout)
-        let silent = silentHosts
+        let silent = unreachableHosts
         let errors = claimed.filter { inventory.listed[$0.host.address] != nil }.compactMap { silent[$0.host.address] }
         // A changed host key or a wrong password is not an outage and won't clear by itself.
         if let refusal = errors.first(where: { $0.code == .refused }) { throw refusal }

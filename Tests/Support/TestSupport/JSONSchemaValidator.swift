@@ -12,12 +12,12 @@ public final class JSONSchemaValidator {
     /// Returns the path and reason of each violation, or an empty list if the value is valid.
     public func problems(_ value: JSONValue) -> [String] { problems(value, schema, at: "$") }
 
-    private static let silent: Set<String> = ["$schema", "title", "description"]
+    private static let annotationKeywords: Set<String> = ["$schema", "title", "description"]
 
     private func problems(_ value: JSONValue, _ schema: JSONValue, at path: String) -> [String] {
         if case .bool(let allows) = schema { return allows ? [] : ["\(path): nothing is allowed here"] }
         var found: [String] = []
-        for (word, rule) in schema.members where !Self.silent.contains(word) {
+        for (word, rule) in schema.members where !Self.annotationKeywords.contains(word) {
             switch word {
             case "type":
                 let types = rule.text.map { [$0] } ?? rule.elements.compactMap(\.text)

@@ -40,7 +40,7 @@ struct RecoveryPlace {
             guard let address = entry.host?.address, inventory.listed[address]?.hostKey == nil else { continue }
             inventory.listed[address]?.hostKey = entry.hostKeyFingerprint
         }
-        inventory.passesOverSilentHosts = !insists
+        inventory.skipsUnreachableHosts = !insists
         place.inventory = inventory
         return place
     }

@@ -39,7 +39,7 @@ final class KMSDataKeys: DataKeys {
         let doing = "creating a data key under the KMS key \(key)"
         let answer = try await send(
             KMS.GenerateDataKeyRequest(encryptionContext: context, keyId: key, keySpec: "AES_256"), key: key, doing: doing)
-        guard let encrypted = answer.ciphertextBlob, !encrypted.isEmpty else { throw Self.silence(doing) }
+        guard let encrypted = answer.ciphertextBlob, !encrypted.isEmpty else { throw Self.missingKeyError(doing) }
         return try Self.dataKey(answer.plaintext, encrypted, answer.keyId, doing)
     }
 
@@ -51,11 +51,11 @@ final class KMSDataKeys: DataKeys {
     }
 
     private static func dataKey(_ plaintext: [UInt8]?, _ encrypted: [UInt8], _ arn: String?, _ doing: String) throws -> DataKey {
-        guard let plaintext, plaintext.count == StoreKey.byteCount, let arn, !arn.isEmpty else { throw silence(doing) }
+        guard let plaintext, plaintext.count == StoreKey.byteCount, let arn, !arn.isEmpty else { throw missingKeyError(doing) }
         return DataKey(plaintext: Secret(plaintext), encrypted: encrypted, arn: arn)
     }
 
-    private static func silence(_ doing: String) -> SlipwayError {
+    private static func missingKeyError(_ doing: String) -> SlipwayError {
         SlipwayError(
             .failed, doing: doing, cause: "the response has no key of \(StoreKey.byteCount) bytes",
             hint: "check that the endpoint is compatible with AWS KMS")

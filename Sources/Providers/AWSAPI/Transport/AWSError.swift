@@ -41,7 +41,7 @@ public struct AWSError: Error, Sendable, Equatable, CustomStringConvertible {
             // `Error` is either the root or nested: EC2 returns a list of them.
             let error = root.descendant { $0.first("Code") != nil }
             code = error?.first("Code")?.text ?? "HTTP\(answer.status)"
-            message = error?.first("Message")?.text ?? Self.silence
+            message = error?.first("Message")?.text ?? Self.missingMessage
             requestID = headerID ?? root.first("RequestId")?.text ?? root.first("RequestID")?.text
             region = region ?? error?.first("Region")?.text
             return
@@ -49,11 +49,11 @@ public struct AWSError: Error, Sendable, Equatable, CustomStringConvertible {
         let value = try? JSONDecoder().decode(JSONValue.self, from: Data(answer.body))
         let type = answer.header("x-amzn-errortype") ?? value?["__type"]?.text ?? value?["code"]?.text
         code = type.flatMap(Self.code) ?? "HTTP\(answer.status)"
-        message = value?["message"]?.text ?? value?["Message"]?.text ?? Self.silence
+        message = value?["message"]?.text ?? value?["Message"]?.text ?? Self.missingMessage
         requestID = headerID
     }
 
-    private static let silence = "the response has no error message"
+    private static let missingMessage = "the response has no error message"
 
     /// Extracts `ParameterNotFound` from `com.amazonaws.ssm#ParameterNotFound` or `ParameterNotFound:http://...`.
     private static func code(_ type: String) -> String? {

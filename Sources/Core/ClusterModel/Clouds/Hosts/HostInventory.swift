@@ -27,12 +27,12 @@ public struct HostInventory: Sendable, Hashable {
     /// The members by machine name.
     public var members: [String: Member] = [:]
     /// Whether the user confirmed that unresponsive hosts are gone for good, although the spec lists them.
-    public var forgetsSilentHosts = false
+    public var forgetsUnreachableHosts = false
     /// Whether an observation without a state skips unresponsive hosts. Skipped hosts are not treated as deleted.
-    public var passesOverSilentHosts = false
+    public var skipsUnreachableHosts = false
 
     /// Whether every host must respond. Without a state, an unresponsive machine would be mistaken for a deleted one.
-    public var requiresAllResponses: Bool { cluster == nil && !forgetsSilentHosts && !passesOverSilentHosts }
+    public var requiresAllResponses: Bool { cluster == nil && !forgetsUnreachableHosts && !skipsUnreachableHosts }
 
     /// Creates an empty inventory.
     public init() {
