@@ -7,7 +7,7 @@ import Testing
 @testable import HostsCloud
 
 /// Mock hosts, and the state of a cluster on them.
-private final class Site: Sendable {
+private final class HostsHarness: Sendable {
     let hosts = MockHosts()
     private let state: Mutex<ClusterState>
     private let sayings = Mutex<[String]>([])
@@ -15,8 +15,8 @@ private final class Site: Sendable {
     init(_ cluster: Cluster) { state = Mutex(ClusterState(lineage: "lineage", uid: Sample.identity.uid, desired: cluster)) }
 
     /// Returns a harness with the control plane on host 1 and a worker on host 2.
-    static func standing() async throws -> Site {
-        let site = Site(Sample.cluster())
+    static func standing() async throws -> HostsHarness {
+        let site = HostsHarness(Sample.cluster())
         let cloud = try site.cloud()
         try await site.claim(Sample.design(1, .controlPlane), in: cloud)
         try await site.claim(Sample.design(2, .worker), in: cloud)
@@ -73,7 +73,7 @@ extension HostsCloud {
 
     @Test func preflightNamesEveryBadHostAndClaimsNone() async throws {
         let cluster = Sample.cluster(workers: [2, 3, 4])
-        let site = Site(cluster)
+        let site = HostsHarness(cluster)
         site.hosts.change(2) { $0.facts = "foreign docker.service runs\n" }
         site.hosts.change(3) { $0.isSilent = true }
         site.hosts.change(4) { $0.facts = "port tcp 10250 nginx\n" }
@@ -89,7 +89,7 @@ extension HostsCloud {
     @Test func unreachableSpareDoesNotBlockPreflight() async throws {
         var cluster = Sample.cluster(workers: [2, 3])
         cluster.spec.pools[0].count = 1
-        let site = Site(cluster)
+        let site = HostsHarness(cluster)
         site.hosts.change(3) { $0.isSilent = true }
         try await site.cloud(forNew: cluster).preflight(cluster)
         #expect(site.hosts.addressesThatRan(.inspect) == [Sample.address(1), Sample.address(2)])
@@ -97,7 +97,7 @@ extension HostsCloud {
 
     /// A start or a restore must work while a host that has not joined yet is off.
     @Test func unreachableNewHostBlocksOnlyPlansThatClaimIt() async throws {
-        let site = try await Site.standing()
+        let site = try await HostsHarness.standing()
         let grown = Sample.cluster(workers: [2, 3])
         site.hosts.change(3) { $0.isSilent = true }
         try await site.cloud(towards: grown).preflight(grown)
@@ -106,7 +106,7 @@ extension HostsCloud {
     }
 
     @Test func onlyFirstObservationReusesPreflightResults() async throws {
-        let site = try await Site.standing()
+        let site = try await HostsHarness.standing()
         let cloud = try site.cloud()
         let before = site.hosts.addressesThatRan(.survey).count
         let seen = try await cloud.observeRightAfterPreflight(of: Sample.cluster())
@@ -117,7 +117,7 @@ extension HostsCloud {
     }
 
     @Test func wrongClusterAddressIsReportedBeforeHostIsWiped() async throws {
-        let site = try await Site.standing()
+        let site = try await HostsHarness.standing()
         var moved = Sample.cluster()
         moved.spec.pools[0].hosts?[0].clusterAddress = Sample.address(99)
         let error = try await failure { try await site.cloud(towards: moved).preflight(moved) }
@@ -125,7 +125,7 @@ extension HostsCloud {
     }
 
     /// Moves the control plane host's login to host 9.
-    private func move(in site: Site, clusterAddress: Int?, has: Int) -> Cluster {
+    private func move(in site: HostsHarness, clusterAddress: Int?, has: Int) -> Cluster {
         let host = site.hosts.host(1)
         site.hosts.change(1) { $0.isSilent = true }
         site.hosts.change(9) { ($0.claimFile, $0.survey) = (host.claimFile, "address \(Sample.address(has)) static\n") }
@@ -136,7 +136,7 @@ extension HostsCloud {
     }
 
     @Test func hostWithNewLoginAddressIsSameMachine() async throws {
-        let site = try await Site.standing()
+        let site = try await HostsHarness.standing()
         let moved = move(in: site, clusterAddress: 1, has: 1)
         let cloud = try site.cloud(towards: moved)
         let record = try await cloud.observeRightAfterPreflight(of: moved).machines.first { $0.name == controlPlane }
@@ -147,7 +147,7 @@ extension HostsCloud {
     }
 
     @Test(arguments: [nil, 1, 9]) func onlyControlPlaneHostKeepsItsClusterAddress(listed: Int?) async throws {
-        let site = try await Site.standing()
+        let site = try await HostsHarness.standing()
         let moved = move(in: site, clusterAddress: listed, has: 9)
         let error = try await failure { try await site.cloud(towards: moved).preflight(moved) }
         #expect(error.code == .refused && error.cause.contains("no longer has that address"))
@@ -156,7 +156,7 @@ extension HostsCloud {
     }
 
     @Test func movedHostIsIdentifiedByKeyAndClaimFile() async throws {
-        let site = try await Site.standing()
+        let site = try await HostsHarness.standing()
         _ = move(in: site, clusterAddress: nil, has: 1)
         let cloud = try site.cloud()
         let lines = [8, 9].map { HostSpec(address: Sample.address($0)) }
@@ -165,7 +165,7 @@ extension HostsCloud {
     }
 
     @Test func dynamicAddressGetsWarning() async throws {
-        let site = try await Site.standing()
+        let site = try await HostsHarness.standing()
         for number in [2, 3] { site.hosts.change(number) { $0.survey = "address \(Sample.address(number)) dynamic\n" } }
         let grown = Sample.cluster(workers: [2, 3])
         let report = try await site.cloud(towards: grown).check(grown)
@@ -174,7 +174,7 @@ extension HostsCloud {
     }
 
     @Test func recentlyReachableHostIsNotAbandoned() async throws {
-        let site = try await Site.standing()
+        let site = try await HostsHarness.standing()
         let cloud = try site.cloud(towards: Sample.cluster(workers: []))
         _ = try await cloud.observe(Sample.identity)
         site.hosts.change(2) { $0.isSilent = true }
@@ -184,7 +184,7 @@ extension HostsCloud {
 
     @Test func clonedHostsAreDetected() async throws {
         let cluster = Sample.cluster(workers: [2, 3, 4])
-        let site = Site(cluster)
+        let site = HostsHarness(cluster)
         site.hosts.change(2) { $0.machineID = "192.0.2.1" }
         site.hosts.change(3) { $0.facts = "key SHA256:key-192.0.2.1\n" }
         let report = try await site.cloud().check(cluster)
@@ -193,7 +193,7 @@ extension HostsCloud {
     }
 
     @Test func hostOfAnotherClusterIsNotClaimed() async throws {
-        let site = Site(Sample.cluster())
+        let site = HostsHarness(Sample.cluster())
         let foreign = try Sample.claimFile(of: ClusterIdentity(name: "demo", uid: "ffffffff")).line
         site.hosts.change(2) { $0.claimFile = foreign }
         let error = try await failure { try await site.claim(Sample.design(2, .worker), in: site.cloud()) }
@@ -206,7 +206,7 @@ extension HostsCloud {
 
     /// The worker's pods may still be running, so it must be drained.
     @Test(arguments: [true, false]) func unreachableWorkerIsNeverTreatedAsLost(isListed: Bool) async throws {
-        let site = try await Site.standing()
+        let site = try await HostsHarness.standing()
         site.hosts.change(2) { $0.isSilent = true }
         let seen = try await site.cloud(towards: Sample.cluster(workers: isListed ? [2] : [])).observe(Sample.identity)
         let silent = seen.machines.filter { $0.isSilent == true }.map(\.name)
@@ -215,7 +215,7 @@ extension HostsCloud {
     }
 
     @Test func unreachableControlPlaneHostIsLostOnceUnlisted() async throws {
-        let site = try await Site.standing()
+        let site = try await HostsHarness.standing()
         site.hosts.change(1) { $0.isSilent = true }
         let listed = try await site.cloud().observe(Sample.identity)
         #expect(listed.machines.map(\.name) == [controlPlane, worker])
@@ -224,7 +224,7 @@ extension HostsCloud {
     }
 
     @Test func peerTableIsSentOncePerHostForManyRoutes() async throws {
-        let site = Site(Sample.cluster(workers: Array(2...200)))
+        let site = HostsHarness(Sample.cluster(workers: Array(2...200)))
         let cloud = try site.cloud()
         let desiredMachines = (1...200).map { Sample.design($0, $0 == 1 ? .controlPlane : .worker) }
         for design in desiredMachines { try await site.claim(design, in: cloud) }
@@ -237,14 +237,14 @@ extension HostsCloud {
     }
 
     @Test func reachableHostIsReleased() async throws {
-        let site = try await Site.standing()
+        let site = try await HostsHarness.standing()
         try await site.cloud().deleteMachine(Sample.identity, name: worker)
         #expect(site.hosts.addressesThatRan(.release) == [Sample.address(2)])
         #expect(site.messages == ["192.0.2.2 is given back as it was"])
     }
 
     @Test func unreachableHostIsAbandonedOnlyOnRequest() async throws {
-        let site = try await Site.standing()
+        let site = try await HostsHarness.standing()
         site.hosts.change(2) { $0.isSilent = true }
         let error = try await failure { try await site.cloud().deleteMachine(Sample.identity, name: worker) }
         #expect(error.code == .unreachable)
@@ -256,7 +256,7 @@ extension HostsCloud {
     }
 
     @Test func scriptsRunOnlyOnIntendedMachine() async throws {
-        let site = try await Site.standing()
+        let site = try await HostsHarness.standing()
         let machine = HostEndpoint(machine: worker, address: Sample.address(2), acceptedFingerprints: [], identity: Secret("unused"))
         _ = try await site.cloud().access.run("true", on: machine)
         let precondition = try #require(site.hosts.lastEndpoint?.precondition)
