@@ -10,7 +10,7 @@ import Testing
 /// Runs each destructive command that a message suggests, in the situation that prints the message. The command must solve the problem, and
 /// must not lose anything that a less drastic one would keep.
 @Suite struct AdviceTests {
-    @Test(arguments: situations) func suggestedCommandsSolveTheProblem(_ situation: Situation) async throws {
+    @Test(arguments: situations) func suggestedCommandsSolveTheProblem(_ situation: AdviceCase) async throws {
         guard let world = situation.world else { return try await Shell.withCluster { try await $0.follow(situation) } }
         try await Shell.with(world: world()) { try await $0.follow(situation) }
     }
@@ -18,9 +18,9 @@ import Testing
     private static let worker = "demo-nodes-a-1"
     private static let controlPlane = "demo-control-plane-a-1"
 
-    private static let situations: [Situation] = [
+    private static let situations: [AdviceCase] = [
         // MARK: Lost control plane
-        Situation(
+        AdviceCase(
             testDescription: "the only control plane machine is gone",
             sources: [#"let restore = "slipway restore cluster"#, "or restore a backup: "], commands: ["restore cluster demo"]
         ) { shell in
@@ -28,7 +28,7 @@ import Testing
             shell.world.with { $0.machines[controlPlane] = nil }
             return ["update", "cluster", "demo", "--yes"]
         },
-        Situation(testDescription: "etcd's only data is gone", sources: [], commands: ["restore cluster demo"]) { shell in
+        AdviceCase(testDescription: "etcd's only data is gone", sources: [], commands: ["restore cluster demo"]) { shell in
             await shell.expectDone("backup", "cluster", "demo")
             shell.world.machine(controlPlane) { machine in
                 machine.hasEtcdData = false
@@ -36,7 +36,7 @@ import Testing
             }
             return ["validate", "cluster", "demo"]
         },
-        Situation(
+        AdviceCase(
             testDescription: "one of three has lost its data, and the others are only stopped", sources: [],
             commands: ["update cluster demo --yes"], world: { SimulatedWorld() }
         ) { shell in
@@ -46,13 +46,13 @@ import Testing
             shell.world.machine(members[0]) { $0.hasEtcdData = false }
             return ["validate", "cluster", "demo"]
         },
-        Situation(testDescription: "a restore was interrupted", sources: [], commands: ["restore cluster demo --yes"]) { shell in
+        AdviceCase(testDescription: "a restore was interrupted", sources: [], commands: ["restore cluster demo --yes"]) { shell in
             await shell.expectDone("backup", "cluster", "demo")
             shell.world.with { $0.machines[controlPlane] = nil }
             await shell.cut(at: "put a copy of etcd's data in place", "restore", "cluster", "demo", "--yes")
             return ["update", "cluster", "demo", "--yes"]
         },
-        Situation(
+        AdviceCase(
             testDescription: "a copy was interrupted before it had any data", sources: [], commands: ["restore cluster copy --yes"],
             end: .healthy(["demo", "copy"])
         ) { shell in
@@ -62,7 +62,7 @@ import Testing
             await shell.cut(at: "createMachine", "restore", "cluster", "copy", "--from", "demo", "--yes")
             return ["update", "cluster", "copy", "--yes"]
         },
-        Situation(
+        AdviceCase(
             testDescription: "an upgrade has taken a backup", sources: ["has everything as it was: slipway restore cluster"],
             commands: ["restore cluster demo --backup"],
             world: { SimulatedWorld(versions: SupportedVersions.tested.suffix(2).map(\.version)) }
@@ -74,21 +74,21 @@ import Testing
         },
 
         // MARK: Deletes
-        Situation(
+        AdviceCase(
             testDescription: "a delete was interrupted", sources: ["finish it with: slipway delete cluster"],
             commands: ["delete cluster demo --yes"], end: .gone
         ) { shell in
             await shell.cut(at: "deleteNetwork", "delete", "cluster", "demo", "--yes")
             return ["update", "cluster", "demo", "--yes"]
         },
-        Situation(
+        AdviceCase(
             testDescription: "a cluster with a backup was deleted", sources: ["re-creates the cluster"],
             commands: ["restore cluster demo"]
         ) { shell in
             await shell.expectDone("backup", "cluster", "demo")
             return ["delete", "cluster", "demo", "--yes"]
         },
-        Situation(
+        AdviceCase(
             testDescription: "the state is lost, and --cloud is needed", sources: [#"return "slipway delete cluster"#],
             commands: ["delete cluster demo --cloud simulated --uid"], end: .gone, world: { SimulatedWorld() }
         ) { shell in
@@ -96,7 +96,7 @@ import Testing
             try shell.remove("state/demo")
             return ["delete", "cluster", "demo", "--cloud", "simulated", "--yes"]
         },
-        Situation(
+        AdviceCase(
             testDescription: "create finds a cluster whose state is lost", sources: [], commands: ["update cluster demo --recover"]
         ) { shell in
             // The backup includes the secrets that are needed to log in to the machines.
@@ -104,7 +104,7 @@ import Testing
             try shell.remove("state/demo")
             return LifecycleTests.create + ["--yes"]
         },
-        Situation(
+        AdviceCase(
             testDescription: "a planned cluster hides one whose state is lost", sources: ["first forget the one that was only planned: "],
             commands: ["delete cluster demo --yes", "update cluster demo --recover"]
         ) { shell in
@@ -117,7 +117,7 @@ import Testing
             shell.world.with { $0 = there }
             return LifecycleTests.create + ["--yes"]
         },
-        Situation(
+        AdviceCase(
             testDescription: "the whole store is lost, and so is the key", sources: [],
             commands: ["delete cluster demo --yes", "delete cluster demo --uid"],
             end: .gone
@@ -128,7 +128,7 @@ import Testing
             try shell.remove("key")
             return ["update", "cluster", "demo", "--recover"]
         },
-        Situation(
+        AdviceCase(
             testDescription: "a protected cluster's state is lost", sources: [],
             commands: ["update cluster demo --recover", "set cluster demo spec.deletionProtection=false"]
         ) { shell in
@@ -138,7 +138,7 @@ import Testing
             try shell.remove("state/demo")
             return ["delete", "cluster", "demo", "--uid", try shell.uid, "--yes"]
         },
-        Situation(
+        AdviceCase(
             testDescription: "another account's machines no longer exist", sources: ["if nothing of it is left anywhere: "],
             commands: ["delete cluster demo --yes --forget-machines"], end: .gone
         ) { shell in
@@ -148,7 +148,7 @@ import Testing
             return ["delete", "cluster", "demo", "--yes"]
         },
 
-        Situation(
+        AdviceCase(
             testDescription: "the store is from before a delete and another create", sources: [#"--uid \(state.uid) --yes; then: "#],
             commands: ["delete cluster demo --uid", "update cluster demo --recover"]
         ) { shell in
@@ -162,7 +162,7 @@ import Testing
             try copy.write(to: "\(shell.folder)/state/demo")
             return ["update", "cluster", "demo", "--yes"]
         },
-        Situation(
+        AdviceCase(
             testDescription: "the only backup is of an earlier cluster of the name", sources: ["restore it beside this one: "],
             commands: ["restore cluster demo-old --from demo --backup"], end: .healthy(["demo", "demo-old"])
         ) { shell in
@@ -173,7 +173,7 @@ import Testing
             return ["restore", "cluster", "demo", "--yes"]
         },
         // MARK: Keys and authorities
-        Situation(
+        AdviceCase(
             testDescription: "the authorities have expired",
             sources: [#""slipway rotate cluster \(cluster) --authorities --yes""#], commands: ["rotate cluster demo --authorities --yes"],
             end: .healthy(without: [worker])
@@ -181,7 +181,7 @@ import Testing
             try await shell.clock.context.sleep(.seconds(3700 * 86_400))
             return ["validate", "cluster", "demo"]
         },
-        Situation(
+        AdviceCase(
             testDescription: "a key rotation with expired authorities", sources: ["rotate them first: slipway rotate cluster"],
             commands: ["rotate cluster demo --authorities --yes"],
             end: .healthy(without: [worker])
@@ -189,14 +189,14 @@ import Testing
             try await shell.clock.context.sleep(.seconds(3700 * 86_400))
             return ["rotate", "cluster", "demo", "--encryption-key", "--yes"]
         },
-        Situation(
+        AdviceCase(
             testDescription: "a second rotation starts during the first", sources: ["finish it first: slipway rotate cluster"],
             commands: ["rotate cluster demo --yes"]
         ) { shell in
             await shell.cut(at: ": deliver", "rotate", "cluster", "demo", "--encryption-key", "--yes")
             return ["rotate", "cluster", "demo", "--authorities", "--yes"]
         },
-        Situation(
+        AdviceCase(
             testDescription: "the state was lost during a key rotation", sources: ["a key rotation was under way: "],
             commands: ["rotate cluster demo --yes"]
         ) { shell in
@@ -206,21 +206,21 @@ import Testing
         },
 
         // MARK: Machines and their data
-        Situation(
+        AdviceCase(
             testDescription: "a machine does not answer", sources: ["let roll = \"slipway rolling-update"],
             commands: ["rolling-update cluster demo --machine \(worker) --yes"], end: .healthy(without: [worker])
         ) { shell in
             shell.world.machine(worker) { $0.hangs = true }
             return ["update", "cluster", "demo", "--yes"]
         },
-        Situation(
+        AdviceCase(
             testDescription: "a machine's pod range is routed to another", sources: ["hint: \"replace it: slipway rolling-update cluster"],
             commands: ["rolling-update cluster demo --machine \(worker) --yes"], end: .healthy(without: [worker])
         ) { shell in
             shell.world.network(try shell.uid) { $0.routes["10.244.1.0/24"] = controlPlane }
             return ["update", "cluster", "demo", "--yes"]
         },
-        Situation(
+        AdviceCase(
             testDescription: "pods would lose their data", sources: [#"flag: "--delete-emptydir-data""#],
             commands: ["--delete-emptydir-data"], end: .healthy(without: [worker])
         ) { shell in
@@ -228,7 +228,7 @@ import Testing
             await shell.expectDone("validate", "cluster", "demo")
             return ["rolling-update", "cluster", "demo", "--machine", worker, "--yes"]
         },
-        Situation(
+        AdviceCase(
             testDescription: "pods would lose their data at the end of a restore", sources: [],
             commands: ["update cluster demo --yes --delete-emptydir-data"], end: .healthy(without: ["demo-nodes-a-2"])
         ) { shell in
@@ -236,14 +236,14 @@ import Testing
             await shell.expectDone("backup", "cluster", "demo")
             return ["restore", "cluster", "demo", "--yes"]
         },
-        Situation(
+        AdviceCase(
             testDescription: "pods would lose their data before a key rotation", sources: [], commands: ["--delete-emptydir-data"],
             end: .healthy(without: ["demo-nodes-a-2"])
         ) { shell in
             await shell.withCacheOnAMachineToGo()
             return ["rotate", "cluster", "demo", "--encryption-key", "--yes"]
         },
-        Situation(
+        AdviceCase(
             testDescription: "a volume is on the machine's own disk", sources: [#"["--delete-volumes"]"#], commands: ["--delete-volumes"],
             end: .healthy(without: [worker])
         ) { shell in

@@ -7,7 +7,7 @@ import Testing
 @testable import SlipwayCommands
 
 /// A situation in which a message suggests a command that deletes, restores, rotates or replaces something.
-struct Situation: Sendable, CustomTestStringConvertible {
+struct AdviceCase: Sendable, CustomTestStringConvertible {
     enum End: Sendable {
         /// These clusters are healthy and still have all their machines, except those in `without`.
         case healthy(_ clusters: [String] = ["demo"], without: Set<String> = [])
@@ -30,7 +30,7 @@ struct Situation: Sendable, CustomTestStringConvertible {
 
 extension Shell {
     /// Runs the suggested commands exactly as printed, and checks the result.
-    func follow(_ situation: Situation) async throws {
+    func follow(_ situation: AdviceCase) async throws {
         var shell = self
         // Wide enough that no command is wrapped.
         shell.width = 120
