@@ -94,7 +94,7 @@ import Testing
     @Test(arguments: ["127.0.0.1", "localhost"])
     func refusedConnectionIsRetried(host: String) async throws {
         let certificates = try await TestCertificates.shared
-        let sleeps = Sleeps()
+        let sleeps = SleepRecorder()
         let port = try ReservedPort()
         defer { withExtendedLifetime(port) {} }
         let client = try KubernetesClient(

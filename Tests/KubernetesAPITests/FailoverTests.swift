@@ -23,7 +23,7 @@ import Testing
         if let refusing { ports.insert(refusing, at: 0) }
         var endpoint = certificates.endpoint(port: ports[0])
         for port in ports.dropFirst() { endpoint.others.append((url: certificates.endpoint(port: port).url, connectsTo: nil)) }
-        let client = try KubernetesClient(endpoint: endpoint, limits: .longTimeouts, context: Sleeps().context)
+        let client = try KubernetesClient(endpoint: endpoint, limits: .longTimeouts, context: SleepRecorder().context)
         var failure: (any Error)?
         do { try await body(client) } catch { failure = error }
         await client.close()

@@ -8,7 +8,7 @@ import Testing
     private static let none = MockResponse.json(Recorded.list([]))
 
     private func nodesFailure(
-        _ answers: [MockResponse], limits: KubernetesClient.Limits = .longTimeouts, sleeps: Sleeps = Sleeps()
+        _ answers: [MockResponse], limits: KubernetesClient.Limits = .longTimeouts, sleeps: SleepRecorder = SleepRecorder()
     ) async throws -> SlipwayError {
         var failure: SlipwayError?
         try await scenario([(Self.nodes, answers)], limits: limits, sleeps: sleeps) { client, _ in
@@ -18,7 +18,7 @@ import Testing
     }
 
     @Test func forbiddenIsNotRetried() async throws {
-        let sleeps = Sleeps()
+        let sleeps = SleepRecorder()
         let error = try await nodesFailure(
             [.status(403, "Forbidden", "nodes is forbidden: User x cannot list resource nodes")], sleeps: sleeps)
         #expect(error.code == .failed)
@@ -48,7 +48,7 @@ import Testing
     }
 
     @Test func retryAfterIsHonored() async throws {
-        let sleeps = Sleeps()
+        let sleeps = SleepRecorder()
         try await scenario(
             [
                 (
@@ -67,7 +67,7 @@ import Testing
     }
 
     @Test func retryAfterBeyondTimeoutFailsImmediately() async throws {
-        let sleeps = Sleeps()
+        let sleeps = SleepRecorder()
         let error = try await nodesFailure(
             [.status(429, "TooManyRequests", "slow down", headers: [("Retry-After", "3600")])], sleeps: sleeps)
         #expect(error.retry == .transient)
@@ -76,7 +76,7 @@ import Testing
     }
 
     @Test func serverErrorsGetThreeAttempts() async throws {
-        let sleeps = Sleeps()
+        let sleeps = SleepRecorder()
         let error = try await nodesFailure(
             [
                 .status(500, "InternalError", "etcdserver: leader changed"), .text("upstream", status: 502),

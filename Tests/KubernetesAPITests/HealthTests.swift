@@ -43,7 +43,7 @@ import Testing
         let reserved = try ReservedPort()
         defer { withExtendedLifetime(reserved) {} }
         let port = Int(reserved.number)
-        let sleeps = Sleeps()
+        let sleeps = SleepRecorder()
         let client = try KubernetesClient(
             endpoint: try await TestCertificates.shared.endpoint(port: port), limits: .longTimeouts, context: sleeps.context)
         let health = await client.health()

@@ -7,7 +7,7 @@ import Testing
 /// Runs `body` with a scripted server and a client for it, and always shuts both down. The test fails if a request is unexpected or a
 /// planned response is unused.
 func scenario(
-    _ plans: [(String, [MockResponse])] = [], limits: KubernetesClient.Limits = .longTimeouts, sleeps: Sleeps = Sleeps(),
+    _ plans: [(String, [MockResponse])] = [], limits: KubernetesClient.Limits = .longTimeouts, sleeps: SleepRecorder = SleepRecorder(),
     serverIdentity: any KeyPath<TestCertificates, TestCertificates.Leaf> & Sendable = \.server,
     clientIdentity: any KeyPath<TestCertificates, TestCertificates.Leaf> & Sendable = \.client,
     sourceLocation: SourceLocation = #_sourceLocation,
@@ -46,7 +46,7 @@ extension KubernetesClient.Limits {
 }
 
 /// Records the client's sleeps without waiting.
-final class Sleeps: Sendable {
+final class SleepRecorder: Sendable {
     private let wanted = Mutex<[Duration]>([])
 
     var all: [Duration] { wanted.withLock { $0 } }
