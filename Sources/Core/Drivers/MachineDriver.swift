@@ -19,7 +19,7 @@ public struct MachineDriver: Driver {
     /// Returns the timeout from a machine's start to its first login.
     static func bootTimeout(_ instanceType: String?) -> Duration { .seconds(instanceType?.contains("metal") == true ? 1200 : 180) }
     /// Returns the timeout for uploading a file of `size` bytes.
-    static func uploadTimeout(_ size: Int) -> Duration { .seconds(120) + SlowLine.time(for: size) }
+    static func uploadTimeout(_ size: Int) -> Duration { .seconds(120) + TransferTimeout.time(for: size) }
 
     /// - Parameters:
     ///   - cloud: The machines' cloud. Nil acts like a cloud that has no endpoint, keeps host keys private and is never queried.

@@ -44,7 +44,7 @@ public final class S3Bucket: Sendable {
     /// - Parameter size: the request or response size. Large transfers get extra time to allow for slow connections.
     private func request(_ method: String, _ key: String, size: Int = 0) -> AWSRequest {
         AWSRequest(
-            method: method, path: "\(root)/\(key)", timeout: size > Self.smallSize ? timeout + SlowLine.time(for: size) : timeout)
+            method: method, path: "\(root)/\(key)", timeout: size > Self.smallSize ? timeout + TransferTimeout.time(for: size) : timeout)
     }
 
     private func wrappingErrors<Value>(_ doing: String, _ work: () async throws -> Value) async throws -> Value {
