@@ -47,14 +47,14 @@ extension Infrastructure {
         }
     }
 
-    private static func sources(_ say: @escaping @Sendable (String) -> Void) -> Sources {
+    private static func sources(_ say: @escaping @Sendable (String) -> Void) -> AssetSourceCache {
         let lines = DownloadLog(say: say)
-        return Sources { try AssetSources.resolve($0, architecture: $1, progress: { lines.show($0) }) }
+        return AssetSourceCache { try AssetSources.resolve($0, architecture: $1, progress: { lines.show($0) }) }
     }
 }
 
 /// Caches asset sources, because each one remembers what it has verified. Their connections close when the cache is released.
-private final class Sources: Sendable {
+private final class AssetSourceCache: Sendable {
     private struct Name: Hashable {
         var text: String
         var architecture: Architecture
