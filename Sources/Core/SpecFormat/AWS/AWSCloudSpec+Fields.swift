@@ -70,7 +70,7 @@ extension AWSCloudSpec {
     ]
 }
 
-extension SpecForm where Value == [String: String] {
+extension SpecValueFormat where Value == [String: String] {
     fileprivate static let subnetsByZone = map(of: "^subnet-[0-9a-f]{8,17}$", "The id of the zone's subnet.")
 }
 

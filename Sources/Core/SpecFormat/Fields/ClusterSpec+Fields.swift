@@ -58,8 +58,8 @@ extension CloudSpec {
     fileprivate static let fields: [SpecField<CloudSpec>] = [providerField] + CloudProvider.offered.map { $0.format.field }
 }
 
-extension SpecForm where Value == CloudProvider {
-    fileprivate static let cloud = SpecForm(
+extension SpecValueFormat where Value == CloudProvider {
+    fileprivate static let cloud = SpecValueFormat(
         read: { reader, entry in reader.value(entry, parse: { CloudProvider(rawValue: $0) }, explain: SpecTextProblem.provider) },
         write: { .plain($0.rawValue) }, schema: { SchemaBuilder.choice(CloudProvider.offered.map(\.rawValue), $0) })
 }

@@ -2,7 +2,7 @@ import ClusterModel
 
 extension ComponentsSpec {
     static let fields: [SpecField<ComponentsSpec>] = all.map { name, path in
-        let form = SpecForm<ComponentVersion>.value(
+        let form = SpecValueFormat<ComponentVersion>.value(
             like: "^v?[0-9]+\\.[0-9]+\\.[0-9]+$", parse: { ComponentVersion($0) },
             explain: { SpecTextProblem("\(TerminalText.quoted($0)) is not a version of \(name)", "write three numbers: MAJOR.MINOR.PATCH") }
         )

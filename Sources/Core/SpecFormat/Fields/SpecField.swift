@@ -28,7 +28,7 @@ extension SpecField {
     /// - Parameter remedy: the suggestion to show if the field is missing, or nil if it has a default.
     /// - Parameter isWritten: whether to include the field in the output.
     init<Value: Sendable>(
-        _ key: String, _ path: any WritableKeyPath<Root, Value> & Sendable, _ form: SpecForm<Value>, required remedy: String? = nil,
+        _ key: String, _ path: any WritableKeyPath<Root, Value> & Sendable, _ form: SpecValueFormat<Value>, required remedy: String? = nil,
         where isWritten: @escaping @Sendable (Value, CloudProvider) -> Bool = { _, _ in true }, _ description: String
     ) {
         outline = FieldOutline(key: key, remedy: remedy, schema: form.schema(description))
@@ -47,7 +47,7 @@ extension SpecField {
     /// - Parameter placeholderComment: a comment to write in place of a missing value. If nil, the field is omitted.
     /// - Parameter isKept: whether the resolved value is kept when a later spec omits the field.
     init<Value: Sendable>(
-        _ key: String, _ path: any WritableKeyPath<Root, Value?> & Sendable, _ form: SpecForm<Value>, without placeholderComment: String? = nil,
+        _ key: String, _ path: any WritableKeyPath<Root, Value?> & Sendable, _ form: SpecValueFormat<Value>, without placeholderComment: String? = nil,
         isKept: Bool = false, _ description: String
     ) {
         outline = FieldOutline(key: key, schema: form.schema(description))

@@ -78,10 +78,10 @@ extension SpecField {
     }
 }
 
-extension SpecForm where Value == IPv4Address {
+extension SpecValueFormat where Value == IPv4Address {
     fileprivate static let address = value(like: SchemaBuilder.addressPattern, parse: { IPv4Address($0) }, explain: SpecTextProblem.address)
 }
 
-extension SpecForm where Value == String {
-    fileprivate static let fingerprint = SpecForm<String>.text(like: "^SHA256:[A-Za-z0-9+/]{43}$")
+extension SpecValueFormat where Value == String {
+    fileprivate static let fingerprint = SpecValueFormat<String>.text(like: "^SHA256:[A-Za-z0-9+/]{43}$")
 }
