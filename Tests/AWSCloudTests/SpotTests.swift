@@ -6,7 +6,7 @@ import Testing
 @testable import AWSCloud
 
 @Suite("Spot instances, over HTTP", .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
-struct SpotLifeTests {
+struct SpotLifecycleTests {
     @Test func `A spot instance is observed as spot, created once, and terminated instead of stopped`() async throws {
         let account = try await Account()
         let cloud = try account.cloud()
