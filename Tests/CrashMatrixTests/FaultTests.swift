@@ -11,7 +11,7 @@ import Testing
     /// One call in five fails, in one of four ways. Rolls make many more calls, so only one in ten fails there.
     @Test(arguments: Scenario.tried)
     func randomFaultsOnlyDelayConvergence(_ scenario: Scenario) async throws {
-        let beginning = try await Stage.beginning(of: scenario)
+        let beginning = try await Harness.beginning(of: scenario)
         let wanted = try await picture(scenario, beginning)
         let share = scenario.wish == .roll ? 0.1 : 0.2
         let runs = try await concurrently(1...scenario.times(6, daily: 3, roll: 2)) { seed in
@@ -24,7 +24,7 @@ import Testing
     /// The cloud's responses are up to a few seconds out of date.
     @Test(arguments: Scenario.tried)
     func eventuallyConsistentCloudConverges(_ scenario: Scenario) async throws {
-        let beginning = try await Stage.beginning(of: scenario)
+        let beginning = try await Harness.beginning(of: scenario)
         let wanted = try await picture(scenario, beginning)
         for lag in [0.5, 4] {
             let conditions = Conditions(latencies: [.createMachine: .constant(seconds: 2), .boot: .constant(seconds: 8)], lag: lag)
@@ -32,7 +32,7 @@ import Testing
         }
     }
 
-    private func picture(_ scenario: Scenario, _ beginning: Stage.StartingPoint) async throws -> EndState {
+    private func picture(_ scenario: Scenario, _ beginning: Harness.StartingPoint) async throws -> EndState {
         try await beginning.stage { stage in
             try await stage.perform(scenario)
             return try await stage.next().picture(scenario)
@@ -41,7 +41,7 @@ import Testing
 
     /// Repeats the command until it succeeds, and returns the number of runs.
     private func runsUntilDone(
-        _ scenario: Scenario, _ beginning: Stage.StartingPoint, _ conditions: Conditions, wanted: EndState, _ label: String
+        _ scenario: Scenario, _ beginning: Harness.StartingPoint, _ conditions: Conditions, wanted: EndState, _ label: String
     ) async throws -> Int {
         try await beginning.stage(conditions: conditions) { stage in
             var last: (any Error)?

@@ -11,7 +11,7 @@ import Testing
 @Suite(.serialized) struct InterruptTests {
     @Test(arguments: Scenario.tried.filter(\.isSmall) + Scenario.restored.prefix(1))
     func rerunConvergesAfterInterrupt(_ scenario: Scenario) async throws {
-        let beginning = try await Stage.beginning(of: scenario)
+        let beginning = try await Harness.beginning(of: scenario)
         let all = Failpoints()
         let wanted = try await beginning.stage(failpoints: all) { stage in
             try await stage.perform(scenario, all)
@@ -27,7 +27,7 @@ import Testing
         }
     }
 
-    private func interrupt(at number: Int, _ scenario: Scenario, beginning: Stage.StartingPoint, wanted: EndState) async throws -> [String] {
+    private func interrupt(at number: Int, _ scenario: Scenario, beginning: Harness.StartingPoint, wanted: EndState) async throws -> [String] {
         let interrupt = Interrupt()
         let passed = Mutex(0)
         let failpoints = Failpoints { _ in

@@ -35,7 +35,7 @@ import Testing
     @Test func killedRollThroughSpareHostConverges() async throws { try await expectConvergence(Scenario.throughSpare) }
 
     private func expectConvergence(_ scenario: Scenario, daily: Int? = nil) async throws {
-        let beginning = try await Stage.beginning(of: scenario)
+        let beginning = try await Harness.beginning(of: scenario)
         let all = Failpoints()
         let wanted = try await beginning.stage(failpoints: all) { stage in
             try await stage.perform(scenario, all)
@@ -61,7 +61,7 @@ import Testing
         var wrongs: [String]
     }
 
-    private func kill(at last: Int, _ scenario: Scenario, beginning: Stage.StartingPoint, wanted: EndState) async throws -> Outcome {
+    private func kill(at last: Int, _ scenario: Scenario, beginning: Harness.StartingPoint, wanted: EndState) async throws -> Outcome {
         let failpoints = Failpoints(last: last)
         return try await beginning.stage(failpoints: failpoints) { stage in
             var ending = "no error"

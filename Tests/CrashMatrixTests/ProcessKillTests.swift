@@ -88,7 +88,7 @@ struct ProcessHarness: Sendable {
         var files: FolderCopy
 
         func stage<Result: Sendable>(_ body: @Sendable (ProcessHarness) async throws -> Result) async throws -> Result {
-            try await Stage.withFolder { folder in
+            try await Harness.withFolder { folder in
                 try files.write(to: folder)
                 return try await body(ProcessHarness(folder: folder))
             }
@@ -112,7 +112,7 @@ struct ProcessHarness: Sendable {
     }
 
     static func beginning(of scenario: Scenario) async throws -> StartingPoint {
-        try await Stage.withFolder { folder in
+        try await Harness.withFolder { folder in
             let stage = ProcessHarness(folder: folder)
             if let before = scenario.before {
                 try stage.write(before)

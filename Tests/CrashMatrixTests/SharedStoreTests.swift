@@ -45,7 +45,7 @@ struct SharedStoreTests {
 
     /// Runs a create without interruption, and returns its end state and the failpoints that it passed.
     private func wanted(_ kind: Kind, _ more: [String] = []) async throws -> (picture: EndState, trace: [String]) {
-        try await Stage.withFolder { folder in
+        try await Harness.withFolder { folder in
             let stage = ProcessHarness(folder: folder)
             let prefix = UUID().uuidString.lowercased()
             var environment = try Self.environment(kind, stage, prefix: prefix)
@@ -62,7 +62,7 @@ struct SharedStoreTests {
         let count = trace.count
         let points = (0..<10).map { 1 + $0 * (count - 1) / 9 }
         let failed = try await concurrently(points) { last in
-            try await Stage.withFolder { folder -> [String] in
+            try await Harness.withFolder { folder -> [String] in
                 let stage = ProcessHarness(folder: folder)
                 let prefix = UUID().uuidString.lowercased()
                 var environment = try Self.environment(.s3, stage, prefix: prefix)
@@ -96,7 +96,7 @@ struct SharedStoreTests {
         let index = try #require(
             trace.firstIndex { $0.hasPrefix(place) && $0.contains("machine") && $0.hasSuffix(": recorded") },
             "\(trace.prefix(40).joined(separator: "\n"))")
-        try await Stage.withFolder { folder in
+        try await Harness.withFolder { folder in
             let stage = ProcessHarness(folder: folder)
             let prefix = UUID().uuidString.lowercased()
             var environment = try Self.environment(.s3, stage, prefix: prefix)
@@ -144,7 +144,7 @@ struct SharedStoreTests {
         let alone = ["--parallelism", "1"]
         let (_, trace) = try await wanted(.s3, alone)
         let index = try #require(trace.firstIndex { $0.hasPrefix("machineIntended") && $0.hasSuffix(": recorded") })
-        try await Stage.withFolder { folder in
+        try await Harness.withFolder { folder in
             let stage = ProcessHarness(folder: folder)
             let environment = try Self.environment(.s3, stage, prefix: UUID().uuidString.lowercased())
                 .merging(["SLIPWAY_S3_LEASE": "60"]) { $1 }
@@ -169,7 +169,7 @@ struct SharedStoreTests {
     @Test(arguments: Kind.allCases)
     func fiftyConcurrentCreatesApplyOnlyOnce(_ kind: Kind) async throws {
         let (picture, _) = try await wanted(kind)
-        try await Stage.withFolder { folder in
+        try await Harness.withFolder { folder in
             let stage = ProcessHarness(folder: folder)
             let prefix = UUID().uuidString.lowercased()
             let environment = try Self.environment(kind, stage, prefix: prefix).merging(["SLIPWAY_S3_LEASE": "60"]) { $1 }

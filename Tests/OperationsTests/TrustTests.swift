@@ -20,7 +20,7 @@ import Testing
         var living: Set<String> { Set(machines.joined().compactMap { $0.split(separator: "/").first.map(String.init) }) }
     }
 
-    private struct Stage {
+    private struct TwoAccountScenario {
         let harness: Harness
         let accounts = [SimulatedWorld(isIsolated: true, account: "account one"), SimulatedWorld(isIsolated: true, account: "account two")]
         let stores: [FileStateStore]
@@ -78,7 +78,7 @@ import Testing
     @Test(arguments: UInt64(1)...16) func nothingIsDeletedOrForgottenUnlessRequested(_ seed: UInt64) async throws {
         var generator = SeededGenerator(seed: seed)
         try await Harness.with { harness in
-            var stage = Stage(harness)
+            var stage = TwoAccountScenario(harness)
             var story: [String] = []
             for _ in 0..<14 {
                 let (act, store, account) = (generator.pick(UserAction.allCases), generator.pick([0, 1]), generator.pick([0, 1]))

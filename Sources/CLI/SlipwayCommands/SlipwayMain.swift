@@ -9,13 +9,13 @@ import SpecFormat
 public enum SlipwayMain {
     /// Runs the program. Call this before anything else, because the concurrency runtime also opens files.
     /// - Parameter commit: The Git commit that the program was built from.
-    public static func start(commit: String? = nil, stage: Stage.Factory? = nil) -> Never {
+    public static func start(commit: String? = nil, stage: Overrides.Factory? = nil) -> Never {
         StandardOutputs.reserve()
-        Task { await run(stage ?? Stage.real, commit: commit) }
+        Task { await run(stage ?? Overrides.real, commit: commit) }
         dispatchMain()
     }
 
-    private static func run(_ stage: @escaping Stage.Factory, commit: String?) async -> Never {
+    private static func run(_ stage: @escaping Overrides.Factory, commit: String?) async -> Never {
         ProcessMemory.keepPrivate()
         // Capture the environment first, then unset the passphrase so that child processes don't inherit it.
         var surroundings = Surroundings.process

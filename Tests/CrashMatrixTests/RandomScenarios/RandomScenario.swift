@@ -13,7 +13,7 @@ import TestSupport
 struct RandomScenario {
     /// One line for each action and its result.
     var diary: [String] = []
-    var stage: Stage
+    var stage: Harness
     var dice: SeededGenerator
     /// Objects that users wrote, which must survive.
     var notes: Set<String> = []
@@ -22,7 +22,7 @@ struct RandomScenario {
     var backups = 0
     private var written = 0
 
-    init(seed: Int, on stage: Stage) {
+    init(seed: Int, on stage: Harness) {
         self.stage = stage
         dice = SeededGenerator(seed: UInt64(seed))
     }
@@ -45,7 +45,7 @@ struct RandomScenario {
         let command = try await nextCommand()
         let stored = try await stage.store.readState("demo")?.desired
         var spec: Cluster?
-        if case .create = command { spec = stored ?? Stage.lifelong(controlPlane: dice.pick([1, 3]), on: stage.world.provider) }
+        if case .create = command { spec = stored ?? Harness.lifelong(controlPlane: dice.pick([1, 3]), on: stage.world.provider) }
         if [.update(), .roll()].contains(command), let stored, dice.chance(80) { spec = SpecMutator.change(stored, &dice) }
         let moment = Int.random(in: 1...dice.pick([8, 40, 150, 500]), using: &dice)
         switch Int.random(in: 0..<10, using: &dice) {
@@ -101,7 +101,7 @@ struct RandomScenario {
         }
         let world = SimulatedWorld(copying: stage.world, run: stage.clock.context, failpoints: inWorld)
         there.withLock { $0 = world }
-        let now = Stage(folder: stage.folder, world: world, clock: stage.clock)
+        let now = Harness(folder: stage.folder, world: world, clock: stage.clock)
         var context = now.context(inStore)
         // This serializes steps of one kind. Different kinds still run concurrently, so a kill at the same number may hit a different step.
         context.parallelism = 1

@@ -14,7 +14,7 @@ import Testing
     @Test func updateRecoversFromAnyRandomScenario() async throws {
         let wanted = ProcessInfo.processInfo.environment["SLIPWAY_TEST_LIFE"]?.split(separator: "-").compactMap { Int($0) }
         let beginnings = try await [CloudProvider.simulated, .simulatedHosts].concurrentMap { provider in
-            [try await Stage.lifelong(1, on: provider), try await Stage.lifelong(3, on: provider)]
+            [try await Harness.lifelong(1, on: provider), try await Harness.lifelong(3, on: provider)]
         }
         let end = ContinuousClock.now + .seconds(30 * 60)
         // The daily run uses fixed seeds, so that a failure points to a recent change. The long run uses new ones each time.
@@ -46,7 +46,7 @@ import Testing
     }
 }
 
-extension Stage {
+extension Harness {
     /// Returns the spec that random scenarios start with.
     static func lifelong(controlPlane: Int, on provider: CloudProvider) -> Cluster {
         var cluster = Scenario.all(controlPlane: controlPlane)[0].wanted

@@ -13,12 +13,12 @@ public enum Simulation {
     ///
     /// With `$SLIPWAY_SIMULATED_KILL=N` the process kills itself at the Nth failpoint. With `$SLIPWAY_SIMULATED_STOP=N` it pauses there
     /// until SIGCONT. The name of every failpoint that it passes is written to the file `$SLIPWAY_SIMULATED_TRACE`.
-    public static func stage(_ store: any StateStore, _ variable: (String) -> String?) throws -> Stage {
+    public static func stage(_ store: any StateStore, _ variable: (String) -> String?) throws -> Overrides {
         let location = URL(string: store.location)
         let folder = location?.isFileURL == true ? location?.path ?? "." : "."
         let path = variable("SLIPWAY_SIMULATED_WORLD") ?? "\(folder)/.simulated-world.json"
         let failpoints = try failpoints(variable)
-        return Stage(store: failpoints.map { FailpointStore(store, failpoints: $0) } ?? store) { place in
+        return Overrides(store: failpoints.map { FailpointStore(store, failpoints: $0) } ?? store) { place in
             guard place.provider.isSimulated else {
                 guard failpoints == nil else {
                     throw SlipwayError(

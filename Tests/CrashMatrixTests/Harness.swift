@@ -8,7 +8,7 @@ import TestSupport
 import Testing
 
 /// A store in a folder and an in-memory simulator, on which operations run as successive processes would.
-struct Stage: Sendable {
+struct Harness: Sendable {
     let folder: String
     let world: SimulatedWorld
     let clock: TestClock
@@ -20,16 +20,16 @@ struct Stage: Sendable {
 
         /// Runs `body` on a copy of the starting point, with the given conditions and failpoints.
         func stage<Result: Sendable>(
-            conditions: Conditions = .instant, failpoints: Failpoints? = nil, _ body: @Sendable (Stage) async throws -> Result
+            conditions: Conditions = .instant, failpoints: Failpoints? = nil, _ body: @Sendable (Harness) async throws -> Result
         ) async throws -> Result {
-            try await Stage.withFolder { folder in
+            try await Harness.withFolder { folder in
                 try files.write(to: folder)
                 let clock = TestClock()
                 let monitor = SafetyMonitor()
                 defer { #expect(monitor.violations == []) }
                 let world = SimulatedWorld(
                     copying: world, run: clock.context, conditions: conditions, failpoints: failpoints, monitor: monitor)
-                return try await body(Stage(folder: folder, world: world, clock: clock))
+                return try await body(Harness(folder: folder, world: world, clock: clock))
             }
         }
     }
@@ -44,7 +44,7 @@ struct Stage: Sendable {
     static func beginning(of scenario: Scenario) async throws -> StartingPoint {
         try await withFolder { folder in
             let clock = TestClock()
-            let stage = Stage(
+            let stage = Harness(
                 folder: folder,
                 world: SimulatedWorld(
                     provider: scenario.wanted.spec.cloud.provider, versions: SupportedVersions.tested.map(\.version), run: clock.context),
@@ -64,8 +64,8 @@ struct Stage: Sendable {
     }
 
     /// Returns the harness for the next process, without faults or failpoints.
-    func next() -> Stage {
-        Stage(folder: folder, world: SimulatedWorld(copying: world, run: clock.context, conditions: .instant), clock: clock)
+    func next() -> Harness {
+        Harness(folder: folder, world: SimulatedWorld(copying: world, run: clock.context, conditions: .instant), clock: clock)
     }
 
     var store: FileStateStore { FileStateStore(root: "\(folder)/state", keyFile: KeyFile(path: "\(folder)/key")) }
