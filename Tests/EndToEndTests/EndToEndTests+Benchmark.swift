@@ -3,7 +3,7 @@ import TestSupport
 
 extension EndToEndTests {
     /// Runs every node-level check of the security benchmark on every running node.
-    static func expectBenchmark(_ standing: Standing) async throws {
+    static func expectBenchmark(_ standing: SharedCluster) async throws {
         let release = try await standing.kubectl("get", "nodes", "-o", "jsonpath={.items[0].status.nodeInfo.kubeletVersion}")
         let minor = try unwrap(release.split(separator: ".").dropFirst().first.flatMap { Int($0) }, "the release is \(release)")
         var problems: [String] = []
@@ -19,7 +19,7 @@ extension EndToEndTests {
     }
 
     /// Runs the benchmark checks that need the API: 5.1.1 to 5.1.4, 5.1.10 and 5.1.11.
-    static func expectMinimalPermissions(_ standing: Standing) async throws {
+    static func expectMinimalPermissions(_ standing: SharedCluster) async throws {
         let bound = try await standing.kubectl(
             "get", "clusterrolebindings", "-o",
             "jsonpath={range .items[*]}{.roleRef.name}{\" \"}{.subjects[*].name}{\"\\n\"}{end}")
@@ -37,7 +37,7 @@ extension EndToEndTests {
             let answer = try await standing.harness.run(
                 "kubectl",
                 [
-                    "--context", Standing.name, "auth", "can-i", verb, resource, "--all-namespaces", "--as=somebody",
+                    "--context", SharedCluster.name, "auth", "can-i", verb, resource, "--all-namespaces", "--as=somebody",
                     "--as-group=system:authenticated",
                 ])
             try check(answer.status == 1 && answer.output.hasPrefix("no"), "any user may \(verb) \(resource): \(answer.output)")
@@ -45,11 +45,11 @@ extension EndToEndTests {
     }
 
     /// Checks that the audit log records who did what, and contains no probes or secrets.
-    static func expectAuditLog(_ standing: Standing) async throws {
+    static func expectAuditLog(_ standing: SharedCluster) async throws {
         let (name, word) = ("audited-\(getpid())", "hidden-\(UUID().uuidString)")
         for kind in [["secret", "generic"], ["configmap"]] {
             _ = try await standing.harness.run(
-                "kubectl", ["--context", Standing.name, "create"] + kind + [name, "--from-literal=word=\(word)"]
+                "kubectl", ["--context", SharedCluster.name, "create"] + kind + [name, "--from-literal=word=\(word)"]
             ).expect(0)
             _ = try await standing.kubectl("get", kind[0], name, "-o", "yaml")
         }

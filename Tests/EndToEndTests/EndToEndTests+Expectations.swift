@@ -58,7 +58,7 @@ extension EndToEndTests {
     }
 
     /// Checks that etcd isn't running and hasn't created new data.
-    static func expectEtcdDown(_ standing: Standing, _ control: Store.Machine) async throws {
+    static func expectEtcdDown(_ standing: SharedCluster, _ control: Store.Machine) async throws {
         let found = try await standing.on(
             control, "systemctl is-active etcd; pidof etcd && echo runs; ls /var/lib/etcd | grep -v away; true")
         let lines = found.split(separator: "\n").map(String.init)

@@ -16,18 +16,18 @@ struct EndToEndTests {
     func createBuildsHealthyCluster() async throws {
         try await withHarness { harness in
             let store = harness.standingStore
-            let create = Store.createArguments(Standing.name, mirror: harness.mirror) + ["-o", "json"]
+            let create = Store.createArguments(SharedCluster.name, mirror: harness.mirror) + ["-o", "json"]
             let created = try await harness.arguments.run(create, in: store)
-            harness.say("\(text(created.seconds))  0  slipway create cluster \(Standing.name)")
-            try await store.expectHealthy(Standing.name)
-            let machines = try await store.machines(Standing.name)
+            harness.say("\(text(created.seconds))  0  slipway create cluster \(SharedCluster.name)")
+            try await store.expectHealthy(SharedCluster.name)
+            let machines = try await store.machines(SharedCluster.name)
             try check(machines.map(\.role).sorted() == ["control-plane", "worker"], "the machines are \(machines)")
             try check(machines.allSatisfy { $0.status == "running" }, "not all machines run: \(machines)")
             let nodes = try await store.kubectl(
-                Standing.name, "get", "nodes", "-o", "jsonpath={range .items[*]}{.metadata.name} {.spec.providerID}{\"\\n\"}{end}")
+                SharedCluster.name, "get", "nodes", "-o", "jsonpath={range .items[*]}{.metadata.name} {.spec.providerID}{\"\\n\"}{end}")
             let expected = machines.map { "\($0.name) \($0.providerID ?? "")" }.sorted().joined(separator: "\n")
             try check(nodes.split(separator: "\n").sorted().joined(separator: "\n") == expected, "the nodes are not the machines: \(nodes)")
-            try await Self.expectKubeconfig(harness, contexts: ["elsewhere", Standing.name])
+            try await Self.expectKubeconfig(harness, contexts: ["elsewhere", SharedCluster.name])
         }
     }
 
@@ -68,14 +68,14 @@ struct EndToEndTests {
         try await withHarness { harness in
             let standing = try await harness.standing()
             let before = try await Stillness(standing)
-            let created = try await standing.store.create(Standing.name).expect(0)
+            let created = try await standing.store.create(SharedCluster.name).expect(0)
             try check(created.output.contains("\"steps\":[]"), "create has something to do:\n\(created.output.prefix(2000))")
-            for arguments in [Store.createArguments(Standing.name, mirror: harness.mirror), ["update", "cluster", Standing.name, "--yes"]] {
+            for arguments in [Store.createArguments(SharedCluster.name, mirror: harness.mirror), ["update", "cluster", SharedCluster.name, "--yes"]] {
                 let result = try await harness.run(harness.binary, arguments, environment: standing.store.environment).expect(0)
                 harness.say("\(text(result.seconds))  \(result.status)  slipway \(arguments.prefix(3).joined(separator: " ")), again")
                 try check((result.output + result.errors).contains("no changes"), "it does not say 'no changes':\(result.lastWords)")
             }
-            try await standing.store.slipway("plan", "cluster", Standing.name, "--detailed-exit-code").expect(0)
+            try await standing.store.slipway("plan", "cluster", SharedCluster.name, "--detailed-exit-code").expect(0)
             let after = try await Stillness(standing)
             let differences = after.differences(from: before)
             try check(differences.isEmpty, "changed:\n\(differences.joined(separator: "\n"))")
@@ -93,11 +93,11 @@ struct EndToEndTests {
         try await withHarness { harness in
             let standing = try await harness.standing()
             let result = try await standing.store.slipway(
-                "create", "cluster", Standing.name, "--cloud", "local", "--zones", "local-a", "--control-plane-count", "1", "--node-count",
+                "create", "cluster", SharedCluster.name, "--cloud", "local", "--zones", "local-a", "--control-plane-count", "1", "--node-count",
                 "2", "--assets", harness.mirror, "--yes")
             try result.expect(73).expectErrors(contain: "exists with a different spec", "count")
             try check(result.errors.contains(/1 ->\s+2/), "the difference is not shown:\(result.lastWords)")
-            try await standing.store.expectHealthy(Standing.name)
+            try await standing.store.expectHealthy(SharedCluster.name)
         }
     }
 
@@ -177,7 +177,7 @@ struct EndToEndTests {
             let standing = try await harness.standing()
             let site = WebSite(standing: standing)
             try await site.deploy()
-            try await standing.store.slipway("export", "kubeconfig", Standing.name, "--admin-ttl", "1h").expect(0)
+            try await standing.store.slipway("export", "kubeconfig", SharedCluster.name, "--admin-ttl", "1h").expect(0)
             // Pods of earlier tests may still be terminating.
             let listed = try await until("only the site's pods are there") {
                 let all = try await standing.kubectl(
@@ -190,14 +190,14 @@ struct EndToEndTests {
             try check(lines.count == 2, "the Python client lists: \(pods)")
             try check(lines == listed.split(separator: "\n").sorted(), "kubectl lists:\n\(listed)\nand the Python client:\n\(pods)")
             // With the auth plugin, both clients run Slipway to get a certificate.
-            try await standing.store.slipway("export", "kubeconfig", Standing.name, "--auth-plugin").expect(0)
+            try await standing.store.slipway("export", "kubeconfig", SharedCluster.name, "--auth-plugin").expect(0)
             try check(
                 try await standing.kubectl("get", "pods", "-o", "name").contains("pod/web"), "kubectl lists no pods with the auth plugin")
             try check(
                 try await harness.run("python3", ["-c", Self.listPods]).expect(0).output == pods, "the Python client lists different pods")
             // Otherwise every kubectl call in later tests would start Slipway too.
-            try await standing.store.slipway("export", "kubeconfig", Standing.name).expect(0)
-            try await Self.expectKubeconfig(harness, contexts: ["elsewhere", Standing.name])
+            try await standing.store.slipway("export", "kubeconfig", SharedCluster.name).expect(0)
+            try await Self.expectKubeconfig(harness, contexts: ["elsewhere", SharedCluster.name])
         }
     }
 
@@ -205,10 +205,10 @@ struct EndToEndTests {
     func dnsAddonIsInstalledAndRemoved() async throws {
         try await withHarness { harness in
             let standing = try await harness.standing()
-            let spec = try await standing.store.slipway("get", "spec", Standing.name).expect(0).output
+            let spec = try await standing.store.slipway("get", "spec", SharedCluster.name).expect(0).output
             try await standing.update(
                 spec.replacing(harness.mirror, with: try await PodImage.mirrorWithAddons(harness)) + "  addons: [{name: dns}]\n")
-            let report = try await standing.store.validate(Standing.name, wait: "8m")
+            let report = try await standing.store.validate(SharedCluster.name, wait: "8m")
             try check(report.isHealthy && report.conditions.contains { $0.name == "addons" }, "with DNS the cluster is:\(report.text)")
             try await WebSite(standing: standing).deploy()
             let resolver = try await standing.inPod(of: WebSite.image, pull: "Never", "cat", "/etc/resolv.conf")
@@ -228,7 +228,7 @@ struct EndToEndTests {
                 try await standing.kubectl("get", "all,configmaps,clusterroles", "-A", "-l", "slipway.dev/addon", "-o", "name").isEmpty
                     ? true : nil
             }
-            try await standing.store.expectHealthy(Standing.name, wait: "8m")
+            try await standing.store.expectHealthy(SharedCluster.name, wait: "8m")
         }
     }
 
@@ -236,15 +236,15 @@ struct EndToEndTests {
     func loadedImagesArePinned() async throws {
         try await withHarness { harness in
             let standing = try await harness.standing()
-            let spec = try await standing.store.slipway("get", "spec", Standing.name).expect(0).output
+            let spec = try await standing.store.slipway("get", "spec", SharedCluster.name).expect(0).output
             let (archive, image) = ("\(harness.folder)/loaded.tar", "docker.io/library/loaded:1")
             try await PodImage.make("loaded:1", of: harness.busybox, into: archive, harness)
-            try await standing.store.slipway("load", "image", Standing.name, archive, "--yes").expect(0)
+            try await standing.store.slipway("load", "image", SharedCluster.name, archive, "--yes").expect(0)
             // Kubelet keeps pinned images when the disk is full.
             let there = try await standing.on(
                 standing.worker, "ctr -n k8s.io images ls -q 'labels.\"io.cri-containerd.pinned\"==pinned' | grep -Fx \(image)")
             try check(there == "\(image)\n", "the worker has: \(there)")
-            let plan = try await standing.store.slipway("update", "cluster", Standing.name).expect(0).output
+            let plan = try await standing.store.slipway("update", "cluster", SharedCluster.name).expect(0).output
             try check(plan.contains("no changes"), "there is still something to do: \(plan)")
             try await standing.update(spec + "  images: []\n")
         }
@@ -255,7 +255,7 @@ struct EndToEndTests {
         try await withHarness { harness in
             let standing = try await harness.standing()
             try await WebSite(standing: standing).deploy()
-            let spec = try await standing.store.slipway("get", "spec", Standing.name).expect(0).output
+            let spec = try await standing.store.slipway("get", "spec", SharedCluster.name).expect(0).output
             try await standing.update(
                 spec.replacing(harness.mirror, with: try await PodImage.mirrorWithAddons(harness)).replacing("  addons: []\n", with: "")
                     + "  addons: [{name: storage}]\n")
@@ -270,7 +270,7 @@ struct EndToEndTests {
             }
             let mode = try await harness.run("stat", ["--format=%a", "\(harness.localRoot)/volumes"]).expect(0).output
             try check(mode == "700\n", "every user of the host may enter the volumes: \(mode)")
-            let preview = try await standing.store.slipway("delete", "cluster", Standing.name).expect(0).output
+            let preview = try await standing.store.slipway("delete", "cluster", SharedCluster.name).expect(0).output
             try check(
                 preview.contains("volumes are kept with their data") && preview.contains("default/data"), "the preview says: \(preview)")
             _ = try await standing.kubectl("delete", "pod/writer", "pvc/data")
@@ -309,7 +309,7 @@ struct EndToEndTests {
         try await withHarness { harness in
             let standing = try await harness.standing()
             try await WebSite(standing: standing).deploy()
-            let spec = try await standing.store.slipway("get", "spec", Standing.name).expect(0).output
+            let spec = try await standing.store.slipway("get", "spec", SharedCluster.name).expect(0).output
             let folder = "\(harness.folder)/shop"
             try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
             func release(_ number: Int) throws {
@@ -325,17 +325,17 @@ struct EndToEndTests {
             try check(cart == "cart.shop.example/first", "the carts are: \(cart)")
             // The objects are now stored in the state, so the file is no longer needed.
             try FileManager.default.removeItem(atPath: "\(folder)/shop.yaml")
-            let plan = try await standing.store.slipway("update", "cluster", Standing.name).expect(0).output
+            let plan = try await standing.store.slipway("update", "cluster", SharedCluster.name).expect(0).output
             try check(plan.contains("no changes"), "there is still something to do: \(plan)")
             // Deleted objects are re-created, outside changes are reported before they are overwritten, and a changed Job runs again.
             _ = try await standing.kubectl("delete", "--namespace", "shop", "cart/first")
             _ = try await standing.kubectl("patch", "--namespace", "shop", "deployment/shop", "--patch", #"{"spec":{"replicas":2}}"#)
-            let health = try await standing.store.slipway("validate", "cluster", Standing.name).expect(2).output
+            let health = try await standing.store.slipway("validate", "cluster", SharedCluster.name).expect(2).output
             try check(health.contains("objects were deleted: Cart shop/first"), "validate says: \(health)")
             try release(2)
             let file = "\(harness.folder)/wanted.yaml"
             try Data(wanted.utf8).write(to: URL(filePath: file))
-            let preview = try await standing.store.slipway("update", "cluster", Standing.name, "-f", file).expect(0).output
+            let preview = try await standing.store.slipway("update", "cluster", SharedCluster.name, "-f", file).expect(0).output
             for line in [
                 "outside changes to Deployment shop/shop will be overwritten: .spec.replicas (kubectl-patch)",
                 "Job shop/migrate cannot be changed: it is deleted and re-created",
@@ -423,7 +423,7 @@ struct EndToEndTests {
         try await withHarness { harness in
             let standing = try await harness.standing()
             try await WebSite(standing: standing).deploy()
-            let spec = try await standing.store.slipway("get", "spec", Standing.name).expect(0).output
+            let spec = try await standing.store.slipway("get", "spec", SharedCluster.name).expect(0).output
             try await ImageRegistry.serving(standing) { registry in
                 try await standing.on(
                     standing.worker,
@@ -441,7 +441,7 @@ struct EndToEndTests {
                 try Data(ImageRegistry.password.utf8).write(to: URL(filePath: password))
                 chmod(password, 0o600)
                 try await standing.store.slipway(
-                    "login", "registry", Standing.name, "registry.example", "--username", ImageRegistry.user, "--password-file", password,
+                    "login", "registry", SharedCluster.name, "registry.example", "--username", ImageRegistry.user, "--password-file", password,
                     "--yes"
                 ).expect(0)
                 let page = try await standing.inPod(of: "registry.example/web:1", pull: "Always", "cat", "/www/index.html")
@@ -451,14 +451,14 @@ struct EndToEndTests {
                 var health = ""
                 let isTold: Bool? = try? await until("validate shows the registry's response") {
                     // The cluster is healthy until the pod exists.
-                    health = try await standing.store.slipway("validate", "cluster", Standing.name, "-o", "json").output
+                    health = try await standing.store.slipway("validate", "cluster", SharedCluster.name, "-o", "json").output
                     return health.contains("localhost:5000/none:1") && health.contains("uthoriz") ? true : nil
                 }
                 // Other tests share this cluster.
                 _ = try await standing.kubectl("delete", "deployment", "lost", "--namespace", "kube-system")
                 try check(isTold == true, "validate does not show the registry's response: \(health)")
             }
-            try await standing.store.slipway("login", "registry", Standing.name, "registry.example", "--remove", "--yes").expect(0)
+            try await standing.store.slipway("login", "registry", SharedCluster.name, "registry.example", "--remove", "--yes").expect(0)
             try await standing.update(spec)
             let left = try await standing.on(
                 standing.worker, "find /etc/containerd/certs.d /var/lib/kubelet/config.json -type f 2>&1 || true")
@@ -470,12 +470,12 @@ struct EndToEndTests {
     func userAccessFollowsSpec() async throws {
         try await withHarness { harness in
             let standing = try await harness.standing()
-            let spec = try await standing.store.slipway("get", "spec", Standing.name).expect(0).output
-            try await standing.store.slipway("set", "cluster", Standing.name, "access.people=[{name: ana, role: view}]").expect(0)
-            try await standing.store.slipway("update", "cluster", Standing.name, "--yes").expect(0)
+            let spec = try await standing.store.slipway("get", "spec", SharedCluster.name).expect(0).output
+            try await standing.store.slipway("set", "cluster", SharedCluster.name, "access.people=[{name: ana, role: view}]").expect(0)
+            try await standing.store.slipway("update", "cluster", SharedCluster.name, "--yes").expect(0)
             let kubeconfig = "\(harness.folder)/ana.yaml"
             try await harness.run(
-                harness.binary, ["export", "kubeconfig", Standing.name, "--as", "ana"],
+                harness.binary, ["export", "kubeconfig", SharedCluster.name, "--as", "ana"],
                 environment: standing.store.environment.merging(["KUBECONFIG": kubeconfig]) { $1 }
             ).expect(0)
             func mayAna(_ verb: String, _ what: String) async throws -> Bool {
@@ -486,8 +486,8 @@ struct EndToEndTests {
             for (verb, what) in [("delete", "pods"), ("get", "secrets")] {
                 try check(try await !mayAna(verb, what), "she may \(verb) \(what)")
             }
-            try await standing.store.slipway("set", "cluster", Standing.name, "access.people=[{name: ana, role: edit}]").expect(0)
-            try await standing.store.slipway("update", "cluster", Standing.name, "--yes").expect(0)
+            try await standing.store.slipway("set", "cluster", SharedCluster.name, "access.people=[{name: ana, role: edit}]").expect(0)
+            try await standing.store.slipway("update", "cluster", SharedCluster.name, "--yes").expect(0)
             _ = try await until("her new role gives her more") { try await mayAna("delete", "pods") ? true : nil }
             try await standing.update(spec)
             _ = try await until("her permissions are revoked") { try await mayAna("list", "pods") ? nil : true }
@@ -519,9 +519,9 @@ struct EndToEndTests {
             let standing = try await harness.standing()
             let worker = try standing.worker
             try await standing.on(worker, "systemctl stop kubelet")
-            try await standing.store.expectProblem(Standing.name, at: "service/\(worker.name)/kubelet")
+            try await standing.store.expectProblem(SharedCluster.name, at: "service/\(worker.name)/kubelet")
             try await standing.on(worker, "systemctl start kubelet")
-            try await standing.store.expectHealthy(Standing.name, wait: "8m")
+            try await standing.store.expectHealthy(SharedCluster.name, wait: "8m")
         }
     }
 
@@ -531,9 +531,9 @@ struct EndToEndTests {
             let standing = try await harness.standing()
             let control = try standing.control
             try await standing.on(control, "systemctl stop etcd")
-            try await standing.store.expectProblem(Standing.name, at: "etcd/\(control.name)")
-            try await standing.store.slipway("update", "cluster", Standing.name, "--yes").expect(0)
-            try await standing.store.expectHealthy(Standing.name, wait: "8m")
+            try await standing.store.expectProblem(SharedCluster.name, at: "etcd/\(control.name)")
+            try await standing.store.slipway("update", "cluster", SharedCluster.name, "--yes").expect(0)
+            try await standing.store.expectHealthy(SharedCluster.name, wait: "8m")
         }
     }
 
@@ -561,7 +561,7 @@ struct EndToEndTests {
             let found = search.found(in: texts)
             try check(found.isEmpty, found.joined(separator: "\n"))
             harness.say("searched \(places) files and \(commands.count) command lines for \(search.count) secrets")
-            for path in ["\(standing.store.folder(of: Standing.name))/secrets.enc", harness.keyFile, harness.kubeconfig] {
+            for path in ["\(standing.store.folder(of: SharedCluster.name))/secrets.enc", harness.keyFile, harness.kubeconfig] {
                 let mode = try FileManager.default.attributesOfItem(atPath: path)[.posixPermissions] as? Int
                 try check(mode == 0o600, "\(path) has mode \(String(mode ?? 0, radix: 8))")
             }
@@ -596,13 +596,13 @@ struct EndToEndTests {
             let old = "\(harness.folder)/kubeconfig-from-before"
             try FileManager.default.copyItem(atPath: harness.kubeconfig, toPath: old)
 
-            try await store.slipway("rotate", "cluster", Standing.name, "--authorities", "--encryption-key", "--yes").expect(0)
-            try await store.expectHealthy(Standing.name, wait: "8m")
-            let plan = try await store.slipway("update", "cluster", Standing.name).expect(0).output
+            try await store.slipway("rotate", "cluster", SharedCluster.name, "--authorities", "--encryption-key", "--yes").expect(0)
+            try await store.expectHealthy(SharedCluster.name, wait: "8m")
+            let plan = try await store.slipway("update", "cluster", SharedCluster.name).expect(0).output
             try check(plan.contains("no changes"), "there is still something to do: \(plan)")
             let word = try await standing.kubectl("get", "secret", name, "-o", "jsonpath={.data.word}")
             try check(word == Data("kept".utf8).base64EncodedString(), "the Secret has: \(word)")
-            let refused = try await harness.run("kubectl", ["--kubeconfig", old, "--context", Standing.name, "get", "nodes"])
+            let refused = try await harness.run("kubectl", ["--kubeconfig", old, "--context", SharedCluster.name, "get", "nodes"])
             try check(refused.status != 0, "the old kubeconfig still works")
             try refused.expectErrors(contain: "certificate signed by unknown authority")
             // Each value starts with the name of the key that encrypted it.
@@ -633,14 +633,14 @@ struct EndToEndTests {
             }
             let (podsBefore, nodesBefore) = (try await pods(), try await nodes())
 
-            try await HostMachines(Standing.name, of: standing.store).reboot(harness)
-            try await standing.store.expectProblem(Standing.name, at: "network/\(Standing.name)")
-            let down = try await standing.store.machines(Standing.name)
+            try await HostMachines(SharedCluster.name, of: standing.store).reboot(harness)
+            try await standing.store.expectProblem(SharedCluster.name, at: "network/\(SharedCluster.name)")
+            let down = try await standing.store.machines(SharedCluster.name)
             try check(down.allSatisfy { $0.status == "stopped" }, "after the reboot the machines are \(down.map(\.status))")
-            try await standing.store.slipway("update", "cluster", Standing.name, "--yes").expect(0)
-            try await standing.store.expectHealthy(Standing.name, wait: "8m")
+            try await standing.store.slipway("update", "cluster", SharedCluster.name, "--yes").expect(0)
+            try await standing.store.expectHealthy(SharedCluster.name, wait: "8m")
 
-            let machines = try await standing.store.machines(Standing.name)
+            let machines = try await standing.store.machines(SharedCluster.name)
             try check(machines.map(\.identity) == standing.machines.map(\.identity), "the machines have changed: \(machines)")
             try check(try await nodes() == nodesBefore, "the nodes have changed")
             let word = try await standing.kubectl("get", "configmap", name, "-o", "jsonpath={.data.word}")
@@ -657,7 +657,7 @@ struct EndToEndTests {
             let standing = try await harness.standing()
             let store = standing.store
             let control = try standing.control
-            let host = try await HostMachines(Standing.name, of: store)
+            let host = try await HostMachines(SharedCluster.name, of: store)
             let name = "treasure-\(getpid())"
             _ = try await standing.kubectl("create", "configmap", name)
             try await standing.on(control, "systemctl stop etcd && mv /var/lib/etcd/member /var/lib/member-away")
@@ -665,16 +665,16 @@ struct EndToEndTests {
             let leader = try unwrap(host.leaders()[control.name], "\(control.name) has no process 1")
             kill(leader, SIGKILL)
             try await Self.expectStopped(control, of: store)
-            try await store.slipway("update", "cluster", Standing.name, "--yes").expect(77)
+            try await store.slipway("update", "cluster", SharedCluster.name, "--yes").expect(77)
             try await Self.expectEtcdDown(standing, control)
-            try await store.expectProblem(Standing.name, at: "etcd/\(control.name)")
-            let refused = try await store.slipway("update", "cluster", Standing.name, "--yes").expect(77)
+            try await store.expectProblem(SharedCluster.name, at: "etcd/\(control.name)")
+            let refused = try await store.slipway("update", "cluster", SharedCluster.name, "--yes").expect(77)
             try refused.expectErrors(contain: "/var/lib/etcd/member")
             try await Self.expectEtcdDown(standing, control)
 
             try await standing.on(control, "mv /var/lib/member-away /var/lib/etcd/member")
-            try await store.slipway("update", "cluster", Standing.name, "--yes").expect(0)
-            try await store.expectHealthy(Standing.name, wait: "8m")
+            try await store.slipway("update", "cluster", SharedCluster.name, "--yes").expect(0)
+            try await store.expectHealthy(SharedCluster.name, wait: "8m")
             _ = try await standing.kubectl("get", "configmap", name)
         }
     }
@@ -687,14 +687,14 @@ struct EndToEndTests {
             try await LoginServer.serving(standing) { issuer in
                 let authority = issuer.certificate.replacing("\n", with: "\\n")
                 try await standing.store.slipway(
-                    "set", "cluster", Standing.name, "access.groups=[{name: web team, role: view}]",
+                    "set", "cluster", SharedCluster.name, "access.groups=[{name: web team, role: view}]",
                     "access.oidc={issuer: \"\(issuer.url)\", clientID: \(LoginServer.client), certificateAuthority: \"\(authority)\"}"
                 ).expect(0)
-                try await standing.store.slipway("update", "cluster", Standing.name, "--yes").expect(0)
+                try await standing.store.slipway("update", "cluster", SharedCluster.name, "--yes").expect(0)
                 let kubeconfig = "\(harness.folder)/team.yaml"
                 let path = "\(issuer.programs):\(Setup.environment["PATH"] ?? "")"
                 try await harness.run(
-                    harness.binary, ["export", "kubeconfig", Standing.name, "--oidc"],
+                    harness.binary, ["export", "kubeconfig", SharedCluster.name, "--oidc"],
                     environment: standing.store.environment.merging(["KUBECONFIG": kubeconfig]) { $1 }
                 ).expect(0)
                 func mayBen(_ verb: String, _ what: String) async throws -> Bool {
@@ -736,9 +736,9 @@ struct EndToEndTests {
     func deleteWorksWithDeadAPI() async throws {
         try await withHarness { harness in
             let standing = try await harness.standing()
-            let host = try await HostMachines(Standing.name, of: standing.store)
+            let host = try await HostMachines(SharedCluster.name, of: standing.store)
             try await standing.on(standing.control, "systemctl stop kube-apiserver")
-            try await standing.store.slipway("delete", "cluster", Standing.name, "--delete-volumes", "--yes").expect(0)
+            try await standing.store.slipway("delete", "cluster", SharedCluster.name, "--delete-volumes", "--yes").expect(0)
             try await Self.expectNothing(host, harness)
             try await Self.expectKubeconfig(harness, contexts: ["elsewhere"])
         }
@@ -748,10 +748,10 @@ struct EndToEndTests {
     func secondDeleteFindsNothing() async throws {
         try await withHarness { harness in
             let store = harness.standingStore
-            if FileManager.default.fileExists(atPath: store.folder(of: Standing.name)) {
-                try await store.slipway("delete", "cluster", Standing.name, "--yes").expect(0)
+            if FileManager.default.fileExists(atPath: store.folder(of: SharedCluster.name)) {
+                try await store.slipway("delete", "cluster", SharedCluster.name, "--yes").expect(0)
             }
-            try await store.slipway("delete", "cluster", Standing.name, "--yes").expect(66).expectErrors(
+            try await store.slipway("delete", "cluster", SharedCluster.name, "--yes").expect(66).expectErrors(
                 contain: "the cluster was deleted already")
         }
     }
@@ -1037,7 +1037,7 @@ struct EndToEndTests {
     func hostIsLeftUnchanged() async throws {
         try await withHarness { harness in
             for (store, cluster) in [
-                (harness.store("state"), Standing.name), (harness.store("state"), "twin"), (harness.store("state-b"), "twin"),
+                (harness.store("state"), SharedCluster.name), (harness.store("state"), "twin"), (harness.store("state-b"), "twin"),
             ]
             where FileManager.default.fileExists(atPath: "\(store.folder(of: cluster))/state.json") {
                 try await store.slipway("delete", "cluster", cluster, "--delete-volumes", "--yes").expect(0)

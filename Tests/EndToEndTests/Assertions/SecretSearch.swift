@@ -7,7 +7,7 @@ struct SecretSearch: Sendable {
     private var needles: [(name: String, bytes: Data)] = []
 
     /// Collects the keys in the machines' files, their SSH host keys and the exported kubeconfig's key.
-    init(_ standing: Standing) async throws {
+    init(_ standing: SharedCluster) async throws {
         for machine in standing.machines {
             let listing = try await standing.on(
                 machine,

@@ -7,12 +7,12 @@ struct Stillness: Sendable {
     private var facts: [String: String] = [:]
     /// The length of the API server's audit log at the time of the snapshot.
     private var auditEnd = 0
-    private let standing: Standing
+    private let standing: SharedCluster
     private let auditLog: String
 
-    init(_ standing: Standing) async throws {
+    init(_ standing: SharedCluster) async throws {
         self.standing = standing
-        let host = try await HostMachines(Standing.name, of: standing.store)
+        let host = try await HostMachines(SharedCluster.name, of: standing.store)
         let cloud = host.folder(in: standing.harness)
         auditLog = "\(cloud)/machines/\(try standing.control.name)/root/upper/var/log/kubernetes/audit.log"
         // The lock files are stored beside the state, but aren't part of it.

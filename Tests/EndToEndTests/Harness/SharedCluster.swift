@@ -2,7 +2,7 @@ import Foundation
 import Synchronization
 
 /// The cluster that most tests share. Each test requests it first and gets it healthy, whatever the previous test did.
-struct Standing: Sendable {
+struct SharedCluster: Sendable {
     static let name = "story"
 
     let store: Store
@@ -55,9 +55,9 @@ struct Standing: Sendable {
 extension Harness {
     var standingStore: Store { store("state") }
 
-    func standing() async throws -> Standing {
+    func standing() async throws -> SharedCluster {
         let store = standingStore
-        let name = Standing.name
+        let name = SharedCluster.name
         do {
             if !FileManager.default.fileExists(atPath: "\(store.folder(of: name))/state.json") {
                 try await store.create(name).expect(0)
@@ -71,6 +71,6 @@ extension Harness {
             breakage.withLock { $0 = "the shared cluster could not be created or repaired" }
             throw error
         }
-        return Standing(store: store, machines: try await store.machines(name))
+        return SharedCluster(store: store, machines: try await store.machines(name))
     }
 }

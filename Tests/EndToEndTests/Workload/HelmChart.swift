@@ -2,7 +2,7 @@ import Foundation
 
 /// The chart that `helm create` writes, with the test site's image in place of nginx.
 struct HelmChart: Sendable {
-    let standing: Standing
+    let standing: SharedCluster
 
     private var harness: Harness { standing.harness }
     private var folder: String { "\(harness.folder)/starter" }
@@ -13,7 +13,7 @@ struct HelmChart: Sendable {
         try await expectPage(of: "direct-starter")
         try await helm("uninstall", "direct")
 
-        let spec = try await standing.store.slipway("get", "spec", Standing.name).expect(0).output
+        let spec = try await standing.store.slipway("get", "spec", SharedCluster.name).expect(0).output
         try await standing.update(spec + "  manifests: [{name: chart, files: [\(folder)]}]\n")
         try await expectPage(of: "starter")
         let hooks = try await standing.kubectl("get", "pod", "starter-test-connection", "--ignore-not-found", "-o", "name")
@@ -38,7 +38,7 @@ struct HelmChart: Sendable {
     }
 
     private func helm(_ arguments: String...) async throws {
-        try await harness.run("helm", ["--kube-context", Standing.name] + arguments).expect(0)
+        try await harness.run("helm", ["--kube-context", SharedCluster.name] + arguments).expect(0)
     }
 
     private func expectPage(of service: String) async throws {

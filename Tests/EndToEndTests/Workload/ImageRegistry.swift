@@ -12,7 +12,7 @@ struct ImageRegistry: Sendable {
     private static let line = "deploy:$2b$05$abcdefghijklmnopqrstuuHNbAKRhpaujgo33bRWs.NLUTJO3lOy2\n"
 
     /// Serves an empty registry while `body` runs.
-    static func serving(_ standing: Standing, _ body: (ImageRegistry) async throws -> Void) async throws {
+    static func serving(_ standing: SharedCluster, _ body: (ImageRegistry) async throws -> Void) async throws {
         let harness = standing.harness
         let registry = ImageRegistry(address: "\(try await standing.hostAddress()):5000")
         let folder = "\(harness.folder)/registry"

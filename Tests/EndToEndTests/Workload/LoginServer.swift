@@ -11,7 +11,7 @@ struct LoginServer: Sendable {
     static let client = "kubernetes"
 
     /// Serves the issuer while `body` runs.
-    static func serving(_ standing: Standing, _ body: (LoginServer) async throws -> Void) async throws {
+    static func serving(_ standing: SharedCluster, _ body: (LoginServer) async throws -> Void) async throws {
         let harness = standing.harness
         let url = "https://\(try await standing.hostAddress()):5001"
         let folder = "\(harness.folder)/issuer"

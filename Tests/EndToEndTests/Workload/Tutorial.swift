@@ -6,7 +6,7 @@ struct Tutorial: Sendable {
     private static let page = "docs/start/tutorial.md"
     private static let host = "notes.example.com"
 
-    let standing: Standing
+    let standing: SharedCluster
 
     private var folder: String { "\(standing.harness.folder)/tutorial" }
 
@@ -17,15 +17,15 @@ struct Tutorial: Sendable {
         try files.copyItem(atPath: Manual.root.appendingPathComponent("examples").path, toPath: "\(folder)/examples")
         // Write directly to the worker's disk, because SSH would be slow for these 230 MB.
         let worker = try standing.worker
-        let host = try await HostMachines(Standing.name, of: standing.store)
+        let host = try await HostMachines(SharedCluster.name, of: standing.store)
         let archive = "\(host.folder(in: harness))/machines/\(worker.name)/containerd/images.tar"
         try await packImages(into: archive)
         try await standing.on(worker, "ctr -n k8s.io images import /var/lib/containerd/images.tar >/dev/null")
         try files.removeItem(atPath: archive)
 
         let controller = try await PodImage.ingressController(harness)
-        try await standing.store.slipway("load", "image", Standing.name, controller.archive, "--yes").expect(0)
-        let spec = try await standing.store.slipway("get", "spec", Standing.name).expect(0).output
+        try await standing.store.slipway("load", "image", SharedCluster.name, controller.archive, "--yes").expect(0)
+        let spec = try await standing.store.slipway("get", "spec", SharedCluster.name).expect(0).output
         try await standing.update(
             spec.replacing(harness.mirror, with: try await PodImage.mirrorWithAddons(harness)).replacing("  addons: []\n", with: "")
                 + "  addons: [{name: dns}, {name: storage}]\n  manifests: [{name: ingress, files: [\(controller.manifest)]}]\n")
@@ -88,7 +88,7 @@ struct Tutorial: Sendable {
     }
 
     func kubectl(_ arguments: String...) async throws -> String {
-        let all = ["--context", Standing.name, "--namespace", "notes"] + arguments
+        let all = ["--context", SharedCluster.name, "--namespace", "notes"] + arguments
         return try await standing.harness.run("kubectl", all, environment: standing.store.environment).expect(0).output
     }
 

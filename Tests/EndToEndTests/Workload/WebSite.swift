@@ -6,7 +6,7 @@ struct WebSite: Sendable {
     static let page = "Hello from a pod on a cluster that Slipway created."
     static let firstWords = "the web site opens"
 
-    let standing: Standing
+    let standing: SharedCluster
 
     /// Imports the image, applies the manifests, and waits until the pods are ready.
     func deploy() async throws {
@@ -68,7 +68,7 @@ struct WebSite: Sendable {
         let address = try await standing.kubectl("get", "service", "web", "-o", "jsonpath={.spec.clusterIP}")
         try await expectPage("http://\(address)/") { url in
             try await standing.harness.run(
-                standing.harness.binary, ["ssh", Standing.name, machine.name, "--", "curl -fsS --max-time 5 \(url)"],
+                standing.harness.binary, ["ssh", SharedCluster.name, machine.name, "--", "curl -fsS --max-time 5 \(url)"],
                 environment: standing.store.environment)
         }
     }
