@@ -287,9 +287,9 @@ import Testing
     @Test func staleStoreIsDetectedByHighWaterTag() throws {
         var world = try standing()
         world.observation.cloud.network?.tags[ClusterModel.Tag.highWaterPrefix + "nodes"] = "2"
-        try StepsBack.check(world.state, secrets: nil, seen: world.observation)
+        try RollbackGuard.check(world.state, secrets: nil, seen: world.observation)
         world.observation.cloud.network?.tags[ClusterModel.Tag.highWaterPrefix + "nodes"] = "3"
-        let error = #expect(throws: SlipwayError.self) { try StepsBack.check(world.state, secrets: nil, seen: world.observation) }
+        let error = #expect(throws: SlipwayError.self) { try RollbackGuard.check(world.state, secrets: nil, seen: world.observation) }
         #expect(error?.code == .refused)
     }
 

@@ -50,9 +50,9 @@ import Testing
         facts.issuers = ["https://one.example.com/0011aabb", TokenIssuer.inCluster]
         var seen = cloud(entries)
         let formed: ClusterState = try rebuild(seen).state
-        #expect(throws: SlipwayError.self) { try StepsBack.checkIssuers(of: "any", facts, state: formed) }
+        #expect(throws: SlipwayError.self) { try RollbackGuard.checkIssuers(of: "any", facts, state: formed) }
         seen.network?.tags = [:]
-        try StepsBack.checkIssuers(of: "any", facts, state: try rebuild(seen).state)
+        try RollbackGuard.checkIssuers(of: "any", facts, state: try rebuild(seen).state)
     }
 
     @Test func interruptedCreateKeepsItsEtcdStatus() throws {

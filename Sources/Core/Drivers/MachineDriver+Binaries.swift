@@ -53,7 +53,7 @@ extension MachineDriver {
         let lines = try await login.run(
             "cat \(NodePaths.binariesVersion) 2>/dev/null || true", on: machine, state: state, doing: "reading the versions of the binaries"
         ).text.split(separator: "\n")
-        try StepsBack.checkUpgrade(of: machine, to: lines.first.flatMap { KubernetesVersion($0) }, state: state)
+        try RollbackGuard.checkUpgrade(of: machine, to: lines.first.flatMap { KubernetesVersion($0) }, state: state)
         if let running = NodeBinaries.etcdVersion(in: lines), let wanted = NodeBinaries.etcdVersion(in: binaries.companions) {
             try EtcdUpgradeRules.check(from: running, to: wanted, on: machine, of: state.name)
         }

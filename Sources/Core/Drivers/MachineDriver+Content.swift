@@ -19,9 +19,9 @@ extension MachineDriver {
         if facts.specDigest == content.specDigest, facts.damagedFiles.isEmpty, !isDue, facts.certificatesFrom == nil { return .unchanged }
         let answered = context.run.now()
         // Repeat the planner's checks, because the machine may have been unreachable during planning.
-        try StepsBack.check(secrets.mark, on: machine, facts, cluster: state.name)
-        try StepsBack.checkRelease(of: facts, on: machine)
-        try StepsBack.checkIssuers(of: machine, facts, state: state)
+        try RollbackGuard.check(secrets.mark, on: machine, facts, cluster: state.name)
+        try RollbackGuard.checkRelease(of: facts, on: machine)
+        try RollbackGuard.checkIssuers(of: machine, facts, state: state)
         // The first delivery restarts nothing.
         if facts.specDigest != nil { try await ControlPlaneGate(login: login, machine: machine, state: state).begin(context) }
 

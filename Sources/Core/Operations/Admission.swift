@@ -69,7 +69,7 @@ struct Admission {
     }
 
     func checkAge(_ state: ClusterState, secrets: SecretsMark?, seen: Observation) async throws {
-        try StepsBack.check(state, secrets: secrets, seen: seen)
+        try RollbackGuard.check(state, secrets: secrets, seen: seen)
         guard !state.deleting, try await hasOlderSpec(state, seen: seen.cloud) else { return }
         throw SlipwayError(
             .refused, at: Address(.state, state.name), doing: Self.doing,

@@ -139,7 +139,7 @@ struct ClusterSession: Sendable {
         }
         let seen = made.seen
         var plan = made.plan
-        try StepsBack.check(plan, seen: seen)
+        try RollbackGuard.check(plan, seen: seen)
         // For existing machines these warnings would come too late.
         if plan.steps.contains(where: { [.createMachine, .resizeMachine].contains($0.action.name) }) {
             plan.warnings += try await cloud.warnings(on: sized)

@@ -59,7 +59,7 @@ extension HostObservation {
         guard case .reached(var facts) = self else { return self }
         facts.bootID = ""
         facts.time = nil
-        // `StepsBack` has already checked these.
+        // `RollbackGuard` has already checked these.
         facts.secrets = nil
         facts.release = nil
         facts.issuers = nil

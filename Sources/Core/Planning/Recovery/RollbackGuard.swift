@@ -2,7 +2,7 @@ public import ClusterModel
 
 /// Keeps a stale copy of the store, or an older Slipway, from rolling a cluster back. Keys, authorities, machines and delivered files only
 /// move forward.
-public enum StepsBack {
+public enum RollbackGuard {
     private static let doing = "comparing the store with the cluster"
 
     /// - Parameter secrets: The mark of the store's secrets, or nil if it has none.
