@@ -67,7 +67,7 @@ struct EndToEndTests {
     func secondRunChangesNothing() async throws {
         try await withHarness { harness in
             let standing = try await harness.standing()
-            let before = try await Stillness(standing)
+            let before = try await NoChangeSnapshot(standing)
             let created = try await standing.store.create(SharedCluster.name).expect(0)
             try check(created.output.contains("\"steps\":[]"), "create has something to do:\n\(created.output.prefix(2000))")
             for arguments in [Store.createArguments(SharedCluster.name, mirror: harness.mirror), ["update", "cluster", SharedCluster.name, "--yes"]] {
@@ -76,7 +76,7 @@ struct EndToEndTests {
                 try check((result.output + result.errors).contains("no changes"), "it does not say 'no changes':\(result.lastWords)")
             }
             try await standing.store.slipway("plan", "cluster", SharedCluster.name, "--detailed-exit-code").expect(0)
-            let after = try await Stillness(standing)
+            let after = try await NoChangeSnapshot(standing)
             let differences = after.differences(from: before)
             try check(differences.isEmpty, "changed:\n\(differences.joined(separator: "\n"))")
             // The log must record Slipway's writes, or finding none would prove nothing.

@@ -2,7 +2,7 @@ import Foundation
 import Glibc
 
 /// A snapshot of everything that a no-op run must leave alone. Snapshots from before and after must be equal.
-struct Stillness: Sendable {
+struct NoChangeSnapshot: Sendable {
     /// Fingerprints, keyed by what they describe.
     private var facts: [String: String] = [:]
     /// The length of the API server's audit log at the time of the snapshot.
@@ -29,7 +29,7 @@ struct Stillness: Sendable {
         auditEnd = try AuditLog.lines(of: auditLog).count
     }
 
-    func differences(from earlier: Stillness) -> [String] {
+    func differences(from earlier: NoChangeSnapshot) -> [String] {
         Set(facts.keys).union(earlier.facts.keys).sorted().filter { facts[$0] != earlier.facts[$0] }.map {
             "\($0): was \(earlier.facts[$0] ?? "absent"), is \(facts[$0] ?? "absent")"
         }
@@ -61,7 +61,7 @@ struct Stillness: Sendable {
     }
 
     /// Returns the API requests that Slipway's admin user made since the earlier snapshot.
-    func requests(since earlier: Stillness) throws -> [Request] {
+    func requests(since earlier: NoChangeSnapshot) throws -> [Request] {
         try Self.requests(AuditLog.lines(of: auditLog).dropFirst(earlier.auditEnd))
     }
 
