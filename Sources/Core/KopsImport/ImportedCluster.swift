@@ -18,7 +18,7 @@ public struct ImportedCluster: Sendable {
             try conversion.run(name: name, vpc: vpc)
             cluster = conversion.cluster
             report = conversion.report
-        } catch let stop as Stop {
+        } catch let stop as ImportError {
             throw SlipwayError(stop.code, doing: "importing \(source)", cause: stop.cause, hint: stop.hint)
         }
     }
@@ -28,7 +28,7 @@ public struct ImportedCluster: Sendable {
 }
 
 /// An error that aborts the import.
-struct Stop: Error {
+struct ImportError: Error {
     let code: SlipwayError.Code
     let cause: String
     let hint: String

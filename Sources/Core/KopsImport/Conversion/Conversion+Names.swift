@@ -10,10 +10,10 @@ extension Conversion {
         let oldName = input.cluster.name
         let name = given ?? derivedName
         if let objection = Self.objection(to: { $0.metadata.name = name }) {
-            throw Stop(.usage, objection, hint: "choose another --name")
+            throw ImportError(.usage, objection, hint: "choose another --name")
         }
         guard name != oldName else {
-            throw Stop(
+            throw ImportError(
                 .refused, "the new cluster would have the old one's name, and kops deletes whatever is tagged with that name",
                 hint: "choose another --name")
         }

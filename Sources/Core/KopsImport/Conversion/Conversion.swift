@@ -70,7 +70,7 @@ struct Conversion {
         checked.spec.manifests = cluster.spec.manifests?.filter { !$0.content.isEmpty }
         for diagnostic in SpecValidation.diagnostics(for: checked) {
             guard diagnostic.severity == .warning else {
-                throw Stop(
+                throw ImportError(
                     .refused, "the spec would be invalid: \(diagnostic.path): \(Self.text(diagnostic))",
                     hint: "change that in a copy of the kops files, and import the copy")
             }

@@ -24,7 +24,7 @@ public struct KopsFile: Sendable {
 
     /// Returns the file's objects, with arrays and lists flattened.
     func objects() throws -> [JSONValue] {
-        guard let text = TextFile.text(bytes) else { throw Stop(.invalidSpec, "\(name) is not text", hint: "save it as UTF-8") }
+        guard let text = TextFile.text(bytes) else { throw ImportError(.invalidSpec, "\(name) is not text", hint: "save it as UTF-8") }
         if isPublicKey {
             let metadata = JSONValue.object(["name": .string(name)])
             let spec = JSONValue.object(["publicKey": .string(text)])
@@ -42,7 +42,7 @@ public struct KopsFile: Sendable {
             let marked = lines(where: Self.isTemplate)
             let failed: Int = problem.line ?? marked.first ?? 0
             if let line = marked.last(where: { $0 <= failed }), failed - line <= 2 { throw template(at: line) }
-            throw Stop(.invalidSpec, "\(place(problem.line)): \(problem.message)", hint: problem.suggestion ?? KopsInput.getAll)
+            throw ImportError(.invalidSpec, "\(place(problem.line)): \(problem.message)", hint: problem.suggestion ?? KopsInput.getAll)
         }
     }
 
@@ -58,10 +58,10 @@ public struct KopsFile: Sendable {
     static func isTemplate(_ text: String) -> Bool { ["{{", "${", "%{", "{%"].contains { text.contains($0) } }
 
     /// Returns the error for a template placeholder that YAML parsed as a string.
-    func template(with text: String) -> Stop { template(at: lines { $0.contains(text) }.first) }
+    func template(with text: String) -> ImportError { template(at: lines { $0.contains(text) }.first) }
 
-    private func template(at line: Int?) -> Stop {
-        Stop(.refused, "\(place(line)): this is a template that was not rendered", hint: "render it, or \(KopsInput.getAll)")
+    private func template(at line: Int?) -> ImportError {
+        ImportError(.refused, "\(place(line)): this is a template that was not rendered", hint: "render it, or \(KopsInput.getAll)")
     }
 
     private func place(_ line: Int?) -> String { line.map { "\(name):\($0)" } ?? name }

@@ -9,7 +9,7 @@ struct KopsInput {
     /// The label that names the cluster a group or key belongs to.
     static let ownerLabel = "kops.k8s.io/cluster"
     static let getAll = "import what this prints: kops get all NAME -o yaml"
-    static let completed = Stop(.refused, "the spec has all of kops' defaults, which hide what you chose", hint: getAll)
+    static let completed = ImportError(.refused, "the spec has all of kops' defaults, which hide what you chose", hint: getAll)
 
     /// Fields with scripts, policies and similar text, in which `${NAME}` and `{{Name}}` are literal.
     private static let freeText: [FieldPattern] = [
@@ -29,12 +29,12 @@ struct KopsInput {
             }
         }
         guard objects.contains(where: { $0.version != nil }) else {
-            throw Stop(.invalidSpec, "it contains no kops objects", hint: Self.getAll)
+            throw ImportError(.invalidSpec, "it contains no kops objects", hint: Self.getAll)
         }
         let clusters = objects.filter { $0.kind == .cluster }
-        guard let cluster = clusters.first else { throw Stop(.refused, "there is no Cluster in it", hint: Self.getAll) }
+        guard let cluster = clusters.first else { throw ImportError(.refused, "there is no Cluster in it", hint: Self.getAll) }
         guard clusters.count == 1 else {
-            throw Stop(.refused, "there are \(clusters.count) clusters in it", hint: "for each of them, \(Self.getAll)")
+            throw ImportError(.refused, "there are \(clusters.count) clusters in it", hint: "for each of them, \(Self.getAll)")
         }
         self.objects = objects
         self.cluster = cluster
@@ -57,10 +57,10 @@ struct KopsInput {
         var seen: Set<String> = []
         for object in objects where object.kind == .cluster || object.kind == .group {
             guard object.version == "v1alpha2" || object.version == "v1alpha3" else {
-                throw Stop(.refused, "\(object.title) does not use kops' API v1alpha2 or v1alpha3", hint: Self.getAll)
+                throw ImportError(.refused, "\(object.title) does not use kops' API v1alpha2 or v1alpha3", hint: Self.getAll)
             }
-            guard !object.name.isEmpty else { throw Stop(.invalidSpec, "\(object.title) has no metadata.name", hint: Self.getAll) }
-            guard seen.insert(object.title).inserted else { throw Stop(.refused, "\(object.title) appears twice", hint: Self.getAll) }
+            guard !object.name.isEmpty else { throw ImportError(.invalidSpec, "\(object.title) has no metadata.name", hint: Self.getAll) }
+            guard seen.insert(object.title).inserted else { throw ImportError(.refused, "\(object.title) appears twice", hint: Self.getAll) }
         }
     }
 
@@ -68,7 +68,7 @@ struct KopsInput {
         for object in all(.group) + all(.sshKey) {
             let label = object.root["metadata.labels"].children.first { $0.key == Self.ownerLabel }
             guard let owner = label?.text, owner != cluster.name else { continue }
-            throw Stop(
+            throw ImportError(
                 .refused, "\(object.title) belongs to cluster \(TerminalText.quoted(owner)), not \(TerminalText.quoted(cluster.name))",
                 hint: "leave it out, or correct its label \(Self.ownerLabel)")
         }
@@ -78,19 +78,19 @@ struct KopsInput {
         let spec = cluster.spec
         let cloud = spec["cloudProvider"].text ?? spec["cloudProvider"].children.first?.key ?? "aws"
         guard cloud == "aws" else {
-            throw Stop(
+            throw ImportError(
                 .refused, "the cluster is on \(TerminalText.quoted(cloud)): only clusters on AWS can be imported",
                 hint: "on machines that you create there, Slipway can run a cluster with provider: hosts")
         }
         if spec["nonMasqueradeCIDR"].text?.contains(":") == true {
-            throw Stop(
+            throw ImportError(
                 .refused, "the cluster's pods have IPv6 addresses, and Slipway has only IPv4",
                 hint: "if your applications work with IPv4, import a copy without nonMasqueradeCIDR")
         }
         // kops derives both fields for its components; users set them at the cluster level.
         if spec["kubeControllerManager.clusterName"].exists, spec["kubeAPIServer.serviceClusterIPRange"].exists { throw Self.completed }
         guard all(.group).contains(where: { $0.role == .controlPlane }) else {
-            throw Stop(.refused, "it contains no control plane instance group", hint: Self.getAll)
+            throw ImportError(.refused, "it contains no control plane instance group", hint: Self.getAll)
         }
     }
 }
