@@ -16,7 +16,7 @@ struct AWSKeeperTests {
             let digest = try await harness.offerPackage()
             try await AWSWorld.with(harness) { world in
                 do {
-                    try await story(world, digest: digest)
+                    try await runScenario(world, digest: digest)
                 } catch {
                     // Collect the logs now: the machines are deleted with the mock.
                     await tellWhy(world)
@@ -26,7 +26,7 @@ struct AWSKeeperTests {
         }
     }
 
-    private func story(_ world: AWSWorld, digest: String) async throws {
+    private func runScenario(_ world: AWSWorld, digest: String) async throws {
         var store = Store(harness: world.harness, name: "state-keeper", world: world)
         let key: String = try await makeBucketAndKey(AWSCluster(store: store, world: world))
         store.variables = ["SLIPWAY_STATE": Self.location, "SLIPWAY_KMS_KEY": key, "AWS_REGION": "us-east-1"]

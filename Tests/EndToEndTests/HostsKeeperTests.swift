@@ -17,12 +17,12 @@ struct HostsKeeperTests {
         try await withHarness { harness in
             let digest = try await harness.offerPackage()
             try await HostsWorld.with(harness, hosts: Host.controlPlane + [.w3]) { world in
-                try await withServers(world) { variables in try await story(world, variables: variables, digest: digest) }
+                try await withServers(world) { variables in try await runScenario(world, variables: variables, digest: digest) }
             }
         }
     }
 
-    private func story(_ world: HostsWorld, variables: [String: String], digest: String) async throws {
+    private func runScenario(_ world: HostsWorld, variables: [String: String], digest: String) async throws {
         let cluster = HostsCluster(world: world)
         func slipway(_ arguments: String...) async throws {
             let result = try await world.run(at: .operatorsDesk, world.harness.binary, arguments, environment: variables)

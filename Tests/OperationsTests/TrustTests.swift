@@ -79,7 +79,7 @@ import Testing
         var generator = SeededGenerator(seed: seed)
         try await Harness.with { harness in
             var stage = TwoAccountScenario(harness)
-            var story: [String] = []
+            var history: [String] = []
             for _ in 0..<14 {
                 let (act, store, account) = (generator.pick(UserAction.allCases), generator.pick([0, 1]), generator.pick([0, 1]))
                 let before = await stage.picture
@@ -94,17 +94,17 @@ import Testing
                 } catch is RunFailure {
                     outcome = "failed"
                 }
-                story.append("\(act) from store \(store) in account \(account): \(outcome)")
+                history.append("\(act) from store \(store) in account \(account): \(outcome)")
                 let after = await stage.picture
                 for place in [0, 1] {
                     let gone = before.machines[place].subtracting(after.machines[place])
                     let wasAsked = act == .delete && place == account && gone.allSatisfy { $0.hasPrefix("\(before.known[store] ?? "-")/") }
-                    #expect(gone.isEmpty || wasAsked, "seed \(seed): \(gone.sorted()) destroyed\n\(story.joined(separator: "\n"))")
+                    #expect(gone.isEmpty || wasAsked, "seed \(seed): \(gone.sorted()) destroyed\n\(history.joined(separator: "\n"))")
                 }
                 // Slipway isn't responsible for what users do to the store's files.
                 guard ![.restore, .loseState].contains(act) else { continue }
                 let forgotten = Set(before.known.compactMap { $0 }).subtracting(after.known.compactMap { $0 }).intersection(after.living)
-                #expect(forgotten.isEmpty, "seed \(seed): \(forgotten) forgotten\n\(story.joined(separator: "\n"))")
+                #expect(forgotten.isEmpty, "seed \(seed): \(forgotten) forgotten\n\(history.joined(separator: "\n"))")
             }
         }
     }

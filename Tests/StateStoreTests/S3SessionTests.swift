@@ -284,7 +284,7 @@ import Testing
                     }
                     if current == failing { throw fault }
                 }
-                let acknowledged = await story(fixture)
+                let acknowledged = await runSession(fixture)
                 let wasWhole = counted.value < failing
                 objects.before { _, _ in }
                 let next = try await fixture.lockAfterAll()
@@ -301,7 +301,7 @@ import Testing
     }
 
     /// Runs a session until its first error, and returns the last acknowledged serial, or -1 if no state was created.
-    private func story(_ fixture: S3Fixture) async -> Int {
+    private func runSession(_ fixture: S3Fixture) async -> Int {
         var acknowledged = -1
         do {
             let session = try await fixture.lock()

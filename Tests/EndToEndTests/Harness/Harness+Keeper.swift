@@ -22,7 +22,7 @@ extension Harness {
         let arguments: [String] = ["-c", Self.tether, "\(getpid())"] + serve
         let variables: [String: String] = ["SLIPWAY_STATE": store]
         var started: RunningProgram?
-        func story(_ keeper: RunningProgram) async throws {
+        func runScenario(_ keeper: RunningProgram) async throws {
             started = keeper
             try await body(keeper)
             try check(!keeper.events.contains { $0.message.hasPrefix("waiting: could not ") }, "a pass of the keeper has failed")
@@ -30,9 +30,9 @@ extension Harness {
         }
         do {
             if let world {
-                try await world.run(at: .operatorsDesk, "sh", arguments, environment: variables) { try await story($0) }.expect(0)
+                try await world.run(at: .operatorsDesk, "sh", arguments, environment: variables) { try await runScenario($0) }.expect(0)
             } else {
-                try await run("sh", arguments, environment: variables) { try await story($0) }.expect(0)
+                try await run("sh", arguments, environment: variables) { try await runScenario($0) }.expect(0)
             }
         } catch {
             say("the keeper's log:\n\(started?.errors ?? "")")
