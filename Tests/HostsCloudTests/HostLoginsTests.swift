@@ -8,7 +8,7 @@ import Testing
 
 /// Mock hosts on which sudo depends on the user name: `free` needs no password, `banned` is not allowed, and all other users have the
 /// password `right`.
-private final class Sudoers: HostAccess {
+private final class MockSudoHosts: HostAccess {
     private let sent = Mutex<[IPv4Address]>([])
     private let questions = Mutex(0)
 
@@ -51,7 +51,7 @@ extension HostLogins {
     }
 
     @Test func sudoPasswordIsPromptedOnceAndSentOnlyWhereNeeded() async throws {
-        let hosts = Sudoers()
+        let hosts = MockSudoHosts()
         let logins = hosts.logins(typing: "right")
         let users = ["root", "free", "ana", "ana"]
         let found = try await [0, 1, 2, 3].concurrentMap { try await Self.sudo(logins, $0 + 1, as: users[$0]) }
@@ -63,7 +63,7 @@ extension HostLogins {
 
     /// Further attempts could lock the account.
     @Test func wrongPasswordIsTriedOncePerHost() async throws {
-        let hosts = Sudoers()
+        let hosts = MockSudoHosts()
         let logins = hosts.logins(typing: "wrong")
         for number in [1, 2, 1, 2] {
             let error = await #expect(throws: SlipwayError.self) { try await Self.sudo(logins, number, as: "ana") }
@@ -73,7 +73,7 @@ extension HostLogins {
     }
 
     @Test func noPasswordPromptIfSudoIsForbidden() async throws {
-        let hosts = Sudoers()
+        let hosts = MockSudoHosts()
         let logins = hosts.logins(typing: "right")
         let error = await #expect(throws: SlipwayError.self) { try await Self.sudo(logins, 1, as: "banned") }
         #expect(error?.cause == "banned may not run sudo")
@@ -136,7 +136,7 @@ extension HostLogins {
     }
 
     @Test func hintNamesPasswordVariableWithoutTerminal() async throws {
-        let logins = Sudoers().logins(typing: nil)
+        let logins = MockSudoHosts().logins(typing: nil)
         let error = await #expect(throws: SlipwayError.self) { try await Self.sudo(logins, 1, as: "ana") }
         #expect(error?.hint?.contains(Operator.sudoPasswordVariable) == true)
     }
