@@ -64,7 +64,7 @@ enum AWSBench {
             let plan = try await work(context)
             let took = (ContinuousClock.now - start) / .milliseconds(1)
             let calls = try callsOnServer()
-            guard plan.isEmpty == (name == "again") else { throw Surprise("\(name) planned \(plan.steps.count) steps") }
+            guard plan.isEmpty == (name == "again") else { throw BenchmarkError("\(name) planned \(plan.steps.count) steps") }
             let own = (aws.calls ?? [:]).values.reduce(0, +)
             let all = calls.values.reduce(0, +)
             if own != all { note("\(name): \(own) calls took \(all) requests") }
@@ -72,7 +72,7 @@ enum AWSBench {
             let mutating = AWSCalls.changing(calls).values.reduce(0, +)
             print("measured\t\(name)\t\(Int(took))\t\(all)\t\(mutating)")
         }
-        guard try await cloud().clusters().isEmpty, world.isEmpty else { throw Surprise("the delete left resources behind") }
+        guard try await cloud().clusters().isEmpty, world.isEmpty else { throw BenchmarkError("the delete left resources behind") }
     }
 
     private static func cloud() throws -> AWSCloud {
@@ -82,7 +82,7 @@ enum AWSBench {
     /// Returns the number of calls per operation since this function was last called.
     private static func callsOnServer() throws -> [String: Int] {
         guard let address = ProcessInfo.processInfo.environment["AWS_ENDPOINT_URL"], let url = URL(string: "\(address)/.calls") else {
-            throw Surprise("AWS_ENDPOINT_URL is not set: run Benchmarks/scripts/bench aws")
+            throw BenchmarkError("AWS_ENDPOINT_URL is not set: run Benchmarks/scripts/bench aws")
         }
         return try JSONDecoder().decode([String: Int].self, from: Data(contentsOf: url))
     }

@@ -28,7 +28,7 @@ enum CallsBench {
         _ = try await CreateCluster(context)(cluster, yes: true) { _ in }
         let before = world.calls
         let result = try await UpdateCluster(context)("demo", yes: true) { _ in }
-        guard result.plan.isEmpty else { throw Surprise("the second update has \(result.plan.steps.count) steps") }
+        guard result.plan.isEmpty else { throw BenchmarkError("the second update has \(result.plan.steps.count) steps") }
         let made = world.calls.mapValues { $0 }.map { ($0.key, $0.value - before[$0.key, default: 0]) }.filter { $0.1 > 0 }
         let all = made.map(\.1).reduce(0, +)
         note(made.sorted { $0.0.rawValue < $1.0.rawValue }.map { "\($0.0.rawValue) \($0.1)" }.joined(separator: ", "))

@@ -60,11 +60,11 @@ enum GrowthBench {
         cluster.spec.pools[0].instanceType = "local.medium"
         let roll = try await processorTime { _ = try await RollCluster(context)(cluster.name, spec: cluster, yes: true) { _ in } }
         let resized = world.with { $0.machines.values.count { $0.record.instanceType == "local.medium" } }
-        guard resized == workers else { throw Surprise("\(resized) of \(workers) workers were resized") }
+        guard resized == workers else { throw BenchmarkError("\(resized) of \(workers) workers were resized") }
         let delete = try await processorTime {
             _ = try await DeleteCluster(context)(cluster.name, lostAt: cluster.spec.place, yes: true) { _ in }
         }
-        guard world.isEmpty else { throw Surprise("the delete left something behind") }
+        guard world.isEmpty else { throw BenchmarkError("the delete left something behind") }
         return [("create", create), ("roll", roll), ("delete", delete)]
     }
 

@@ -26,13 +26,13 @@ enum HostsBench {
 
     static func run() async throws {
         guard let text = ProcessInfo.processInfo.environment["SLIPWAY_BENCH_HOSTS"] else {
-            throw Surprise("SLIPWAY_BENCH_HOSTS is not set: run Benchmarks/scripts/bench hosts")
+            throw BenchmarkError("SLIPWAY_BENCH_HOSTS is not set: run Benchmarks/scripts/bench hosts")
         }
         let job = try JSONDecoder().decode(Job.self, from: Data(text.utf8))
         let key = try Data(contentsOf: URL(fileURLWithPath: job.keyFile))
         let identity = Secret([UInt8](key))
         let endpoints = try job.addresses.map { name -> HostEndpoint in
-            guard let address = IPv4Address(name) else { throw Surprise("not an address: \(name)") }
+            guard let address = IPv4Address(name) else { throw BenchmarkError("not an address: \(name)") }
             return HostEndpoint(machine: name, address: address, hostKeyFingerprint: job.fingerprint, identity: identity)
         }
         let hosts = SSHHosts(options: SSHOptions(connectBudget: timeout, connectTimeout: timeout, handshakeTimeout: timeout))
@@ -53,7 +53,7 @@ enum HostsBench {
             return "sent\t\(host.machine)"
         }
         let result = try await hosts.run(job.command, on: host, input: [], timeout: timeout)
-        guard result.exitStatus == 0 else { throw Surprise("\(host.machine) exited with status \(result.exitStatus): \(result.errorText)") }
+        guard result.exitStatus == 0 else { throw BenchmarkError("\(host.machine) exited with status \(result.exitStatus): \(result.errorText)") }
         return "output\t\(host.machine)\t\(result.text.trimmingCharacters(in: .newlines))"
     }
 }

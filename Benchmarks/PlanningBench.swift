@@ -41,16 +41,16 @@ enum PlanningBench {
         empty.state = ClusterState(lineage: "bench", uid: "0011aabb", desired: cluster.state.desired)
         sample.settled = try shortest(of: 3) {
             let plan = try Planner.converge(cluster.input(), intent: .update)
-            guard plan.isEmpty else { throw Surprise("the update of a settled cluster has \(plan.steps.count) steps: \(plan.steps[0].id)") }
+            guard plan.isEmpty else { throw BenchmarkError("the update of a settled cluster has \(plan.steps.count) steps: \(plan.steps[0].id)") }
         }
         sample.create = try shortest(of: 3) { [empty] in
             let made = try Planner.converge(empty.input(), intent: .create).newMachines.count
-            guard made == machines else { throw Surprise("the create plans \(made) machines, not \(machines)") }
+            guard made == machines else { throw BenchmarkError("the create plans \(made) machines, not \(machines)") }
         }
         let resized = cluster.resized
         sample.roll = try shortest(of: 3) {
             let made = try Planner.roll(cluster.input(resized), .differing).newMachines.count
-            guard made == machines - 3 else { throw Surprise("the roll plans \(made) machines, not \(machines - 3)") }
+            guard made == machines - 3 else { throw BenchmarkError("the roll plans \(made) machines, not \(machines - 3)") }
         }
         let spec = try JSONEncoder().encode(cluster.state.desired)
         let observation = try JSONEncoder().encode(cluster.observation)
@@ -64,7 +64,7 @@ enum PlanningBench {
 }
 
 /// An unexpected result that invalidates a measurement.
-struct Surprise: Error, CustomStringConvertible {
+struct BenchmarkError: Error, CustomStringConvertible {
     let description: String
     init(_ text: String) { description = text }
 }

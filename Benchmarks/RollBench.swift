@@ -56,7 +56,7 @@ enum RollBench {
             world: SimulatedWorld.Contents(resembling: cluster.observation, state: cluster.state), conditions: conditions,
             start: SettledCluster.now)()
         guard rehearsal.steps.count == plan.steps.count else {
-            throw Surprise("\(rehearsal.steps.count) of \(plan.steps.count) steps were done")
+            throw BenchmarkError("\(rehearsal.steps.count) of \(plan.steps.count) steps were done")
         }
         let watched = rehearsal.steps.filter { $0.action == .validateNode }.map(\.duration).reduce(0, +)
         let times = plan.newMachines.map { conditions.firstDraw(of: .boot, for: $0.name) }

@@ -16,7 +16,7 @@ enum ValidateBench {
                 world.reads.clear()
                 world.scripts.clear()
                 let time = try await GrowthBench.processorTime {
-                    guard try await ValidateCluster(context)(cluster.name).isHealthy else { throw Surprise("the cluster isn't healthy") }
+                    guard try await ValidateCluster(context)(cluster.name).isHealthy else { throw BenchmarkError("the cluster isn't healthy") }
                 }
                 let calls = "\(world.reads.all("api ").count) API calls, \(world.scripts.all.count) scripts"
                 Row(

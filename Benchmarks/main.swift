@@ -18,7 +18,7 @@ do {
         case "state": try await StateBench.run()
         case "aws": try await AWSBench.run()
         case "hosts": try await HostsBench.run()
-        default: throw Surprise("no such part: \(part)")
+        default: throw BenchmarkError("no such part: \(part)")
         }
     }
 } catch {
