@@ -115,7 +115,7 @@ import Testing
         try await with(["chart/Chart.yaml": "", "bin/helm": "#!/bin/sh\necho \"seen: ${SLIPWAY_PASSPHRASE-nothing} $OTHER\"\n"]) {
             (folder) async throws -> Void in
             try ExecutableFile.finish("\(folder)/bin/helm")
-            let environment = ["PATH": "\(folder)/bin", Surroundings.passphraseVariable: "correct horse", "OTHER": "the rest"]
+            let environment = ["PATH": "\(folder)/bin", CommandEnvironment.passphraseVariable: "correct horse", "OTHER": "the rest"]
             #expect(try await text(ManifestFiles(folder: folder, environment: environment), "chart") == "seen: nothing the rest\n")
         }
     }

@@ -18,10 +18,10 @@ public enum SlipwayMain {
     private static func run(_ stage: @escaping Overrides.Factory, commit: String?) async -> Never {
         ProcessMemory.keepPrivate()
         // Capture the environment first, then unset the passphrase so that child processes don't inherit it.
-        var surroundings = Surroundings.process
+        var surroundings = CommandEnvironment.process
         surroundings.stage = stage
         surroundings.commit = commit
-        unsetenv(Surroundings.passphraseVariable)
+        unsetenv(CommandEnvironment.passphraseVariable)
         let code = await main(Array(CommandLine.arguments.dropFirst()), in: surroundings)
         // Avoid `exit`, which tears down OpenSSL while another thread may still be closing a connection. All output is either unbuffered or
         // flushed here.
@@ -31,14 +31,14 @@ public enum SlipwayMain {
 
     /// Runs one command line and returns its exit code, without exiting the process.
     static func main(
-        _ arguments: [String], in surroundings: Surroundings,
+        _ arguments: [String], in surroundings: CommandEnvironment,
         parse: ([String]) async throws -> any ParsableCommand = { try await Slipway.asyncParseAsRoot($0) }
     ) async -> Int32 {
         // Don't die in the middle of a write when the reader closes the pipe, as in `slipway get ... | head`.
         signal(SIGPIPE, SIG_IGN)
         var surroundings = surroundings
         if JSONLines.areWanted(by: arguments) { surroundings.console.json = JSONLines() }
-        return await Surroundings.$current.withValue(surroundings) {
+        return await CommandEnvironment.$current.withValue(surroundings) {
             do {
                 var command = try await parse(RepeatedOptions.joined(arguments))
                 if var asynchronous = command as? any AsyncParsableCommand {

@@ -85,7 +85,7 @@ struct Shell: Sendable {
         let page = Page(width: width, color: color, height: height)
         let typed = Mutex(answers)
         let hidden = Mutex(hiddenAnswers)
-        let surroundings = Surroundings(
+        let surroundings = CommandEnvironment(
             console: Console(write: { output.add($0) }, writeError: { messages.add($0) }, output: page, messages: page),
             environment: environment, input: { Array(input.utf8) },
             answer: { typed.withLock { $0.isEmpty ? nil : $0.removeFirst() } },

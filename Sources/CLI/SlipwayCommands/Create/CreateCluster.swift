@@ -84,7 +84,7 @@ struct CreateClusterCommand: AsyncParsableCommand {
         let flags = SpecFlags(
             name: name ?? "", cloud: cloud, zones: zones?.list, controlPlaneCount: controlPlaneCount, controlPlaneSize: controlPlaneSize,
             nodeCount: nodeCount, nodeSize: nodeSize, kubernetesVersion: kubernetesVersion, access: access?.list, openToWorld: openToWorld,
-            assets: try (assets ?? Surroundings.current.variable("SLIPWAY_ASSETS")).map(AssetSources.canonical), podCIDR: podCIDR,
+            assets: try (assets ?? CommandEnvironment.current.variable("SLIPWAY_ASSETS")).map(AssetSources.canonical), podCIDR: podCIDR,
             serviceCIDR: serviceCIDR,
             localCIDR: localCIDR, topology: topology, bastion: bastion)
         return try SpecFile.check(flags.read(), console: console)

@@ -91,7 +91,7 @@ struct GetMachines: AsyncParsableCommand {
         let read = { (inspect: Inspect) in Render.List(items: try await inspect.machines(name)) }
         try await GetOptions.print("MachineList", as: options.format, from: store, read) { list in
             guard !list.items.isEmpty else { return "no machines\n" }
-            return Table(machines: list.items, now: Surroundings.current.run.now(), wide: options.isWide).text
+            return Table(machines: list.items, now: CommandEnvironment.current.run.now(), wide: options.isWide).text
         }
     }
 }
@@ -144,7 +144,7 @@ struct GetRuns: AsyncParsableCommand {
             }
         } else {
             try await options.print("RunList", from: store, { RunList(try await $0.runs(name)) }) { list in
-                list.runs.isEmpty ? "no runs\n" : Table(runs: list.runs, now: Surroundings.current.run.now()).text
+                list.runs.isEmpty ? "no runs\n" : Table(runs: list.runs, now: CommandEnvironment.current.run.now()).text
             }
         }
     }

@@ -51,7 +51,7 @@ struct GetAssets: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let surroundings = Surroundings.current
+        let surroundings = CommandEnvironment.current
         let console = surroundings.console
         let board = output == .table ? DownloadDisplay(console, page: surroundings.terminal) : nil
         let lines = DownloadLog { console.say($0) }

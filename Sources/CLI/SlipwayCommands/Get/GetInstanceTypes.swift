@@ -60,7 +60,7 @@ struct GetInstanceTypes: AsyncParsableCommand {
                 .usage, doing: "reading --cloud", cause: "there is no cloud '\(cloud)'",
                 hint: "one of: \(CloudProvider.offered.map(\.rawValue).joined(separator: ", "))")
         }
-        let surroundings = Surroundings.current
+        let surroundings = CommandEnvironment.current
         let infrastructure = try surroundings.infrastructure(CloudLocation(provider), { surroundings.console.say($0) })
         let offers = try await infrastructure.cloud.instanceTypes()
         await infrastructure.hosts.close()

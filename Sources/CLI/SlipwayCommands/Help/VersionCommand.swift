@@ -31,7 +31,7 @@ struct VersionCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let details = Details(commit: Surroundings.current.commit)
+        let details = Details(commit: CommandEnvironment.current.commit)
         Console.current.print(try Render.text("Version", details, as: output) { details.text })
     }
 }

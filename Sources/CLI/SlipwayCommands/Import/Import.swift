@@ -30,7 +30,7 @@ struct ImportKopsCommand: AsyncParsableCommand {
 
     func run() async throws {
         let console = Console.current
-        let input = Surroundings.current.input
+        let input = CommandEnvironment.current.input
         let imported = try await BlockingWork.run { [path, name, vpc] in
             let source = path == "-" ? "standard input" : path
             let files = try KopsFiles.read(path, called: source, input: input)

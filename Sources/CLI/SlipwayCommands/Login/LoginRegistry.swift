@@ -51,7 +51,7 @@ struct LoginRegistry: AsyncParsableCommand {
 
     private func password() throws -> Secret {
         if let passwordFile { return try PrivateFile.password(at: passwordFile) }
-        guard let typed = try Surroundings.current.promptSecret("Password: "), !typed.isEmpty else {
+        guard let typed = try CommandEnvironment.current.promptSecret("Password: "), !typed.isEmpty else {
             throw SlipwayError(
                 .usage, doing: "asking for the password", cause: "no password was entered, or there is no terminal to prompt on",
                 hint: "pass it with --password-file FILE, or run this on a terminal")

@@ -33,7 +33,7 @@ struct ReportCommand: AsyncParsableCommand {
     }
 
     /// These variables hold the operator's own credentials, which an error message might quote.
-    private static let secretVariables = [Surroundings.passphraseVariable, "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"]
+    private static let secretVariables = [CommandEnvironment.passphraseVariable, "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"]
 
     func validate() throws {
         guard (0...500).contains(maxJournals) else { throw ValidationError("--max-journals must be between 0 and 500") }
@@ -41,7 +41,7 @@ struct ReportCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let (console, surroundings) = (Console.current, Surroundings.current)
+        let (console, surroundings) = (Console.current, CommandEnvironment.current)
         let folder = ReportArchive.name(cluster: name, time: surroundings.run.now())
         let file = ReportFile(path: out ?? "\(folder).tar.gz")
         try file.checkAvailable()

@@ -46,14 +46,14 @@ struct ServeRun: AsyncParsableCommand {
     }
 
     func run() async throws {
-        var surroundings = Surroundings.current
+        var surroundings = CommandEnvironment.current
         surroundings.answer = { nil }
         surroundings.promptSecret = { _ in nil }
         if output == .json { surroundings.console.json = JSONLines() }
-        try await Surroundings.$current.withValue(surroundings) { try await serve(in: Surroundings.current) }
+        try await CommandEnvironment.$current.withValue(surroundings) { try await serve(in: CommandEnvironment.current) }
     }
 
-    private func serve(in surroundings: Surroundings) async throws {
+    private func serve(in surroundings: CommandEnvironment) async throws {
         let console = surroundings.console
         let lines = EventLines(console: console, json: output == .json, level: logLevel, namesCtrlC: false)
         let show: @Sendable (RunEvent) -> Void = { event in

@@ -13,7 +13,7 @@ enum CommandContext {
         _ work: (OperationContext) async throws -> Result
     ) async throws -> Result {
         let store = try options.store(successor: successor)
-        let surroundings = Surroundings.current
+        let surroundings = CommandEnvironment.current
         let console = surroundings.console
         let lines = EventLines(console: console, json: run?.output == .json, level: options.logLevel)
         // Use the live tree if the terminal supports it, but plain lines if the user has to answer prompts.
@@ -52,7 +52,7 @@ enum CommandContext {
     }
 
     /// Prompts for confirmation. Reads on a dedicated thread, because other steps keep running meanwhile.
-    private static func ask(_ question: String, _ surroundings: Surroundings) async -> Bool {
+    private static func ask(_ question: String, _ surroundings: CommandEnvironment) async -> Bool {
         surroundings.console.say("\(question) [y/N]")
         let answer = await withCheckedContinuation { continuation in
             Thread.detachNewThread { continuation.resume(returning: surroundings.answer()) }

@@ -9,7 +9,7 @@ struct HostShell {
     /// - Returns: The exit status.
     func run(_ command: [String], hasTerminal: Bool) throws -> Int32 {
         try Foreground.run(
-            "/usr/bin/ssh", arguments(command, hasTerminal: hasTerminal), environment: Surroundings.current.environment)
+            "/usr/bin/ssh", arguments(command, hasTerminal: hasTerminal), environment: CommandEnvironment.current.environment)
     }
 
     func arguments(_ command: [String], hasTerminal: Bool) -> [String] {

@@ -20,7 +20,7 @@ extension Infrastructure {
         case .aws: cloud = try AWSCloud(settings: AWSSettings(), region: place.region, say: say)
         case .local: cloud = LocalCloud(progress: say)
         case .hosts:
-            let logins = HostLogins(ssh: ssh, localUser: Operator(Surroundings.current))
+            let logins = HostLogins(ssh: ssh, localUser: Operator(CommandEnvironment.current))
             cloud = HostsCloud(HostInventory(), logins: logins, say: say)
             ofHosts = { inventory in
                 let cloud = HostsCloud(inventory, logins: logins, say: say)
@@ -40,7 +40,7 @@ extension Infrastructure {
     /// Returns whether the user may have clusters at this provider. If so, it is searched when a cluster's state is lost.
     static func isConfigured(_ provider: CloudProvider) -> Bool {
         switch provider {
-        case .aws: (try? AWSSettings(Surroundings.current.environment))?.region != nil
+        case .aws: (try? AWSSettings(CommandEnvironment.current.environment))?.region != nil
         case .local: true
         // Hosts can't be discovered; only a spec lists them.
         case .hosts, .simulated, .simulatedHosts: false

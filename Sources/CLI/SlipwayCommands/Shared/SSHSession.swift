@@ -55,7 +55,7 @@ struct SSHSession {
         }
         return try Foreground.run(
             "/bin/sh", ["-c", Self.start, Self.script] + arguments + (command.isEmpty ? [] : ["--"] + command),
-            environment: Surroundings.current.environment, input: ends[0])
+            environment: CommandEnvironment.current.environment, input: ends[0])
     }
 
     private var arguments: [String] {

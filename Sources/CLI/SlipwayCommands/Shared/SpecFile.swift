@@ -14,7 +14,7 @@ enum SpecFile {
     static func read(_ path: String, name: String? = nil, folder: String? = nil, console: Console) async throws -> Cluster {
         let bytes: [UInt8]
         do {
-            bytes = try path == "-" ? Surroundings.current.input() : UserFile.read(path)
+            bytes = try path == "-" ? CommandEnvironment.current.input() : UserFile.read(path)
         } catch let problem as UserFile.Problem {
             throw SlipwayError(
                 .notFound, doing: "reading the spec \(path)", cause: problem.whenReading,
@@ -38,9 +38,9 @@ enum SpecFile {
     static func decode(
         _ bytes: [UInt8], file: String, name: String?, folder: String = FileManager.default.currentDirectoryPath
     ) async throws -> Result<ValidatedSpec, SpecDiagnostics> {
-        let assets = try Surroundings.current.variable("SLIPWAY_ASSETS").map(AssetSources.canonical)
+        let assets = try CommandEnvironment.current.variable("SLIPWAY_ASSETS").map(AssetSources.canonical)
         let console = Console.current
-        let manifests = ManifestFiles(folder: folder, environment: Surroundings.current.environment, warn: { console.say($0) })
+        let manifests = ManifestFiles(folder: folder, environment: CommandEnvironment.current.environment, warn: { console.say($0) })
         return try await BlockingWork.run {
             SpecDecoder.decode(
                 bytes, file: file, expectedName: name, assetsSource: assets,

@@ -5,7 +5,7 @@ import StateStore
 extension StoreAccess {
     /// - Throws: `.usage` if the KMS key's name is invalid.
     func key() throws -> SecretsKey {
-        let surroundings = Surroundings.current
+        let surroundings = CommandEnvironment.current
         let file = try UserPaths.current.key(keyFile)
         let given = givenPassphrase(surroundings)
         let kms = try (kmsKey ?? surroundings.variable("SLIPWAY_KMS_KEY")).map { try Self.kms($0) }
@@ -19,24 +19,24 @@ extension StoreAccess {
             keyFile: file, passphrase: given ?? Self.prompted("Passphrase", surroundings), kms: kms, preferred: preferred)
     }
 
-    private func givenPassphrase(_ surroundings: Surroundings) -> Passphrase? {
+    private func givenPassphrase(_ surroundings: CommandEnvironment) -> Passphrase? {
         if let path = passphraseFile ?? surroundings.variable("SLIPWAY_PASSPHRASE_FILE") {
             return Self.passphrase(in: path, asking: "Passphrase")
         }
-        return surroundings.variable(Surroundings.passphraseVariable).map { text in
-            Passphrase(from: "$\(Surroundings.passphraseVariable)") { _ in Secret(text) }
+        return surroundings.variable(CommandEnvironment.passphraseVariable).map { text in
+            Passphrase(from: "$\(CommandEnvironment.passphraseVariable)") { _ in Secret(text) }
         }
     }
 
-    static func kms(_ name: String) throws -> KMSKey { try KMSKey(name, environment: Surroundings.current.environment) }
+    static func kms(_ name: String) throws -> KMSKey { try KMSKey(name, environment: CommandEnvironment.current.environment) }
 
     /// Returns a passphrase that is read from a file, or prompted for if the file is `-`.
     static func passphrase(in file: String, asking question: String) -> Passphrase {
         guard file == "-" else { return Passphrase(from: "the file \(file)") { try PrivateFile.passphrase(at: file, isNew: $0) } }
-        return prompted(question, Surroundings.current)
+        return prompted(question, CommandEnvironment.current)
     }
 
-    private static func prompted(_ question: String, _ surroundings: Surroundings) -> Passphrase {
+    private static func prompted(_ question: String, _ surroundings: CommandEnvironment) -> Passphrase {
         Passphrase(from: "the passphrase that was typed") { isNew in
             guard let typed = try surroundings.promptSecret("\(question): ") else {
                 throw SlipwayError(

@@ -40,12 +40,12 @@ struct StoreAccess: ParsableArguments {
     func store(at location: String?, successor: SecretsKey.Successor? = nil) throws -> any StateStore {
         var key = try key()
         key.successor = successor
-        return try UserPaths.current.store(location).open(key: key, environment: Surroundings.current.environment)
+        return try UserPaths.current.store(location).open(key: key, environment: CommandEnvironment.current.environment)
     }
 
     /// Returns arguments that select the same store and key regardless of working directory and environment. They contain no secrets.
     func fromAnywhere() throws -> [String] {
-        let (places, surroundings) = (UserPaths.current, Surroundings.current)
+        let (places, surroundings) = (UserPaths.current, CommandEnvironment.current)
         var options = ["--state", try places.store(state).url, "--key-file", try places.key(keyFile).path]
         if let path = passphraseFile ?? surroundings.variable("SLIPWAY_PASSPHRASE_FILE"), path != "-" {
             options += ["--passphrase-file", UserFile.absolute(path)]

@@ -8,7 +8,7 @@ struct UserPaths: Sendable {
     let environment: [String: String]
 
     /// The paths for the command running in this task.
-    static var current: UserPaths { UserPaths(environment: Surroundings.current.environment) }
+    static var current: UserPaths { UserPaths(environment: CommandEnvironment.current.environment) }
 
     var home: String { variable("HOME") ?? NSHomeDirectory() }
 

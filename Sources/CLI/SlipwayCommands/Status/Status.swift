@@ -29,7 +29,7 @@ struct StatusCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let surroundings = Surroundings.current
+        let surroundings = CommandEnvironment.current
         let console = surroundings.console
         try await CommandContext.with(store) { context in
             let read = ReadStatus(context)

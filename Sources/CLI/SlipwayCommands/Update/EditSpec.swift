@@ -49,7 +49,7 @@ struct EditClusterCommand: AsyncParsableCommand {
     /// Opens the editor until the file holds a valid spec or the user quits. Returns nil if the file is unchanged.
     private func edited(_ file: EditedFile, console: Console) async throws -> Cluster? {
         while true {
-            try file.open(environment: Surroundings.current.environment)
+            try file.open(environment: CommandEnvironment.current.environment)
             guard file.isChanged else { return nil }
             do {
                 return try await SpecFile.read(
@@ -58,7 +58,7 @@ struct EditClusterCommand: AsyncParsableCommand {
                 console.say(diagnostics.render(width: console.messages.width, color: console.messages.color))
                 console.say("press Enter to open the file again, or type q to quit")
                 // The errors were already printed, so just exit if the user quits or there is no terminal.
-                guard let answer = Surroundings.current.answer(), answer.lowercased() != "q" else {
+                guard let answer = CommandEnvironment.current.answer(), answer.lowercased() != "q" else {
                     throw SilentExit(code: SlipwayExit.code(of: .invalidSpec))
                 }
             }

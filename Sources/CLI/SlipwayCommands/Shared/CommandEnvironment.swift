@@ -3,7 +3,7 @@ import Foundation
 import Operations
 
 /// All of a command's dependencies on its process and the outside, so that tests can run any command line in isolation.
-struct Surroundings: Sendable {
+struct CommandEnvironment: Sendable {
     var console: Console
     var environment: [String: String]
     /// Reads all of standard input. Blocks.
@@ -25,10 +25,10 @@ struct Surroundings: Sendable {
     var commit: String?
 
     /// The environment of the command running in this task.
-    @TaskLocal static var current = Surroundings.process
+    @TaskLocal static var current = CommandEnvironment.process
 
     /// The real environment of this process.
-    static let process = Surroundings(
+    static let process = CommandEnvironment(
         console: .standard(), environment: ProcessInfo.processInfo.environment,
         input: { try UserFile.read("/dev/stdin") },
         answer: { isatty(STDIN_FILENO) == 1 && isatty(STDERR_FILENO) == 1 ? readLine() : nil },
@@ -50,5 +50,5 @@ struct Surroundings: Sendable {
 
 extension Console {
     /// The console of the command running in this task.
-    static var current: Console { Surroundings.current.console }
+    static var current: Console { CommandEnvironment.current.console }
 }

@@ -5,7 +5,7 @@ import StateStore
 
 extension Operator {
     /// Creates the operator for the current user, with OpenSSH's default files.
-    init(_ surroundings: Surroundings) {
+    init(_ surroundings: CommandEnvironment) {
         let home = surroundings.variable("HOME")
         self.init(
             home: home, agent: surroundings.variable("SSH_AUTH_SOCK"),
@@ -13,7 +13,7 @@ extension Operator {
             readKey: { try PrivateKeyFile.read($0) }, sudoPassword: { try await Self.sudoPassword(surroundings) })
     }
 
-    private static func sudoPassword(_ surroundings: Surroundings) async throws -> Secret? {
+    private static func sudoPassword(_ surroundings: CommandEnvironment) async throws -> Secret? {
         guard let path = surroundings.variable(sudoPasswordVariable) else {
             // Prompt on a dedicated thread, because work on other hosts continues meanwhile.
             return try await withCheckedThrowingContinuation { continuation in
