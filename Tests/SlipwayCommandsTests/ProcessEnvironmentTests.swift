@@ -1,7 +1,7 @@
 import Testing
 
 /// Runs the built binary on unusual clusters and file systems.
-@Suite struct SurroundingsTests {
+@Suite struct ProcessEnvironmentTests {
     /// Docker and Kubernetes mount secrets this way, and the mode can't be changed from inside the container.
     @Test func worldReadableKeyNeedsAReadOnlyMount() async throws {
         try await Program.with { program in
