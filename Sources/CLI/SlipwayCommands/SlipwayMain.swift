@@ -89,7 +89,7 @@ public enum SlipwayMain {
             default:
                 // Operating system errors aren't bugs.
                 let isOurs = error is UserFile.Problem || error is SystemError
-                if let reason = isOurs ? "\(error)" : SystemReason.text(error) {
+                if let reason = isOurs ? "\(error)" : SystemErrorText.text(error) {
                     return report(SlipwayError(.failed, doing: "reading and writing files", cause: reason), console: console)
                 }
                 let unforeseen = SlipwayError(

@@ -88,7 +88,7 @@ public struct AssetCache: Sendable {
             }
         } catch let error as SystemError {
             throw SlipwayError(
-                .failed, doing: "storing a file in the cache \(root)", cause: SystemReason.of(error),
+                .failed, doing: "storing a file in the cache \(root)", cause: SystemErrorText.of(error),
                 hint: Self.roomHint)
         }
     }

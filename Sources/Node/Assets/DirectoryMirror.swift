@@ -109,7 +109,7 @@ public final class DirectoryMirror: ClosableAssetSource {
         do {
             return try await BlockingWork.run(work)
         } catch let error as SystemError {
-            throw SlipwayError(.unreachable, doing: doing, cause: SystemReason.of(error), hint: hint)
+            throw SlipwayError(.unreachable, doing: doing, cause: SystemErrorText.of(error), hint: hint)
         }
     }
 

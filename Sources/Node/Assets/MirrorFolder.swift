@@ -85,7 +85,7 @@ public enum MirrorFolder {
             }
         } catch {
             throw SlipwayError(
-                .failed, doing: "writing the mirror \(folder)", cause: SystemReason.of(error),
+                .failed, doing: "writing the mirror \(folder)", cause: SystemErrorText.of(error),
                 hint: "free up space or fix the permissions there")
         }
     }

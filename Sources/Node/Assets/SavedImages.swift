@@ -22,7 +22,7 @@ public struct SavedImages: Sendable {
             for name in names { archives.append(try await search.find(name)) }
         } catch let error as SystemError {
             throw SlipwayError(
-                .failed, doing: "reading images", cause: SystemReason.of(error), hint: "set $TMPDIR to a folder with enough free space")
+                .failed, doing: "reading images", cause: SystemErrorText.of(error), hint: "set $TMPDIR to a folder with enough free space")
         }
         defer { withExtendedLifetime(archives) {} }
         return try await body(archives)

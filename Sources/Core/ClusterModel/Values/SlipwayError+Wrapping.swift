@@ -5,7 +5,7 @@ extension SlipwayError {
         switch error {
         case let known as SlipwayError: self = known
         case is CancellationError: self.init(.tryAgain, doing: doing, cause: "interrupted", hint: "run the same command again")
-        default: self.init(.failed, doing: doing, cause: SystemReason.of(error))
+        default: self.init(.failed, doing: doing, cause: SystemErrorText.of(error))
         }
     }
 }

@@ -32,7 +32,7 @@ struct SharedConfig: Sendable, Equatable {
         do {
             return try String(contentsOfFile: path, encoding: .utf8)
         } catch {
-            throw SlipwayError(.failed, doing: "reading \(path)", cause: SystemReason.of(error))
+            throw SlipwayError(.failed, doing: "reading \(path)", cause: SystemErrorText.of(error))
         }
     }
 

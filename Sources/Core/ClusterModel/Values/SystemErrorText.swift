@@ -1,7 +1,7 @@
 import Foundation
 
 /// Readable descriptions of system errors. Foundation's own descriptions only give a domain and a number.
-public enum SystemReason {
+public enum SystemErrorText {
     /// Describes a system error, or returns nil for any other error.
     public static func text(_ error: any Error) -> String? {
         switch error {
