@@ -37,7 +37,7 @@ struct SettledCluster {
         observation.cluster.api = APIHealth(status: .ready)
         observation.cluster.manifestsDigest = content.manifestsDigest
         observation.cluster.workload = .init(pods: desiredMachines.filter { $0.role == .worker }.flatMap(pods), budgets: [])
-        tellMembers()
+        addEtcdFacts()
     }
 
     /// Returns the planner's input for `desired`, or for the stored spec if that is nil.
@@ -95,7 +95,7 @@ struct SettledCluster {
         }
     }
 
-    private mutating func tellMembers() {
+    private mutating func addEtcdFacts() {
         let controlPlane = state.machines.values.filter { $0.role == .controlPlane }.map(\.name).sorted()
         let members = controlPlane.enumerated().map { EtcdFacts.Member(id: UInt64($0.offset + 1), name: $0.element) }
         for member in members {

@@ -19,7 +19,7 @@ struct AWSKeeperTests {
                     try await runScenario(world, digest: digest)
                 } catch {
                     // Collect the logs now: the machines are deleted with the mock.
-                    await tellWhy(world)
+                    await saveDiagnostics(world)
                     throw error
                 }
             }
@@ -148,11 +148,11 @@ struct AWSKeeperTests {
 
     private func journal(of instance: String, in world: AWSWorld) async throws -> String {
         let script = "journalctl --quiet --no-pager --all --unit slipway-keeper"
-        let ran = try await world.tell("run", #"{"machine": "\#(instance)", "script": "\#(script)"}"#).json(ScriptResult.self)
+        let ran = try await world.post("run", #"{"machine": "\#(instance)", "script": "\#(script)"}"#).json(ScriptResult.self)
         return ran.output + ran.errors
     }
 
-    private func tellWhy(_ world: AWSWorld) async {
+    private func saveDiagnostics(_ world: AWSWorld) async {
         let harness = world.harness
         let instances: [String: Instance] = (try? await world.query("machines", as: [String: Instance].self)) ?? [:]
         try? FileManager.default.createDirectory(atPath: harness.artifacts, withIntermediateDirectories: true)

@@ -18,7 +18,7 @@ import Testing
         many.spec.controlPlane = ControlPlaneSpec(count: 3, zones: ["local-a"], instanceType: "local.small")
         var controlPlane = World(many)
         try controlPlane.converge()
-        controlPlane.tellMembers()
+        controlPlane.updateMemberLists()
         var worlds: [(String, World)] = [("settled", settled), ("three control plane nodes", controlPlane)]
         func add(_ name: String, _ base: World, _ change: (inout World) -> Void) {
             var world = base

@@ -83,24 +83,24 @@ struct World {
             change(machine) { facts in for service in services { facts.services[service] = "active" } }
             if services.contains(.etcd), etcdMembers.contains(machine) {
                 formed(machine)
-                tellMembers()
+                updateMemberLists()
             }
         case .etcd(.formEtcd(_, let members)):
             for member in members { formed(member) }
             etcdMembers = members
-            tellMembers()
+            updateMemberLists()
         case .etcd(.joinEtcd):
             formed(name)
             etcdMembers.append(name)
-            tellMembers()
+            updateMemberLists()
         case .etcd(.leaveEtcd):
             etcdMembers.removeAll { $0 == name }
-            tellMembers()
+            updateMemberLists()
         case .machine(.startEtcd):
             let machine = String(name.split(separator: "/")[0])
             guard etcdMembers.contains(machine) else { return }
             formed(machine)
-            tellMembers()
+            updateMemberLists()
         case .machine(.stopServices(let services)):
             let machine = String(name.split(separator: "/")[0])
             change(machine) { facts in for service in services { facts.services[service] = "inactive" } }
@@ -177,7 +177,7 @@ struct World {
     }
 
     /// Makes every running member report the current member list.
-    mutating func tellMembers() {
+    mutating func updateMemberLists() {
         let listed = etcdMembers.enumerated().map { EtcdFacts.Member(id: UInt64($0.offset + 1), name: $0.element) }
         for (name, host) in observation.hosts where host.facts?.services[.etcd] == "active" {
             change(name) { $0.etcd = EtcdFacts(id: listed.first { $0.name == name }?.id ?? 0, leader: 1, members: listed) }

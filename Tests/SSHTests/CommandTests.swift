@@ -95,7 +95,7 @@ extension SSHTests {
             try await TestServer.with(options: .longTimeouts { $0.outputLimit = 1 << 20 }) { server, hosts in
                 let error = try await #require(throws: SlipwayError.self) {
                     try await hosts.run(
-                        "\(tellProcess(in: "\(server.folder)/pid")); echo note >&2; exec cat /dev/zero", on: server.endpoint)
+                        "\(writePID(in: "\(server.folder)/pid")); echo note >&2; exec cat /dev/zero", on: server.endpoint)
                 }
                 #expect(error.retry == .permanent)
                 #expect(error.cause.contains("exceeded the output limit"))
@@ -125,7 +125,7 @@ extension SSHTests {
             try await TestServer.with { server, hosts in
                 let (error, seconds) = try await runOutOfTime(
                     "sleep 600 & echo $! > \(server.folder)/child; echo still waiting >&2; "
-                        + "\(tellProcess(in: "\(server.folder)/pid")); sleep 601",
+                        + "\(writePID(in: "\(server.folder)/pid")); sleep 601",
                     server,
                     hosts)
                 #expect(error.code == .failed)
@@ -141,7 +141,7 @@ extension SSHTests {
         @Test(arguments: [false, true])
         func `A script or child that ignores SIGTERM is killed`(isChild: Bool) async throws {
             try await TestServer.with { server, hosts in
-                let deaf = "trap '' TERM; echo waiting >&2; \(tellProcess(in: "\(server.folder)/pid")); exec sleep 900"
+                let deaf = "trap '' TERM; echo waiting >&2; \(writePID(in: "\(server.folder)/pid")); exec sleep 900"
                 _ = try await runOutOfTime(isChild ? "(\(deaf)) & sleep 900" : deaf, server, hosts)
                 let pid = try #require(process(in: "\(server.folder)/pid"))
                 #expect(await eventually { !isAlive(pid) })
@@ -152,7 +152,7 @@ extension SSHTests {
             try await TestServer.with { server, hosts in
                 let call = Task {
                     try await hosts.run(
-                        "\(tellProcess(in: "\(server.folder)/pid")); sleep 600", on: server.endpoint, timeout: .seconds(700))
+                        "\(writePID(in: "\(server.folder)/pid")); sleep 600", on: server.endpoint, timeout: .seconds(700))
                 }
                 #expect(await eventually { process(in: "\(server.folder)/pid") != nil })
                 let pid = try #require(process(in: "\(server.folder)/pid"))

@@ -9,7 +9,7 @@ import Testing
 extension SSHTests {
     @Suite struct Connections {
         /// Returns a command that writes the PID of the connection's sshd process to a file.
-        private static func tellSession(in folder: String) -> String {
+        private static func writeSessionPID(in folder: String) -> String {
             "ps -o ppid= -p $PPID | tr -d ' ' > \(folder)/session"
         }
 
@@ -17,8 +17,8 @@ extension SSHTests {
             try await TestServer.with { server, hosts in
                 let call = Task {
                     try await hosts.run(
-                        "echo working >&2; \(tellProcess(in: "\(server.folder)/pid")); "
-                            + "\(Self.tellSession(in: server.folder)); exec sleep 600",
+                        "echo working >&2; \(writePID(in: "\(server.folder)/pid")); "
+                            + "\(Self.writeSessionPID(in: server.folder)); exec sleep 600",
                         on: server.endpoint, timeout: .seconds(700))
                 }
                 // The script outlives its connection.
@@ -87,7 +87,7 @@ extension SSHTests {
 
         @Test func `An unresponsive open connection is replaced`() async throws {
             try await TestServer.with(options: .longTimeouts { $0.handshakeTimeout = .seconds(5) }) { server, hosts in
-                _ = try await hosts.run(Self.tellSession(in: server.folder), on: server.endpoint)
+                _ = try await hosts.run(Self.writeSessionPID(in: server.folder), on: server.endpoint)
                 let session = try #require(process(in: "\(server.folder)/session"))
                 kill(session, SIGSTOP)
                 defer { kill(session, SIGKILL) }

@@ -39,7 +39,7 @@ func text(of path: String) -> String? {
 }
 
 /// Returns a command that writes the PID of the shell running it to a file. `$$` would be the PID of the shell that wraps the script.
-func tellProcess(in path: String) -> String { "read -r own rest < /proc/self/stat; echo $own > \(path)" }
+func writePID(in path: String) -> String { "read -r own rest < /proc/self/stat; echo $own > \(path)" }
 
 /// Returns the PID that a script wrote to this file, or nil until the line is complete.
 func process(in path: String) -> pid_t? {

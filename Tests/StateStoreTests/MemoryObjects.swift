@@ -31,7 +31,7 @@ final class MemoryObjects: ObjectStore {
     private let hook = Mutex<@Sendable (Act, String) async throws -> Void>({ _, _ in })
     private let now: @Sendable () -> Date
     /// Whether responses include timestamps. Some services omit them.
-    private let tellsTime: Bool
+    private let sendsTimestamps: Bool
     /// Whether conditional writes are enforced. Some services ignore the conditions.
     private let obeysConditions: Bool
 
@@ -39,11 +39,11 @@ final class MemoryObjects: ObjectStore {
     private let expected: @Sendable (String) -> String
 
     init(
-        tellsTime: Bool = true, obeysConditions: Bool = true, now: @escaping @Sendable () -> Date = { Date() },
+        sendsTimestamps: Bool = true, obeysConditions: Bool = true, now: @escaping @Sendable () -> Date = { Date() },
         expected: @escaping @Sendable (String) -> String = { $0 }
     ) {
         self.expected = expected
-        self.tellsTime = tellsTime
+        self.sendsTimestamps = sendsTimestamps
         self.obeysConditions = obeysConditions
         self.now = now
     }
@@ -79,7 +79,7 @@ final class MemoryObjects: ObjectStore {
 
     private func object(_ stored: Stored) -> S3Object {
         // HTTP date headers have whole seconds.
-        func told(_ date: Date) -> Date? { tellsTime ? Date(timeIntervalSince1970: date.timeIntervalSince1970.rounded(.down)) : nil }
+        func told(_ date: Date) -> Date? { sendsTimestamps ? Date(timeIntervalSince1970: date.timeIntervalSince1970.rounded(.down)) : nil }
         return S3Object(bytes: stored.bytes, etag: stored.etag, modified: told(stored.modified), answered: told(now()))
     }
 

@@ -8,9 +8,9 @@ import Testing
 
 @Suite struct S3LockTests {
     /// Runs `body` with an in-memory bucket that uses the fixture's clock.
-    private func with<Result>(tellsTime: Bool = true, _ body: (S3Fixture, MemoryObjects) async throws -> Result) async throws -> Result {
+    private func with<Result>(sendsTimestamps: Bool = true, _ body: (S3Fixture, MemoryObjects) async throws -> Result) async throws -> Result {
         let clock = Shared<ManualClock?>(nil)
-        let objects = MemoryObjects(tellsTime: tellsTime) { clock.value?.date ?? Date(timeIntervalSince1970: 0) }
+        let objects = MemoryObjects(sendsTimestamps: sendsTimestamps) { clock.value?.date ?? Date(timeIntervalSince1970: 0) }
         return try await S3Fixture.with(objects: objects) { fixture in
             clock.change { $0 = fixture.clock }
             return try await body(fixture, objects)
@@ -71,7 +71,7 @@ import Testing
     }
 
     @Test func lockExpiresWithoutServerTimestamps() async throws {
-        try await with(tellsTime: false) { fixture, _ in
+        try await with(sendsTimestamps: false) { fixture, _ in
             let first = try await fixture.lock()
             let told = Shared(false)
             async let second = fixture.store.lock("demo", as: Sample.owner("second"), timeout: .seconds(3600)) { _ in
@@ -87,7 +87,7 @@ import Testing
 
     /// The keeper polls for the lock in this way.
     @Test func nonWaitingAttemptsAccumulateWithoutServerTimestamps() async throws {
-        try await with(tellsTime: false) { fixture, _ in
+        try await with(sendsTimestamps: false) { fixture, _ in
             let first = try await fixture.lock()
             for _ in 1...2 {
                 try await expectError(.tryAgain) { _ = try await fixture.lock() }

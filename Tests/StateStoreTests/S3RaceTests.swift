@@ -19,7 +19,7 @@ import Testing
 
     /// Runs one race and returns the number of acknowledged changes.
     private func race(_ seed: Int) async throws -> Int {
-        let objects = MemoryObjects(tellsTime: seed % 4 != 0)
+        let objects = MemoryObjects(sendsTimestamps: seed % 4 != 0)
         let written = Shared(0)
         try await S3Fixture.with(objects: objects) { given in
             var folding = given

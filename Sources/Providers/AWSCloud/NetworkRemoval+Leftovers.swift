@@ -14,7 +14,7 @@ extension NetworkRemoval {
     /// Deletes load balancers and their target groups.
     func remove(loadBalancers: [DiscoveredLoadBalancer]) async throws {
         for loadBalancer in loadBalancers {
-            tell(loadBalancer.words)
+            reportRemoval(loadBalancer.words)
             guard let arn = loadBalancer.arn else {
                 _ = try await aws.send(ELB.DeleteLoadBalancerRequest(loadBalancerName: loadBalancer.name))
                 continue
@@ -32,7 +32,7 @@ extension NetworkRemoval {
     /// - Returns: false if permission is denied, as with the policy of older releases. GuardDuty may still delete the endpoint itself.
     func remove(endpoints: [String]) async throws -> Bool {
         for id in endpoints {
-            tell("VPC endpoint \(id)")
+            reportRemoval("VPC endpoint \(id)")
             do {
                 _ = try await aws.send(EC2.DeleteVpcEndpointsRequest(vpcEndpointIds: [id]))
             } catch let error as AWSError where error.denial != nil {
@@ -46,10 +46,10 @@ extension NetworkRemoval {
     /// Deletes security groups. They must no longer be in use or referenced by any rule.
     func remove(leftGroups: [EC2.SecurityGroup]) async throws {
         for group in leftGroups {
-            tell(group.words)
+            reportRemoval(group.words)
             try await remove(group: group)
         }
     }
 
-    private func tell(_ what: String) { cloud.say("removing the \(what), created for the cluster") }
+    private func reportRemoval(_ what: String) { cloud.say("removing the \(what), created for the cluster") }
 }

@@ -198,7 +198,7 @@ struct AWSCluster: Sendable {
         let tried = losses.enumerated().filter { $0.offset % every == 0 }.map(\.element)
         for loss in tried {
             try await python(Self.remove(loss))
-            try await world.tell("flush")
+            try await world.post("flush")
             let report = try await store.validate(Self.name)
             try check(report.problems.contains { $0.cause.contains(loss[5]) }, "the loss of '\(loss[5])' is not reported:\(report.text)")
             try await store.slipway("update", "cluster", Self.name, "--yes").expect(0)

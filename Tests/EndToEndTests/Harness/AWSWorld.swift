@@ -110,16 +110,16 @@ final class AWSWorld: Sendable {
     /// Sends a command to the mock's control API.
     /// - Parameter body: A JSON object.
     @discardableResult
-    func tell(_ verb: String, _ body: String = "{}") async throws -> ProgramResult { try await curl(verb, ["--data-binary", body]) }
+    func post(_ verb: String, _ body: String = "{}") async throws -> ProgramResult { try await curl(verb, ["--data-binary", body]) }
 
     /// Serves a folder on the mock's internet, and returns its URL.
     func publish(_ folder: String) async throws -> String {
         struct Published: Decodable { var url: String }
-        return try await tell("publish", #"{"folder": "\#(folder)"}"#).json(Published.self).url
+        return try await post("publish", #"{"folder": "\#(folder)"}"#).json(Published.self).url
     }
 
     /// Limits traffic from the host to machines to `rate`, in tc(8) syntax.
-    func limit(to rate: String) async throws { try await tell("limit", #"{"rate": "\#(rate)"}"#) }
+    func limit(to rate: String) async throws { try await post("limit", #"{"rate": "\#(rate)"}"#) }
 
     /// Bytes that the host has sent to machines.
     var sent: Int {
@@ -130,7 +130,7 @@ final class AWSWorld: Sendable {
     }
 
     /// Waits until machines, networks and load balancers reflect all API calls so far.
-    func settle() async throws { try await tell("settle") }
+    func settle() async throws { try await post("settle") }
 
     private func curl(_ verb: String, _ arguments: [String]) async throws -> ProgramResult {
         try await harness.run(

@@ -40,13 +40,13 @@ struct Console: Sendable {
     /// Prints data to standard output.
     func print(_ text: String) {
         write(line(text, output))
-        outputs?.tellLoss(message)
+        outputs?.reportLostOutput(message)
     }
 
     /// Prints a message to standard error.
     func say(_ text: String) {
         writeError(message(text))
-        outputs?.tellLoss(message)
+        outputs?.reportLostOutput(message)
     }
 
     func say(_ error: SlipwayError) {
@@ -71,7 +71,7 @@ struct Console: Sendable {
     /// Writes an already encoded line of JSON to standard error.
     func emit(_ line: String) {
         writeError(self.line(line, messages))
-        outputs?.tellLoss(message)
+        outputs?.reportLostOutput(message)
     }
 
     /// Replaces the previously drawn lines, in a single write to avoid flicker.

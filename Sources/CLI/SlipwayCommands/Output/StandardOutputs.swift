@@ -43,7 +43,7 @@ final class StandardOutputs: Sendable {
 
     /// Reports lost output once, as soon as standard error is writable.
     /// - Parameter line: Formats the message as a line.
-    func tellLoss(_ line: (String) -> String) {
+    func reportLostOutput(_ line: (String) -> String) {
         state.withLock { state in
             guard !state.isTold, state.data != nil || state.messages != nil else { return }
             let losses = [("standard output", state.data), ("standard error", state.messages)].compactMap { name, number in

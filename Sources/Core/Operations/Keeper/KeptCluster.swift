@@ -200,7 +200,7 @@ final class KeptCluster: Sendable {
             history.apply(repair, at: self.now)
             try await self.files.save(history, uid: state.uid)
             if repair.kind.scales { return plan }
-            await context.tell(repair.machines, of: state, reason: "Repairing", message: "about to \(repair.title)", isWarning: true)
+            await context.createEvents(repair.machines, of: state, reason: "Repairing", message: "about to \(repair.title)", isWarning: true)
             return plan
         }
         var outcome = KeeperBoard.Outcome.done
@@ -210,7 +210,7 @@ final class KeptCluster: Sendable {
             _ = try await context.execute(run, in: session, yes: true, preview: { _ in })
             history.finish(repair)
             let serving = repair.kind == .stopped ? repair.machines : repair.made
-            if !repair.kind.scales { await context.tell(serving, of: state, reason: "Repaired", message: detail, isWarning: false) }
+            if !repair.kind.scales { await context.createEvents(serving, of: state, reason: "Repaired", message: detail, isWarning: false) }
         } catch  where context.interrupt.isRequested {
             history.withdraw(repair)
             outcome = .interrupted

@@ -31,7 +31,7 @@ extension OperationContext {
     }
 
     /// Creates an Event on each node, for `kubectl describe node`. A failure here never fails a repair.
-    func tell(_ nodes: [String], of state: ClusterState, reason: String, message: String, isWarning: Bool) async {
+    func createEvents(_ nodes: [String], of state: ClusterState, reason: String, message: String, isWarning: Bool) async {
         do {
             let clients = try await keepersClients(state)
             let events = nodes.map { event(on: $0, reason: reason, message: message, isWarning: isWarning) }
