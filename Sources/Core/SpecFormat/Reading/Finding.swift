@@ -30,7 +30,7 @@ struct FindingLocator {
     var marks: [FieldPath: Marks] = [:]
     var flags: [FieldPath: String] = [:]
     /// The files that each manifest's content was assembled from.
-    var pieces: [FieldPath: [TextPiece]] = [:]
+    var pieces: [FieldPath: [ManifestSourceFile]] = [:]
 
     /// The locator for a spec that came from neither a file nor flags.
     static let unknown = FindingLocator()

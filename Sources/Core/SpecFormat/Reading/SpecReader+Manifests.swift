@@ -2,7 +2,7 @@ import Addons
 import ClusterModel
 
 /// One of the files that a manifest's content was assembled from.
-struct TextPiece {
+struct ManifestSourceFile {
     /// The file's name.
     var name: String
     /// The line of the content at which the file starts.
@@ -52,7 +52,7 @@ extension SpecReader {
                 content += "---\n"
                 line += 1
             }
-            record(TextPiece(name: text.name, line: line), in: path)
+            record(ManifestSourceFile(name: text.name, line: line), in: path)
             content += text.text.hasSuffix("\n") ? text.text : text.text + "\n"
             line += text.text.utf8.count { $0 == UInt8(ascii: "\n") } + (text.text.hasSuffix("\n") ? 0 : 1)
         }

@@ -19,7 +19,7 @@ struct SpecReader {
     /// Fields whose value was read.
     private(set) var values: Set<FieldPath> = []
     /// The files that each manifest's content was assembled from.
-    private(set) var pieces: [FieldPath: [TextPiece]] = [:]
+    private(set) var pieces: [FieldPath: [ManifestSourceFile]] = [:]
     private let renamedKeys: [SourceMark: String]
 
     init(renamedKeys: [SourceMark: String] = [:]) { self.renamedKeys = renamedKeys }
@@ -36,7 +36,7 @@ struct SpecReader {
 
     mutating func record(valueAt path: FieldPath) { values.insert(path) }
 
-    mutating func record(_ piece: TextPiece, in path: FieldPath) { pieces[path, default: []].append(piece) }
+    mutating func record(_ piece: ManifestSourceFile, in path: FieldPath) { pieces[path, default: []].append(piece) }
 
     private mutating func wrongType(_ entry: Entry, expected: String, suggestion: String? = nil) {
         report(entry.path, "expected \(expected), found \(Self.describe(entry.node))", suggestion: suggestion)
