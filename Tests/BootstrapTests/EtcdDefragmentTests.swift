@@ -32,7 +32,7 @@ import Testing
     }
 
     /// Runs the script on the machine of member 10 and returns the commands that it sent to etcd.
-    private func told(sizes: [(Int, Int)], leader: Int = 10, alarms: String = "") async throws -> [String] {
+    private func commands(sizes: [(Int, Int)], leader: Int = 10, alarms: String = "") async throws -> [String] {
         let members = sizes.enumerated().map { member($0.offset + 10, size: $0.element.0, used: $0.element.1, leader: leader) }
         try folder.write("[\(members.joined(separator: ","))]\n", to: "members")
         try folder.write("[\(members[0])]\n", to: "own")
@@ -49,19 +49,19 @@ import Testing
     @Test func defragmentsOneMemberAtATimeWithLeaderLast() async throws {
         defer { folder.remove() }
         let large = (3 * Self.gigabyte, Self.gigabyte)
-        let steps = try await told(sizes: [large, large, large])
+        let steps = try await commands(sizes: [large, large, large])
         #expect(steps == [defrag(11), defrag(12), "move-leader b", defrag(10)])
-        #expect(try await told(sizes: [large, large, large], leader: 11) == [], "only the leader's machine defragments")
-        #expect(try await told(sizes: [large]) == [defrag(10)])
+        #expect(try await commands(sizes: [large, large, large], leader: 11) == [], "only the leader's machine defragments")
+        #expect(try await commands(sizes: [large]) == [defrag(10)])
     }
 
     @Test func defragmentsOnlyWhenWorthwhileAndHealthy() async throws {
         defer { folder.remove() }
         let full = (3 * Self.gigabyte, 3 * Self.gigabyte - 1)
         let small = (Self.gigabyte - 1, 1)
-        #expect(try await told(sizes: [full, small, (Self.gigabyte, Self.gigabyte / 2)]) == [defrag(12)])
+        #expect(try await commands(sizes: [full, small, (Self.gigabyte, Self.gigabyte / 2)]) == [defrag(12)])
         try folder.write("", to: "sick")
-        #expect(try await told(sizes: [full, small, (3 * Self.gigabyte, Self.gigabyte)]) == [])
+        #expect(try await commands(sizes: [full, small, (3 * Self.gigabyte, Self.gigabyte)]) == [])
     }
 
     /// A full etcd rejects writes, so the API server can't compact old revisions.
@@ -72,9 +72,9 @@ import Testing
         let size = (Self.gigabyte / 2, Self.gigabyte / 4)
         let full = "memberID:11 alarm:NOSPACE\n"
         #expect(
-            try await told(sizes: [size, size], alarms: full)
+            try await commands(sizes: [size, size], alarms: full)
                 == ["compact --physical 99", defrag(11), "move-leader b", defrag(10), "alarm disarm"])
-        let steps = try await told(sizes: [size, size], alarms: full + "memberID:10 alarm:CORRUPT\n")
+        let steps = try await commands(sizes: [size, size], alarms: full + "memberID:10 alarm:CORRUPT\n")
         #expect(!steps.contains("alarm disarm"), "a corruption alarm must not be cleared")
     }
 }

@@ -179,9 +179,9 @@ import Testing
         scene.hosts.on(NodeBinaries.cleanupScript, status: status)
         try await scene.harness.context.record(.machineUpgrading(name: Sample.worker))
         _ = try await scene.driver().perform(Sample.step(.node, Sample.worker, .cluster(.validateNode)), in: scene.harness.context)
-        let isTold = scene.harness.progress.contains { $0.hasPrefix("keeping the old binaries") }
+        let isReported = scene.harness.progress.contains { $0.hasPrefix("keeping the old binaries") }
         #expect(scene.hosts.unused.isEmpty)
-        #expect(isTold == (status != 0))
+        #expect(isReported == (status != 0))
         #expect(scene.harness.state.machines[Sample.worker]?.isUpgrading == nil)
     }
 

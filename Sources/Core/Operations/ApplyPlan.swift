@@ -35,7 +35,7 @@ public struct ApplyPlan: Sendable {
                 }
                 return file.desired
             }, drain: file.drain ?? DrainOverrides(), consents: opensToWorld ? [.openToWorld] : [])
-        return try await context.execute(run, on: name, yes: yes, preview: preview).told
+        return try await context.execute(run, on: name, yes: yes, preview: preview).finalResult
     }
 
     /// Returns the saved plan if planning again gives the same result.

@@ -34,7 +34,7 @@ public struct CreateCluster: Sendable {
             try await store(cluster, in: session)
             let run = PlanRun(
                 command: .create(isNew: isNew), planners: [{ open, desired, _ in try await open.plan(desired, intent: .create) }])
-            return try await context.execute(run, in: session, yes: yes, preview: preview).told
+            return try await context.execute(run, in: session, yes: yes, preview: preview).finalResult
         }
         // A nil result means that the previewed spec was removed, so start over.
         if let result { return result }

@@ -207,7 +207,7 @@ struct Phases {
 extension [OperationResult] {
     /// The result that a command with one planner reports: that of its last plan.
     /// - Throws: `.bug` when there is none.
-    var told: OperationResult {
+    var finalResult: OperationResult {
         get throws {
             guard let last else { throw SlipwayError(.bug, doing: "applying a plan", cause: "the run produced no result") }
             return last

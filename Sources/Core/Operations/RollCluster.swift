@@ -58,6 +58,6 @@ public struct RollCluster: Sendable {
                 }
             ], desired: { (spec ?? $0.desired).resolved(as: $0.desired) }, drain: options.drain,
             consents: options.consents.union(opensToWorld ? [.openToWorld] : []))
-        return try await context.execute(run, on: name, spec: spec, yes: yes, preview: preview).told
+        return try await context.execute(run, on: name, spec: spec, yes: yes, preview: preview).finalResult
     }
 }

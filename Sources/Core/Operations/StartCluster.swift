@@ -13,7 +13,7 @@ public struct StartCluster: Sendable {
         let run = PlanRun(
             command: .start, planners: [{ open, desired, _ in try await open.plan(desired) { try Planner.start($0) } }],
             desired: StartCluster.stored)
-        return try await context.execute(run, on: name, yes: yes, preview: preview).told
+        return try await context.execute(run, on: name, yes: yes, preview: preview).finalResult
     }
 
     private static func stored(_ state: ClusterState) throws -> Cluster {

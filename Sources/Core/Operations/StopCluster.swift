@@ -14,6 +14,6 @@ public struct StopCluster: Sendable {
         let run = PlanRun(
             command: .stop,
             planners: [{ open, _, _ in try Planner.stop(try await open.session.known(), observation: try await open.observe()) }])
-        return try await context.execute(run, on: name, yes: yes, preview: preview).told
+        return try await context.execute(run, on: name, yes: yes, preview: preview).finalResult
     }
 }

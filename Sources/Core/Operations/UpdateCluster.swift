@@ -19,7 +19,7 @@ public struct UpdateCluster: Sendable {
     ) async throws -> OperationResult {
         var run = PlanRun.update(drain: drain) { (spec ?? $0.desired).resolved(as: $0.desired) }
         if opensToWorld { run.consents.insert(.openToWorld) }
-        return try await context.execute(run, on: name, spec: spec, yes: yes, preview: preview).told
+        return try await context.execute(run, on: name, spec: spec, yes: yes, preview: preview).finalResult
     }
 }
 

@@ -44,7 +44,7 @@ public final class AWSCloud: CloudWithDefaults, LoadBalancerService, VolumeServi
     static let deregistrationDelay = 150
 
     /// The shortest retry delay that is reported.
-    private static let toldPause: Duration = .seconds(4)
+    private static let minReportedDelay: Duration = .seconds(4)
 
     /// - Parameters:
     ///   - region: nil uses the region from the settings.
@@ -57,7 +57,7 @@ public final class AWSCloud: CloudWithDefaults, LoadBalancerService, VolumeServi
         aws = try AWSAccount(
             settings: settings, region: region, transport: transport, context: context,
             waiting: { refusal, pause in
-                guard pause >= Self.toldPause else { return }
+                guard pause >= Self.minReportedDelay else { return }
                 say("AWS: \(refusal.operation ?? "a call") is refused for now (\(refusal.code)), next try in \(pause.components.seconds) s")
             })
         self.context = context

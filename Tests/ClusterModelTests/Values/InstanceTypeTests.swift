@@ -20,7 +20,7 @@ import Testing
                 let left = type.allocatable(role)
                 #expect(left.milliCPUs > 0 && left.memory > 0)
                 // The kubelet adds the eviction threshold itself.
-                #expect(type.resources - NodeReservation.told(role) - NodeReservation.evictionThreshold == left)
+                #expect(type.resources - NodeReservation.kubeletReserved(role) - NodeReservation.evictionThreshold == left)
             }
         }
         #expect(InstanceType.local[0].allocatable(.worker) == ComputeResources(milliCPUs: 1900, memoryMiB: 1664))

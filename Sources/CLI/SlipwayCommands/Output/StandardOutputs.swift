@@ -9,7 +9,7 @@ final class StandardOutputs: Sendable {
         var data: Int32?
         /// The errno of the first failed write to standard error.
         var messages: Int32?
-        var isTold = false
+        var isReported = false
     }
 
     private let data: Int32
@@ -45,11 +45,11 @@ final class StandardOutputs: Sendable {
     /// - Parameter line: Formats the message as a line.
     func reportLostOutput(_ line: (String) -> String) {
         state.withLock { state in
-            guard !state.isTold, state.data != nil || state.messages != nil else { return }
+            guard !state.isReported, state.data != nil || state.messages != nil else { return }
             let losses = [("standard output", state.data), ("standard error", state.messages)].compactMap { name, number in
                 number.map { "\(name) could not be written (\(String(cString: strerror($0))))" }
             }
-            state.isTold = Self.send(line("output was lost: \(losses.joined(separator: ", "))"), to: messages) == nil
+            state.isReported = Self.send(line("output was lost: \(losses.joined(separator: ", "))"), to: messages) == nil
         }
     }
 

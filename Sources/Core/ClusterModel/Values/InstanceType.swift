@@ -54,7 +54,7 @@ public enum NodeReservation {
     public static let evictionThreshold = ComputeResources(milliCPUs: 0, memoryMiB: 100)
 
     /// Returns the reservation to pass to kubelet.
-    public static func told(_ role: MachineRole) -> ComputeResources { total(role) - evictionThreshold }
+    public static func kubeletReserved(_ role: MachineRole) -> ComputeResources { total(role) - evictionThreshold }
 }
 
 /// An instance type as a cloud offers it.

@@ -45,7 +45,7 @@ public struct LoadImages: Sendable {
                     plan.warnings.append("machines keep \(earlier.joined(separator: ", ")), too; --replace drops other tags")
                 }
                 preview(plan)
-            }.told
+            }.finalResult
             if yes { try await imageStore.removeAll(but: Set((try await session.known().desired.spec.images ?? []).map(\.sha256))) }
             return result
         }

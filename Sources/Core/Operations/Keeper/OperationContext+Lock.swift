@@ -22,7 +22,7 @@ extension OperationContext {
 
     private func lock(_ cluster: String, as owner: LockInfo, beforeKeeperOf files: KeeperFiles) async throws -> any StateSession {
         var (forKeeper, forOthers) = (Duration.zero, Duration.zero)
-        var told: LockInfo?
+        var reportedHolder: LockInfo?
         let seen = Mutex<LockInfo?>(nil)
         while true {
             do {
@@ -38,8 +38,8 @@ extension OperationContext {
                     forOthers += Self.turn
                     guard forOthers < lockTimeout else { throw error }
                 }
-                if holder != told { sayWaiting(for: holder) }
-                told = holder
+                if holder != reportedHolder { sayWaiting(for: holder) }
+                reportedHolder = holder
             }
         }
     }

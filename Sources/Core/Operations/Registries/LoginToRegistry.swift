@@ -23,7 +23,7 @@ public struct LoginToRegistry: Sendable {
         }
         return try await context.locked(name, "log in to a registry from") { session in
             if yes, let login { try await save(login, named: id, in: session) }
-            return try await context.execute(run, in: session, yes: yes, preview: preview).told
+            return try await context.execute(run, in: session, yes: yes, preview: preview).finalResult
         }
     }
 

@@ -37,15 +37,15 @@ extension FileStateStore {
         _ folder: ClusterFolder, as owner: LockInfo, timeout: Duration, waiting: @Sendable (LockInfo?) -> Void
     ) async throws -> FileLock? {
         var waited = Duration.zero
-        var told = false
+        var hasNotified = false
         while true {
             if let lock = try await BlockingWork.run({ try FileLock.attempt(folder, as: owner, files) }) { return lock }
             let holder = try await BlockingWork.run { FileLock.readOwner(folder, files) }
             // A new holder may not have written its owner file yet, so the file may still name its predecessor.
             let isKnown = holder.map { !$0.isOfDeadProcess } ?? false
             guard waited < max(timeout, isKnown ? .zero : Self.grace) else { return nil }
-            if !told, timeout > .zero, isKnown || waited >= Self.grace {
-                told = true
+            if !hasNotified, timeout > .zero, isKnown || waited >= Self.grace {
+                hasNotified = true
                 waiting(isKnown ? holder : nil)
             }
             try await context.pause(Self.pollInterval)

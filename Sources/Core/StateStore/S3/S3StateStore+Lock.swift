@@ -45,7 +45,7 @@ extension S3StateStore {
         _ keys: ClusterKeys, cluster: String, as owner: LockInfo, timeout: Duration, waiting: @Sendable (LockInfo?) -> Void
     ) async throws -> Lease {
         let began = clock()
-        var told = false
+        var hasNotified = false
         while true {
             let attempt = try await attempt(keys, cluster: cluster, as: owner)
             guard case .held(let document, _, let endsIn) = attempt else {
@@ -54,8 +54,8 @@ extension S3StateStore {
             }
             let left = timeout - (clock() - began)
             // Report the holder even if the first attempt used up the timeout, because callers depend on knowing it.
-            if !told, timeout > .zero {
-                told = true
+            if !hasNotified, timeout > .zero {
+                hasNotified = true
                 waiting(document.holder)
             }
             guard left > .zero else { throw held(document, endsIn: endsIn, cluster: cluster) }

@@ -67,19 +67,19 @@ final class KMSDataKeys: DataKeys {
         } catch let error as AWSError {
             // The caller reports errors that are specific to the data key.
             if Self.refusals.contains(error.code) { throw error }
-            var told = error.error(doing: doing)
+            var reported = error.error(doing: doing)
             if let denial = error.denial {
-                told.hint =
+                reported.hint =
                     "\(denial.principal ?? "the credentials' owner") needs the permission \(denial.permission) on \(denial.resource ?? key)"
                     + (denial.reason.map { ": \($0)" } ?? "") + "; the key's own policy must allow it, too"
             } else if error.isNotFound {
-                told.code = .notFound
-                told.hint =
+                reported.code = .notFound
+                reported.hint =
                     "is it a key of this account and region (\(try account(for: key).region))? Specify other keys by their ARN"
             } else if Self.asleep.contains(error.code) {
-                told.hint = "enable the key, or cancel its deletion: without it the secrets cannot be read"
+                reported.hint = "enable the key, or cancel its deletion: without it the secrets cannot be read"
             }
-            throw told
+            throw reported
         }
     }
 

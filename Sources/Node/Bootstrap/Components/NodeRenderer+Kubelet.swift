@@ -99,7 +99,7 @@ extension NodeRenderer {
 
     private var kubeletConfiguration: JSONValue {
         let disk = DiskLimits.of(input.provider)
-        let reserved = NodeReservation.told(isControlPlane ? .controlPlane : .worker)
+        let reserved = NodeReservation.kubeletReserved(isControlPlane ? .controlPlane : .worker)
         var object: [String: JSONValue] = [
             "apiVersion": "kubelet.config.k8s.io/v1beta1",
             "kind": "KubeletConfiguration",
