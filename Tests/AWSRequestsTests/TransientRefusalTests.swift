@@ -52,7 +52,7 @@ import Testing
 
     /// For every rule, operation and error code, the request fails three times and then succeeds.
     @Test func everyTransientErrorIsRetried() async throws {
-        for rule in TransientRefusal.all {
+        for rule in TransientErrorRule.all {
             for operation in rule.operations.isEmpty ? ["EC2.DescribeVpcs"] : rule.operations.sorted() {
                 let sender = try #require(Self.senders[operation], "\(operation) is not an operation, or is not listed here")
                 for code in rule.codes.sorted() {
@@ -67,19 +67,19 @@ import Testing
                         try Sample.account(transport, clock, waiting: { _, _ in told.withLock { $0 += 1 } }), nil)
                     #expect(transport.messages.count == 4, "\(operation) \(code)")
                     #expect(told.withLock { $0 } > 0 && clock.now > start)
-                    #expect(TransientRefusal.of(Self.error(operation, code, rule)) != nil)
+                    #expect(TransientErrorRule.of(Self.error(operation, code, rule)) != nil)
                 }
             }
         }
     }
 
-    private static func error(_ operation: String, _ code: String, _ rule: TransientRefusal) -> AWSError {
+    private static func error(_ operation: String, _ code: String, _ rule: TransientErrorRule) -> AWSError {
         AWSError(status: 400, code: code, message: rule.mentioning ?? "", operation: operation)
     }
 
     /// An error that outlasts its timeout is thrown, and records how long the client waited.
     @Test func everyTransientErrorHasATimeout() async throws {
-        for rule in TransientRefusal.all {
+        for rule in TransientErrorRule.all {
             let operation = rule.operations.min() ?? "EC2.DescribeVpcs"
             let sender = try #require(Self.senders[operation])
             let code = try #require(rule.codes.min())
@@ -91,7 +91,7 @@ import Testing
                 let error = await #expect(throws: AWSError.self) {
                     try await sender.send(try Sample.account(transport, clock), maxWait)
                 }
-                let wanted = maxWait ?? TransientRefusal.of(Self.error(operation, code, rule))?.maxWait ?? .zero
+                let wanted = maxWait ?? TransientErrorRule.of(Self.error(operation, code, rule))?.maxWait ?? .zero
                 #expect(error?.waited == (wanted > .zero ? wanted : nil), "\(operation) \(code)")
                 #expect(clock.now.timeIntervalSince(start) >= wanted / .seconds(1) - 0.001)
                 #expect(error?.operation == operation && error?.requestID == "R")

@@ -83,7 +83,7 @@ public final class AWSAccount: Sendable {
     }
 
     /// Sends a request and returns its response.
-    /// - Parameter maxWait: the longest time to wait out a `TransientRefusal`. Nil uses that error's own limit, at most five minutes.
+    /// - Parameter maxWait: the longest time to wait out a `TransientErrorRule`. Nil uses that error's own limit, at most five minutes.
     /// - Throws: `AWSError` if the service rejects the request; `SlipwayError` if there are no credentials or no readable response, in
     ///   which case it is unknown whether the request took effect.
     public func send<Operation: AWSOperation>(_ request: Operation, maxWait: Duration? = nil) async throws -> Operation.Output {
@@ -114,7 +114,7 @@ public final class AWSAccount: Sendable {
             } catch var error as AWSError {
                 error.operation = Operation.fullName
                 error.permission = "\(service.signingName):\(Operation.name)"
-                guard let refusal = TransientRefusal.of(error) else {
+                guard let refusal = TransientErrorRule.of(error) else {
                     let check = RegionCheck(settings: settings, transport: transport, context: context)
                     error.advice = await check.advice(on: error, of: service, in: region, chain: chain)
                     throw error

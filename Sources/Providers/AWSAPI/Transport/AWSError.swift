@@ -95,7 +95,7 @@ public struct AWSError: Error, Sendable, Equatable, CustomStringConvertible {
 
     /// True if the same request may succeed later.
     public var isTransient: Bool {
-        RetryTable.isTransient(self) || (waited == nil && TransientRefusal.of(self) != nil)
+        RetryTable.isTransient(self) || (waited == nil && TransientErrorRule.of(self) != nil)
     }
 
     /// True if the request itself is wrong, rather than the credentials or the service.
@@ -130,7 +130,7 @@ public struct AWSError: Error, Sendable, Equatable, CustomStringConvertible {
         case _ where code.hasSuffix("LimitExceeded") && !RetryTable.isThrottling(self):
             "the account's quota is used up: ask for more in Service Quotas, or remove something"
         case "InsufficientInstanceCapacity": "the zone has no room for this instance type now: try later, another type or another zone"
-        default: TransientRefusal.of(self).map(\.reason)
+        default: TransientErrorRule.of(self).map(\.reason)
         }
     }
 }
