@@ -8,7 +8,7 @@ import Testing
 @testable import AWSAPI
 
 /// Injects each transient error into the operations that it applies to.
-@Suite struct TransientRefusalTests {
+@Suite struct TransientErrorRuleTests {
     /// A type-erased operation, and its success response.
     private struct Sender: Sendable {
         var service: AWSService
