@@ -65,7 +65,7 @@ struct Download {
 
     /// Receives the whole file, whether or not its digest matches.
     private mutating func receive() async throws {
-        var tries = Tries()
+        var tries = RetryBackoff()
         var best = (size: file.size, at: ContinuousClock.now)
         while file.size == 0 || file.digest != digest {
             do {

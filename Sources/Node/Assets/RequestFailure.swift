@@ -42,7 +42,7 @@ struct RequestFailure: Error {
 }
 
 /// Retry state with exponential backoff.
-struct Tries {
+struct RetryBackoff {
     /// The maximum number of consecutive attempts without progress.
     private static let limit = 4
     /// The first delay, which doubles with each retry.

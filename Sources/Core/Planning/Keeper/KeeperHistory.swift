@@ -42,7 +42,7 @@ public struct KeeperHistory: Codable, Sendable, Equatable {
     }
 
     /// Consecutive failed passes, including ones that were killed.
-    struct Tries: Codable, Sendable, Equatable {
+    struct Attempts: Codable, Sendable, Equatable {
         var kind: KeeperRepair.Kind
         var pool: String
         var count: Int
@@ -55,7 +55,7 @@ public struct KeeperHistory: Codable, Sendable, Equatable {
     }
 
     var acts: [ActionRecord] = []
-    var tries: [Tries] = []
+    var tries: [Attempts] = []
     /// At most one replacement and one removal for each pool.
     var unfinished: [KeeperRepair] = []
     /// The hosts whose last machine never became ready, most recent last. Nil instead of empty.
@@ -82,7 +82,7 @@ public struct KeeperHistory: Codable, Sendable, Equatable {
     /// Records the start of a pass.
     public mutating func begin(_ repair: KeeperRepair, at now: Date) {
         let count = index(of: repair).map { tries.remove(at: $0).count } ?? 0
-        tries.append(Tries(kind: repair.kind, pool: repair.pool, count: count + 1, time: now))
+        tries.append(Attempts(kind: repair.kind, pool: repair.pool, count: count + 1, time: now))
     }
 
     /// Records the hosts that haven't joined. Call before each pass, because the pass may release such a host and the state then forgets
