@@ -66,7 +66,7 @@ struct RandomScenario {
     }
 
     /// A disruption while a command runs.
-    private enum Trouble {
+    private enum Interference {
         case nothing
         case kill(at: Int)
         case accident(Accident, at: Int)
@@ -76,7 +76,7 @@ struct RandomScenario {
         case other(Command)
     }
 
-    private mutating func perform(_ command: Command, spec: Cluster?, _ trouble: Trouble = .nothing) async throws {
+    private mutating func perform(_ command: Command, spec: Cluster?, _ trouble: Interference = .nothing) async throws {
         let there = Mutex<SimulatedWorld?>(nil)
         var (inWorld, inStore): (Failpoints?, Failpoints?)
         var other: Command?
