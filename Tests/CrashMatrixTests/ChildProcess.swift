@@ -4,7 +4,7 @@ import TestSupport
 
 /// A process of the built binary that a test can suspend, resume and wait for.
 final class ChildProcess: Sendable {
-    enum Turn: Sendable, Equatable {
+    enum WaitResult: Sendable, Equatable {
         case stopped
         case exited(Int32)
         case killed(Int32)
@@ -46,7 +46,7 @@ final class ChildProcess: Sendable {
     var errors: String { (try? String(contentsOfFile: errorsPath, encoding: .utf8)) ?? "" }
 
     /// Waits until the process is suspended or exits.
-    func wait(for limit: Duration = .seconds(600)) async throws -> Turn {
+    func wait(for limit: Duration = .seconds(600)) async throws -> WaitResult {
         let deadline = ContinuousClock.now + limit
         while ContinuousClock.now < deadline {
             var status: Int32 = 0
