@@ -46,7 +46,7 @@ final class Gateway: Sendable {
     }
 
     /// Thrown when every request that waited for a login has been abandoned.
-    private struct Unwanted: Error {}
+    private struct LoginAbandoned: Error {}
 
     /// The command that identifies the host, also in errors.
     let command: RemoteCommand
@@ -150,7 +150,7 @@ final class Gateway: Sendable {
         do {
             let session = try logIn(waiter)
             ChannelCarrier(session, gateway: self, waiter: waiter, options: connector.options).run()
-        } catch is Unwanted {
+        } catch is LoginAbandoned {
             // Requests that arrived since then trigger a new login.
         } catch {
             if !state.withLock({ $0.servesSoon }) { failQueue(error) }
@@ -175,7 +175,7 @@ final class Gateway: Sendable {
             check: {
                 try waiter.check()
                 let isWanted: Bool = self.state.withLock { state in state.queue.contains { $0.isWaiting } }
-                if !isWanted { throw Unwanted() }
+                if !isWanted { throw LoginAbandoned() }
             })
         return try connector.connect(&attempts, whileWanted)
     }
