@@ -98,7 +98,7 @@ import Testing
     }
 }
 
-@Suite struct VaultTests {
+@Suite struct SecretsCacheTests {
     @Test func secretsAreReadOnce() async throws {
         let reads = Mutex(0)
         let encoded = try Sample.secrets.get().encoded()
