@@ -54,7 +54,7 @@ enum Sample {
 
     static func account(
         _ transport: (any AWSTransport)? = nil, _ clock: TestClock = TestClock(), _ more: [String: String] = [:],
-        timeout: Duration = AWSAccount.timeout, waiting: AWSAccount.Waiting? = nil
+        timeout: Duration = AWSAccount.timeout, waiting: AWSAccount.RetryHandler? = nil
     ) throws -> AWSAccount {
         try AWSAccount(
             settings: AWSSettings(environment.merging(more) { $1 }), transport: transport, context: clock.context, timeout: timeout,

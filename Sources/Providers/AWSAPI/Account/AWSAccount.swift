@@ -17,7 +17,7 @@ public final class AWSAccount: Sendable {
 
     private let mode: RetryMode
     private let attempts: Int
-    private let waiting: Waiting?
+    private let waiting: RetryHandler?
 
     /// Default timeout for a single attempt of a request.
     public static let timeout = Duration.seconds(60)
@@ -25,7 +25,7 @@ public final class AWSAccount: Sendable {
     private static let longestPause = Duration.seconds(10)
 
     /// Callback that receives a transient error and the delay before the next attempt.
-    public typealias Waiting = @Sendable (AWSError, Duration) -> Void
+    public typealias RetryHandler = @Sendable (AWSError, Duration) -> Void
 
     /// - Parameters:
     ///   - region: nil uses the region from the settings.
@@ -33,7 +33,7 @@ public final class AWSAccount: Sendable {
     /// - Throws: `.usage` if no region is set or the settings are invalid.
     public init(
         settings: AWSSettings, region: String? = nil, transport: (any AWSTransport)? = nil, context: RunContext = .live,
-        timeout: Duration = AWSAccount.timeout, waiting: Waiting? = nil
+        timeout: Duration = AWSAccount.timeout, waiting: RetryHandler? = nil
     ) throws {
         guard let region = region ?? settings.region else {
             throw SlipwayError(
