@@ -37,7 +37,7 @@ extension MachineTests {
 
                 // Killed after recording the machine, before starting it.
                 let image = try await LocalImage.ensure(cacheRoot: cloud.cacheRoot, progress: { _ in })
-                let wanted = try await WantedFiles([:], cacheRoot: cloud.cacheRoot)
+                let wanted = try await PreinstalledFiles([:], cacheRoot: cloud.cacheRoot)
                 let published = try await cloud.withClusterLock(cluster) {
                     try await cloud.publishMachine(machineRequest, image: image, wanted: wanted)
                 }
@@ -110,7 +110,7 @@ extension MachineTests {
                 _ = try await world.network(cluster)
                 let request = try await world.request(cluster, "a")
                 let image = try await LocalImage.ensure(cacheRoot: cloud.cacheRoot, progress: { _ in })
-                let wanted = try await WantedFiles([:], cacheRoot: cloud.cacheRoot)
+                let wanted = try await PreinstalledFiles([:], cacheRoot: cloud.cacheRoot)
                 _ = try await cloud.withClusterLock(cluster) {
                     try await cloud.publishMachine(request, image: image, wanted: wanted)
                 }

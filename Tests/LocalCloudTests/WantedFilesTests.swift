@@ -19,7 +19,7 @@ import Testing
 
     @Test func machinesShareOneCachedCopy() async throws {
         try await withFolder { folder in
-            let wanted = try await WantedFiles([path: try source(folder)], cacheRoot: "\(folder)/cache")
+            let wanted = try await PreinstalledFiles([path: try source(folder)], cacheRoot: "\(folder)/cache")
             for machine in ["a", "b"] { try await wanted.lay(at: "\(folder)/\(machine)") }
             let copies = ["cache/files/\(digest)", "a\(path)", "b\(path)"].map { "\(folder)/\($0)" }
             let found = try copies.map { try #require(disk.status($0)) }
@@ -34,7 +34,7 @@ import Testing
     @Test func cachedCopyOutlivesSource() async throws {
         try await withFolder { folder in
             let file = try source(folder)
-            let wanted = try await WantedFiles([path: file], notes: ["\(path).note": "whole"], cacheRoot: "\(folder)/cache")
+            let wanted = try await PreinstalledFiles([path: file], notes: ["\(path).note": "whole"], cacheRoot: "\(folder)/cache")
             try FileManager.default.removeItem(atPath: file.path)
             try await wanted.lay(at: "\(folder)/a")
             #expect(try disk.text("\(folder)/a\(path)") == "binary")
@@ -44,9 +44,9 @@ import Testing
 
     @Test func changedSourceDoesNotReplaceCachedCopy() async throws {
         try await withFolder { folder in
-            _ = try await WantedFiles([path: source(folder)], cacheRoot: "\(folder)/cache")
+            _ = try await PreinstalledFiles([path: source(folder)], cacheRoot: "\(folder)/cache")
             let cut = try source(folder, "bin")
-            await #expect(throws: SlipwayError.self) { _ = try await WantedFiles([path: cut], cacheRoot: "\(folder)/cache") }
+            await #expect(throws: SlipwayError.self) { _ = try await PreinstalledFiles([path: cut], cacheRoot: "\(folder)/cache") }
             #expect(try disk.text("\(folder)/cache/files/\(digest)") == "binary")
         }
     }
@@ -54,16 +54,16 @@ import Testing
     @Test(arguments: ["bin", "BINARY"]) func damagedCopyIsRecreated(_ damaged: String) async throws {
         try await withFolder { folder in
             let file = try source(folder)
-            _ = try await WantedFiles([path: file], cacheRoot: "\(folder)/cache")
+            _ = try await PreinstalledFiles([path: file], cacheRoot: "\(folder)/cache")
             try disk.create("\(folder)/cache/files/\(digest)", Array(damaged.utf8), mode: 0o755)
-            try await WantedFiles([path: file], cacheRoot: "\(folder)/cache").lay(at: "\(folder)/a")
+            try await PreinstalledFiles([path: file], cacheRoot: "\(folder)/cache").lay(at: "\(folder)/a")
             #expect(try disk.text("\(folder)/a\(path)") == "binary")
         }
     }
 
     @Test func emptyFileListCreatesNoLayer() async throws {
         try await withFolder { folder in
-            try await WantedFiles([:], cacheRoot: "\(folder)/cache").lay(at: "\(folder)/a")
+            try await PreinstalledFiles([:], cacheRoot: "\(folder)/cache").lay(at: "\(folder)/a")
             #expect(!disk.exists("\(folder)/a") && !disk.exists("\(folder)/cache"))
         }
     }

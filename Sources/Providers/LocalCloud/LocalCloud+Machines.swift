@@ -9,7 +9,7 @@ extension LocalCloud {
             try LocalNames.check(machine: request.name)
             try checkFits([request.instanceType])
             let image = try await LocalImage.ensure(cacheRoot: cacheRoot, progress: progress)
-            let wanted = try await WantedFiles(request.wantedFiles, notes: request.markerFiles, cacheRoot: cacheRoot)
+            let wanted = try await PreinstalledFiles(request.wantedFiles, notes: request.markerFiles, cacheRoot: cacheRoot)
             try await withClusterLock(cluster) {
                 _ = try await publishMachine(request, image: image, wanted: wanted)
             }
@@ -139,7 +139,7 @@ extension LocalCloud {
     /// Creates the machine's folder, with its own address, and publishes it atomically. Returns the existing machine if its token matches.
     /// The caller must hold the cluster's lock.
     @discardableResult
-    func publishMachine(_ request: MachineRequest, image: LocalImage, wanted: WantedFiles) async throws -> MachineFile {
+    func publishMachine(_ request: MachineRequest, image: LocalImage, wanted: PreinstalledFiles) async throws -> MachineFile {
         let doing = "creating the machine"
         let uid = request.cluster.uid
         if let machine = try records.machine(uid, named: request.name) {

@@ -6,7 +6,7 @@ import HostFiles
 /// A machine's folder, which holds everything on its disk that isn't in the image.
 ///
 ///     root/upper, root/work        the overlay of the image
-///     wanted                       preinstalled files, a layer of that overlay (`WantedFiles`)
+///     wanted                       preinstalled files, a layer of that overlay (`PreinstalledFiles`)
 ///     containerd, etcd, kubelet    bind-mounted under the machine's /var/lib, because overlays can't be nested
 ///     netns                        the launch script's own mount point for the machine's network namespace
 ///     console.log, machine.json
@@ -15,7 +15,7 @@ enum MachineDisk {
 
     /// Writes the folder's complete contents.
     static func lay(
-        _ machine: MachineFile, for request: MachineRequest, image: LocalImage, wanted: WantedFiles, addresses: AddressPlan,
+        _ machine: MachineFile, for request: MachineRequest, image: LocalImage, wanted: PreinstalledFiles, addresses: AddressPlan,
         at folder: String
     ) async throws {
         try disk.createFolder(folder)

@@ -8,7 +8,7 @@ import SystemPackage
 ///
 /// The cache isn't trusted: each copy is compared with its source, whose digest the caller has verified. That is faster than computing a
 /// digest on the machine.
-struct WantedFiles: Sendable {
+struct PreinstalledFiles: Sendable {
     /// Paths of the cached copies, by their path in a machine.
     private let copies: [String: String]
     private let notes: [String: String]
