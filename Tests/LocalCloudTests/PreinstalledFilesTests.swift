@@ -6,7 +6,7 @@ import Testing
 
 @testable import LocalCloud
 
-@Suite struct WantedFilesTests {
+@Suite struct PreinstalledFilesTests {
     private let path = "/opt/slipway/bin/kubelet"
     /// The SHA-256 of "binary".
     private let digest = "9a3a45d01531a20e89ac6ae10b0b0beb0492acd7216a368aa062d1a5fecaf9cd"
