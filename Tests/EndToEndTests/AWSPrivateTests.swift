@@ -17,7 +17,7 @@ struct AWSPrivateTests {
                 try await cluster.expectHidden()
                 // This takes more calls, to read the existing VPC, the NAT gateways and the DNS record.
                 try await cluster.expectNothingToDo(most: 40)
-                try await cluster.expectWaysOut()
+                try await cluster.expectEgressThroughNAT()
                 try await cluster.expectPodsReachAPI()
                 try await cluster.expectBastionReplaced()
                 try await cluster.expectAllRolled()

@@ -418,7 +418,7 @@ extension Harness {
             context.store = used
             context.interrupt = interrupt
             change(&context)
-            return Keeper.Ways(context) {}
+            return Keeper.ConnectionScope(context) {}
         }
         keeper.glance = .milliseconds(50)
         return keeper

@@ -315,7 +315,7 @@ import Testing
             let closed = Interrupt()
             var keeper = Keeper(
                 store: harness.store, run: context.run, acts: true, stop: Interrupt(), emit: { _ in },
-                open: { _ in Keeper.Ways(context, close: {}) })
+                open: { _ in Keeper.ConnectionScope(context, close: {}) })
             let close: @Sendable () async -> Void = { closed.request() }
             keeper.listen = { _, _ in close }
             var door = AutoscalerListener(cluster: "demo", scaler: kept.scaler, keeper: keeper)

@@ -42,9 +42,9 @@ import Testing
     }
 
     @Test func commandsRunAsRootAndShellsAsTheUser() {
-        let root = HostShell(way: [endpoint(1, user: "root")]).arguments(["id", "-u"], hasTerminal: true)
+        let root = HostShell(route: [endpoint(1, user: "root")]).arguments(["id", "-u"], hasTerminal: true)
         #expect(Array(root.suffix(4)) == ["192.0.2.1", "--", "id", "-u"])
-        let user = HostShell(way: [endpoint(1, user: "ana")])
+        let user = HostShell(route: [endpoint(1, user: "ana")])
         let command = user.arguments(["id", "-u"], hasTerminal: true)
         #expect(command.first == "-t")
         #expect(command.last == "sudo /bin/sh -c 'id -u'")
@@ -55,7 +55,7 @@ import Testing
     @Test func eachHopIsVerifiedByItsOwnKeys() throws {
         var host = endpoint(2, user: "ana")
         host.personal = UserLogin(namedIdentity: "/keys/ana")
-        let words = HostShell(way: [endpoint(1, user: "jump"), host]).arguments([], hasTerminal: false)
+        let words = HostShell(route: [endpoint(1, user: "jump"), host]).arguments([], hasTerminal: false)
         let checks = words.filter { $0.hasPrefix("KnownHostsCommand=") }
         let proxies = words.filter { $0.hasPrefix("ProxyCommand=") }
         let check = try #require(checks.first)

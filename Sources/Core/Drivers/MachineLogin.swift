@@ -27,9 +27,9 @@ public struct MachineLogin: Sendable {
         let inside = insideAddress(of: entry)
         var endpoint = HostEndpoint(
             machine: machine, address: inside ?? address, acceptedFingerprints: entry.acceptedFingerprints, identity: identity)
-        if inside == nil, let bastion = state.bastion(to: entry), let way = bastion.loginAddress {
+        if inside == nil, let bastion = state.bastion(to: entry), let route = bastion.loginAddress {
             endpoint.via = [
-                HostEndpoint(machine: bastion.name, address: way, acceptedFingerprints: bastion.acceptedFingerprints, identity: identity)
+                HostEndpoint(machine: bastion.name, address: route, acceptedFingerprints: bastion.acceptedFingerprints, identity: identity)
             ]
         }
         return endpoint

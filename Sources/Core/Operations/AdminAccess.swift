@@ -90,15 +90,15 @@ public struct AdminAccess: Sendable {
         let bastion = state.machines[machine].flatMap { state.bastion(to: $0) }
         let isApart = [state.machines[machine], bastion].contains { $0?.accessAddress != nil }
         let located = isApart ? state.refreshed(by: try await infrastructure.cloud.observe(state.identity)) : state
-        var way: [KnownHost] = []
+        var route: [KnownHost] = []
         for hop in [bastion?.name, machine].compactMap({ $0 }) {
             let endpoint = try await clients.login.endpoint(hop, state: located)
             let key = try await publicKey(
                 of: hop, endpoint, recorded: state.machines[hop]?.hostKey, secrets: secrets, infrastructure: infrastructure)
-            way.append(KnownHost(endpoint: endpoint, line: "\(endpoint.address) \(key)"))
+            route.append(KnownHost(endpoint: endpoint, line: "\(endpoint.address) \(key)"))
         }
         await infrastructure.hosts.close()
-        return way
+        return route
     }
 
     /// Returns the machine's public host key: the derived key if it still uses that, or the recorded one if it generated its own. Reads the

@@ -7,11 +7,11 @@ import Synchronization
 
 /// One HTTP client per route: direct, or through a proxy from the environment. An `HTTPClient` supports only a single proxy.
 public final class HTTPClients: Sendable {
-    private enum Way { case direct, plain, secure }
+    private enum ProxyRoute { case direct, plain, secure }
 
     private let configuration: HTTPClient.Configuration
     private let proxies: ProxySettings
-    private let clients = Mutex<[Way: HTTPClient]>([:])
+    private let clients = Mutex<[ProxyRoute: HTTPClient]>([:])
 
     public init(_ configuration: HTTPClient.Configuration, _ proxies: ProxySettings) {
         self.configuration = configuration
@@ -38,13 +38,13 @@ public final class HTTPClients: Sendable {
         let url = URL(string: url)
         let isSecure = url?.scheme?.lowercased() == "https"
         let proxy = url?.host.flatMap { proxies.server(for: $0, isSecure: isSecure) }
-        let way: Way = proxy == nil ? .direct : isSecure ? .secure : .plain
+        let route: ProxyRoute = proxy == nil ? .direct : isSecure ? .secure : .plain
         return clients.withLock { clients in
-            if let client = clients[way] { return client }
+            if let client = clients[route] { return client }
             var configuration = configuration
             configuration.proxy = proxy.map { .server($0) }
             let client = HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
-            clients[way] = client
+            clients[route] = client
             return client
         }
     }

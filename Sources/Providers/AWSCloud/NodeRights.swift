@@ -10,7 +10,7 @@ extension NetworkBuilder {
             let name = names.profile(role)
             let recorded: TrackedList = found.profiles[role]?.nodePermissions ?? TrackedList([])
             guard recorded != TrackedList(wanted) else { continue }
-            try await write(recorded.onTheWay(to: wanted), as: AWSTags.nodePermissions, on: name)
+            try await write(recorded.transitioning(to: wanted), as: AWSTags.nodePermissions, on: name)
             try await cloud.revoke(recorded.items.filter { !wanted.contains($0) }, from: name)
             try await grant(wanted, to: name)
             try await write(TrackedList(wanted), as: AWSTags.nodePermissions, on: name)

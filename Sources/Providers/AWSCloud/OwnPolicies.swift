@@ -10,7 +10,7 @@ extension NetworkBuilder {
             let wanted: [String] = desired.ownPolicies[role] ?? []
             let recorded = found.profiles[role]?.ownPolicies ?? TrackedList([])
             guard recorded != TrackedList(wanted) else { continue }
-            try await write(recorded.onTheWay(to: wanted), as: AWSTags.ownPolicies, on: name)
+            try await write(recorded.transitioning(to: wanted), as: AWSTags.ownPolicies, on: name)
             // Detach first, because the number of policies per role is limited.
             let attached = try await cloud.detach(recorded.items.filter { !wanted.contains($0) }, from: name)
             for arn in wanted where !attached.contains(arn) {

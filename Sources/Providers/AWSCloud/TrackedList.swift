@@ -41,7 +41,7 @@ struct TrackedList: Sendable, Equatable {
 
     private var words: [String] { isSettled ? items : items + [Self.unsettled] }
 
-    func onTheWay(to wanted: [String]) -> TrackedList { TrackedList(items + wanted + [Self.unsettled]) }
+    func transitioning(to wanted: [String]) -> TrackedList { TrackedList(items + wanted + [Self.unsettled]) }
 }
 
 extension AWSInventory {
@@ -52,7 +52,7 @@ extension AWSInventory {
 extension NetworkBuilder {
     /// Marks the list as changing, runs `work`, then stores `wanted`. A workers' group that doesn't exist yet gets its lists at creation.
     func noting(_ key: String, _ wanted: [String], _ work: () async throws -> Void) async throws {
-        try await note(key, found.note(key).onTheWay(to: wanted))
+        try await note(key, found.note(key).transitioning(to: wanted))
         try await work()
         try await note(key, TrackedList(wanted))
     }

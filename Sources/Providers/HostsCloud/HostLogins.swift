@@ -7,7 +7,7 @@ public actor HostLogins {
     /// A cached failure is considered stale once the host hasn't been requested for this long.
     private static let staleFailureAge: Duration = .seconds(120)
 
-    private struct Way: Hashable {
+    private struct LoginKey: Hashable {
         var host: HostSpec
         var claimedKey: String?
     }
@@ -17,12 +17,12 @@ public actor HostLogins {
     /// How long a failure is cached. A command contacts each host many times, so it waits for an unreachable host only once and then
     /// retries in the background at this interval.
     private let failureCacheDuration: Duration
-    private var endpoints: [Way: HostEndpoint] = [:]
+    private var endpoints: [LoginKey: HostEndpoint] = [:]
     private var jumpHosts: [JumpHostSpec: HostEndpoint] = [:]
     /// Sudo results, including failures, because more attempts with a wrong password could lock the account.
-    private var sudo: [Way: Result<UserLogin.Sudo?, SlipwayError>] = [:]
-    private var sudoTurns: [Way: SerialQueue] = [:]
-    private var silences: [Way: (error: SlipwayError, until: ContinuousClock.Instant)] = [:]
+    private var sudo: [LoginKey: Result<UserLogin.Sudo?, SlipwayError>] = [:]
+    private var sudoTurns: [LoginKey: SerialQueue] = [:]
+    private var silences: [LoginKey: (error: SlipwayError, until: ContinuousClock.Instant)] = [:]
     private let lookup: NameLookup
     private let lookupTurns = SerialQueue()
     private var names: [String: (answer: Result<IPv4Address, SlipwayError>, until: ContinuousClock.Instant)] = [:]
@@ -43,8 +43,8 @@ public actor HostLogins {
     /// Returns the host's endpoint without connecting to it.
     /// - Parameter claimedKey: the host key from the state. The spec's key takes precedence, and `known_hosts` is used only without either.
     func endpoint(of host: HostSpec, claimedKey: String?) async throws -> HostEndpoint {
-        let way = Way(host: host, claimedKey: claimedKey)
-        if let known = endpoints[way] { return known }
+        let loginKey = LoginKey(host: host, claimedKey: claimedKey)
+        if let known = endpoints[loginKey] { return known }
         let login = host.login
         var endpoint = try await endpoint(
             JumpHostSpec(
@@ -57,59 +57,59 @@ public actor HostLogins {
             jumpHosts[hop] = jumpHosts[hop] ?? jumpHost
             endpoint.via.append(jumpHosts[hop] ?? jumpHost)
         }
-        endpoints[way] = endpoint
+        endpoints[loginKey] = endpoint
         return endpoint
     }
 
     /// Returns the host's endpoint, set up to run scripts as root.
     func root(on host: HostSpec, claimedKey: String?, timeout: Duration) async throws -> HostEndpoint {
-        let way = Way(host: host, claimedKey: claimedKey)
-        if let error = cachedFailure(of: way, timeout: timeout) { throw error }
+        let loginKey = LoginKey(host: host, claimedKey: claimedKey)
+        if let error = cachedFailure(of: loginKey, timeout: timeout) { throw error }
         var endpoint = try await endpoint(of: host, claimedKey: claimedKey)
         guard endpoint.user != HostLogin.defaultUser else { return endpoint }
-        if sudo[way] == nil {
-            let turns = sudoTurns[way] ?? SerialQueue()
-            sudoTurns[way] = turns
-            try await turns.run { [endpoint] in try await self.cacheSudo(of: way, on: endpoint, timeout: timeout) }
+        if sudo[loginKey] == nil {
+            let turns = sudoTurns[loginKey] ?? SerialQueue()
+            sudoTurns[loginKey] = turns
+            try await turns.run { [endpoint] in try await self.cacheSudo(of: loginKey, on: endpoint, timeout: timeout) }
         }
-        endpoint.personal?.sudo = try sudo[way]?.get()
+        endpoint.personal?.sudo = try sudo[loginKey]?.get()
         return endpoint
     }
 
-    private func cacheSudo(of way: Way, on host: HostEndpoint, timeout: Duration) async throws {
-        guard sudo[way] == nil else { return }
+    private func cacheSudo(of loginKey: LoginKey, on host: HostEndpoint, timeout: Duration) async throws {
+        guard sudo[loginKey] == nil else { return }
         let found = try await findSudo(on: host, timeout: timeout)
-        sudo[way] = found
+        sudo[loginKey] = found
     }
 
     /// - Parameter hasResponded: whether the host responded earlier in this command. If so it may be rebooting, and a step would run out of
     ///   attempts before `failureCacheDuration` has passed.
     func recordFailure(of host: HostSpec, claimedKey: String?, hasResponded: Bool, _ error: SlipwayError) {
-        let way = Way(host: host, claimedKey: claimedKey)
-        guard silences[way].map({ $0.until <= .now }) ?? true else { return }
+        let loginKey = LoginKey(host: host, claimedKey: claimedKey)
+        guard silences[loginKey].map({ $0.until <= .now }) ?? true else { return }
         let memory: Duration = hasResponded && error.code == .unreachable ? .zero : failureCacheDuration
-        silences[way] = (error, ContinuousClock.now + memory)
+        silences[loginKey] = (error, ContinuousClock.now + memory)
     }
 
-    private func cachedFailure(of way: Way, timeout: Duration) -> SlipwayError? {
-        guard let silence = silences[way] else { return nil }
+    private func cachedFailure(of loginKey: LoginKey, timeout: Duration) -> SlipwayError? {
+        guard let silence = silences[loginKey] else { return nil }
         let now = ContinuousClock.now
         if now < silence.until { return silence.error }
         guard silence.error.code == .unreachable, now < silence.until + Self.staleFailureAge else { return nil }
-        silences[way] = (silence.error, now + failureCacheDuration)
-        Task { await self.tryAgain(way, timeout: timeout) }
+        silences[loginKey] = (silence.error, now + failureCacheDuration)
+        Task { await self.tryAgain(loginKey, timeout: timeout) }
         return silence.error
     }
 
     /// Probes the host. Any response clears the cached failure, even a rejection.
-    private func tryAgain(_ way: Way, timeout: Duration) async {
+    private func tryAgain(_ loginKey: LoginKey, timeout: Duration) async {
         do {
-            let host = try await endpoint(of: way.host, claimedKey: way.claimedKey)
+            let host = try await endpoint(of: loginKey.host, claimedKey: loginKey.claimedKey)
             _ = try await ssh.run(":", on: host, timeout: timeout)
         } catch {
             if (error as? SlipwayError)?.code == .unreachable { return }
         }
-        silences[way] = nil
+        silences[loginKey] = nil
     }
 
     private func endpoint(_ hop: JumpHostSpec) async throws -> HostEndpoint {

@@ -22,7 +22,7 @@ struct ReachProbe: Sendable {
     let tunnel: TunnelSpec?
 
     /// Returns the connections to test, each as `KIND:PORT`.
-    private func ways(from one: Peer, to other: Peer) -> [String] {
+    private func connections(from one: Peer, to other: Peer) -> [String] {
         guard one.address != other.address, other.isNew else { return [] }
         return HostRules.ports(of: other.role, askedBy: one.role).map { "tcp:\($0)" }
             + (tunnel.map { ["udp:\($0.port)", "large:\($0.port)"] } ?? [])
@@ -31,8 +31,8 @@ struct ReachProbe: Sendable {
     /// - Parameter listening: the open TCP ports of existing hosts, by address. A service that is down can't be tested.
     func script(for own: Peer, listening: [IPv4Address: Set<Int>]) -> String {
         var orders = peers.flatMap { other in
-            ways(from: own, to: other).map { "try:\(other.address):\($0)" }
-                + ways(from: other, to: own).map { "expect:\(other.address):\($0)" }
+            connections(from: own, to: other).map { "try:\(other.address):\($0)" }
+                + connections(from: other, to: own).map { "expect:\(other.address):\($0)" }
         }
         if own.isNew {
             orders += HostRules.ports(of: own.role, askedBy: .controlPlane).map { "listen:tcp:\($0)" }
@@ -51,32 +51,32 @@ struct ReachProbe: Sendable {
     /// Returns the problems, keyed by the address of the host that couldn't be reached.
     /// - Parameter outputs: the output of each host's script and of `Firewalld.zoneScript`, by address.
     func findings(_ outputs: [IPv4Address: String]) -> [IPv4Address: [HostReport.Finding]] {
-        var failed: [IPv4Address: [Way: [IPv4Address]]] = [:]
+        var failed: [IPv4Address: [Connection: [IPv4Address]]] = [:]
         for (source, output) in outputs {
             let lines = Set(output.split(separator: "\n"))
             for words in lines.map({ $0.split(separator: " ") }) where words.count == 3 {
                 guard let target = IPv4Address(words[0]), let port = Int(words[2]) else { continue }
                 // If no packets arrive at all, their size isn't the problem.
                 if words[1] == "large", lines.contains("\(target) udp \(port)") { continue }
-                failed[target, default: [:]][Way(kind: String(words[1]), port: port), default: []].append(source)
+                failed[target, default: [:]][Connection(kind: String(words[1]), port: port), default: []].append(source)
             }
         }
         var found: [IPv4Address: [HostReport.Finding]] = [:]
-        for (target, ways) in failed {
+        for (target, connections) in failed {
             let zone = Firewalld.zone(in: outputs[target] ?? "")
-            let ordered = ways.sorted { ($0.key.port, $0.key.kind) < ($1.key.port, $1.key.kind) }
+            let ordered = connections.sorted { ($0.key.port, $0.key.kind) < ($1.key.port, $1.key.kind) }
             found[target] = ordered.map { finding($0.key, from: $0.value.sorted(), zone: zone) }
         }
         return found
     }
 
-    private struct Way: Hashable {
+    private struct Connection: Hashable {
         var kind: String
         var port: Int
     }
 
     /// - Parameter zone: the firewalld zone of the unreachable host, or nil if firewalld isn't running there.
-    private func finding(_ way: Way, from sources: [IPv4Address], zone: String?) -> HostReport.Finding {
+    private func finding(_ way: Connection, from sources: [IPv4Address], zone: String?) -> HostReport.Finding {
         let names = sources.prefix(3).map { "\($0)" }.joined(separator: ", ") + (sources.count > 3 ? " and \(sources.count - 3) more" : "")
         guard way.kind != "large" else {
             let mtu = tunnel?.mtu ?? 0

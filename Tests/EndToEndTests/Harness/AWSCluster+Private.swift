@@ -134,7 +134,7 @@ extension AWSCluster {
     }
 
     /// Checks that a worker in another zone reaches the internet, and only through the NAT gateway.
-    func expectWaysOut() async throws {
+    func expectEgressThroughNAT() async throws {
         let worker = "\(Self.name)-nodes-1b-1"
         // The bastion serves as a server with a public address in the mock.
         let bastion = try unwrap(

@@ -13,7 +13,7 @@ extension Shell {
             let infrastructure = Infrastructure(
                 cloud: world, hosts: world, assets: { _, _ in world.assets }, connect: { world.connect($0) })
             let context = OperationContext(run: clock.context, store: store, infrastructure: { _ in infrastructure }, interrupt: interrupt)
-            return Keeper.Ways(context) {}
+            return Keeper.ConnectionScope(context) {}
         }
         let cluster = KeptCluster("demo", by: keeper)
         for _ in 0..<15 where await cluster.round() { try? await clock.context.sleep(.seconds(60)) }

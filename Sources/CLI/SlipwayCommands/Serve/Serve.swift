@@ -69,15 +69,15 @@ struct ServeRun: AsyncParsableCommand {
         let stage = try surroundings.stage(opened) { surroundings.variable($0) }
         let isInside = inside
         var keeper = Keeper(store: stage.store, run: surroundings.run, acts: yes, stop: stop, emit: show) { interrupt in
-            let ways = Ways { (place: CloudLocation) throws -> Infrastructure in
+            let connections = ConnectionScope { (place: CloudLocation) throws -> Infrastructure in
                 var infrastructure = try stage.infrastructure(place) ?? surroundings.infrastructure(place, { console.say($0) })
                 infrastructure.isInside = isInside
                 return infrastructure
             }
             let context = OperationContext(
-                run: surroundings.run, store: stage.store, infrastructure: { try ways.infrastructure($0) }, interrupt: interrupt, emit: show
+                run: surroundings.run, store: stage.store, infrastructure: { try connections.infrastructure($0) }, interrupt: interrupt, emit: show
             )
-            return Keeper.Ways(context) { await ways.close() }
+            return Keeper.ConnectionScope(context) { await connections.close() }
         }
         keeper.isInside = isInside
         if let sockets {

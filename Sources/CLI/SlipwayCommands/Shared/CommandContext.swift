@@ -32,7 +32,7 @@ enum CommandContext {
             show(RunEvent(time: Date(), elapsed: Date().timeIntervalSince(start), kind: .message, message: message))
         }
         let stage = try surroundings.stage(store) { surroundings.variable($0) }
-        let opened = Ways { try stage.infrastructure($0) ?? surroundings.infrastructure($0, say) }
+        let opened = ConnectionScope { try stage.infrastructure($0) ?? surroundings.infrastructure($0, say) }
         var context = OperationContext(
             run: surroundings.run, store: stage.store,
             infrastructure: { try opened.infrastructure($0) }, interrupt: interrupt, emit: show,
@@ -66,7 +66,7 @@ enum CommandContext {
 }
 
 /// Creates the clients for each cloud on first use, and caches them.
-final class Ways: Sendable {
+final class ConnectionScope: Sendable {
     private let make: @Sendable (CloudLocation) throws -> Infrastructure
     private let created = Mutex<[CloudLocation: Infrastructure]>([:])
 

@@ -3,7 +3,7 @@ import ClusterModel
 /// Logs in to a user-provided host with the OpenSSH client, using the user's keys and the host keys that Slipway accepts.
 struct HostShell {
     /// The jump hosts, followed by the target host.
-    let way: [HostEndpoint]
+    let route: [HostEndpoint]
 
     /// Runs a command as root, as on other machines, or opens a shell as the login user if `command` is empty.
     /// - Returns: The exit status.
@@ -13,15 +13,15 @@ struct HostShell {
     }
 
     func arguments(_ command: [String], hasTerminal: Bool) -> [String] {
-        let login = Self.arguments(way[...])
+        let login = Self.arguments(route[...])
         guard !command.isEmpty else { return login }
-        guard way.last?.user != HostLogin.defaultUser else { return login + ["--"] + command }
+        guard route.last?.user != HostLogin.defaultUser else { return login + ["--"] + command }
         // sudo may need a terminal to prompt for a password.
         return (hasTerminal ? ["-t"] : []) + login + ["--", "sudo /bin/sh -c \(command.joined(separator: " ").shellQuoted)"]
     }
 
-    private static func arguments(_ way: ArraySlice<HostEndpoint>, forwardingTo next: HostEndpoint? = nil) -> [String] {
-        guard let host = way.last else { return [] }
+    private static func arguments(_ route: ArraySlice<HostEndpoint>, forwardingTo next: HostEndpoint? = nil) -> [String] {
+        guard let host = route.last else { return [] }
         // OpenSSH needs the key, not its fingerprint, so echo back the key that the host presents if its fingerprint is accepted.
         let accept = "case %f in \(host.acceptedFingerprints.joined(separator: "|"))) echo '%H' %t %K ;; esac"
         var words = [
@@ -31,8 +31,8 @@ struct HostShell {
             "-p", "\(host.port)", "-l", host.user,
         ]
         if let identity = host.personal?.namedIdentity { words += ["-i", identity, "-o", "IdentitiesOnly=yes"] }
-        if way.count > 1 {
-            let proxy = ["/usr/bin/ssh"] + arguments(way.dropLast(), forwardingTo: host)
+        if route.count > 1 {
+            let proxy = ["/usr/bin/ssh"] + arguments(route.dropLast(), forwardingTo: host)
             words += ["-o", "ProxyCommand=" + proxy.shellWords.replacing("%", with: "%%")]
         }
         if let next { words += ["-W", "\(next.address):\(next.port)"] }

@@ -23,12 +23,12 @@ struct SSHCommand: AsyncParsableCommand {
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func run() async throws {
-        let way = try await CommandContext.with(store) { try await AdminAccess($0).login(name, machine: machine) }
+        let route = try await CommandContext.with(store) { try await AdminAccess($0).login(name, machine: machine) }
         let status =
-            if way.last?.endpoint.personal != nil {
-                try HostShell(way: way.map(\.endpoint)).run(command, hasTerminal: isatty(STDIN_FILENO) == 1 && isatty(STDOUT_FILENO) == 1)
+            if route.last?.endpoint.personal != nil {
+                try HostShell(route: route.map(\.endpoint)).run(command, hasTerminal: isatty(STDIN_FILENO) == 1 && isatty(STDOUT_FILENO) == 1)
             } else {
-                try SSHSession(way)?.run(command) ?? 0
+                try SSHSession(route)?.run(command) ?? 0
             }
         if status != 0 { throw SilentExit(code: status) }
     }

@@ -28,11 +28,11 @@ struct SSHSession {
         ssh "$@"
         """
 
-    /// - Parameter way: The jump hosts, followed by the machine. The initializer returns nil if it is empty.
-    init?(_ way: [AdminAccess.KnownHost]) {
-        guard let host = way.last else { return nil }
+    /// - Parameter route: The jump hosts, followed by the machine. The initializer returns nil if it is empty.
+    init?(_ route: [AdminAccess.KnownHost]) {
+        guard let host = route.last else { return nil }
         self.host = host
-        jumpHost = way.dropLast().last
+        jumpHost = route.dropLast().last
     }
 
     /// Runs the command, or a shell if it is empty, and returns the exit status.

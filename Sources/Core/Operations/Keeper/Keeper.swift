@@ -8,7 +8,7 @@ import Synchronization
 public struct Keeper: Sendable {
     /// The clients for one round. Each round gets new ones, because connections, credentials and resolved images go stale, and an interrupt
     /// fires only once.
-    public struct Ways: Sendable {
+    public struct ConnectionScope: Sendable {
         var context: OperationContext
         var close: @Sendable () async -> Void
 
@@ -29,7 +29,7 @@ public struct Keeper: Sendable {
     let acts: Bool
     let stop: Interrupt
     let emit: @Sendable (RunEvent) -> Void
-    let open: @Sendable (Interrupt) -> Ways
+    let open: @Sendable (Interrupt) -> ConnectionScope
     var identity: LockInfo
     /// How often a pass checks for a request to stop. Measured in real time, because requests come from other processes.
     var glance = Duration.seconds(1)
@@ -39,7 +39,7 @@ public struct Keeper: Sendable {
 
     public init(
         store: any StateStore, run: RunContext, acts: Bool, stop: Interrupt, emit: @escaping @Sendable (RunEvent) -> Void,
-        open: @escaping @Sendable (Interrupt) -> Ways
+        open: @escaping @Sendable (Interrupt) -> ConnectionScope
     ) {
         board = KeeperBoard(now: run.now)
         self.store = store
@@ -57,9 +57,9 @@ public struct Keeper: Sendable {
     public func serve(_ names: [String]) async throws {
         // A keeper that can't read its store would appear healthy, and have nothing to alert on.
         if names.isEmpty, try await store.clusters().isEmpty { say("\(store.location) has no cluster yet (is --state right?)") }
-        let ways = open(stop)
-        for name in names { _ = try await ways.context.recoveredState(of: name) }
-        await ways.close()
+        let roundContext = open(stop)
+        for name in names { _ = try await roundContext.context.recoveredState(of: name) }
+        await roundContext.close()
         let which = names.isEmpty ? "all clusters" : names.joined(separator: ", ")
         say(acts ? "keeping \(which) of \(store.location)" : "watching \(which) of \(store.location); without --yes nothing is repaired")
         let kept = Names()

@@ -56,7 +56,7 @@ final class KeptCluster: Sendable {
     func round() async -> Bool {
         scaler.beginRound()
         let interrupt = Interrupt()
-        let ways = keeper.open(interrupt)
+        let roundContext = keeper.open(interrupt)
         let exists = await withTaskGroup(of: Void.self, returning: Bool.self) { group in
             group.addTask {
                 await self.keeper.stop.wait()
@@ -64,13 +64,13 @@ final class KeptCluster: Sendable {
             }
             defer { group.cancelAll() }
             do {
-                return try await Interrupt.$current.withValue(interrupt) { try await self.attend(ways.context) }
+                return try await Interrupt.$current.withValue(interrupt) { try await self.attend(roundContext.context) }
             } catch {
                 if !interrupt.isRequested { try? await self.standBack(.held, Self.text(Self.known(error))) }
                 return true
             }
         }
-        await ways.close()
+        await roundContext.close()
         return exists
     }
 
@@ -160,7 +160,7 @@ final class KeptCluster: Sendable {
         }
         try await session.releasing {
             try await withThrowingTaskGroup(of: Void.self) { group in
-                group.addTask { await self.giveWay(in: session, after: request, by: context.interrupt) }
+                group.addTask { await self.yieldOnRequest(in: session, after: request, by: context.interrupt) }
                 defer { group.cancelAll() }
                 try await self.work(in: session, context)
             }
@@ -168,7 +168,7 @@ final class KeptCluster: Sendable {
     }
 
     /// Interrupts the pass when a command requests the lock or a user pauses the keeper. Also keeps the heartbeat and scaler current.
-    private func giveWay(in session: any StateSession, after request: [UInt8], by interrupt: Interrupt) async {
+    private func yieldOnRequest(in session: any StateSession, after request: [UInt8], by interrupt: Interrupt) async {
         while (try? await Task.sleep(for: keeper.glance)) != nil {
             let latest = try? await files.request()
             let pause = try? await files.pause(uid: status.uid, at: now)

@@ -186,12 +186,12 @@ public enum TerraformNetwork {
         ]
         let spec = changes.reduce(HCLValue(cluster.written)) { $0.setting(["spec", "cloud", "aws", $1.0], to: $1.1) }
         let routes = ["public"] + (network.isPrivate ? ["machines"] : [])
-        let ways = routes.flatMap { ["aws_route.\($0)", "aws_route_table_association.\($0)"] }.joined(separator: ", ")
+        let dependencies = routes.flatMap { ["aws_route.\($0)", "aws_route_table_association.\($0)"] }.joined(separator: ", ")
         return """
             # terraform output -json cluster | slipway create cluster \(cluster.name) -f -
             output "cluster" {
               value = \(spec.text(depth: 1))
-              depends_on = [\(ways)]
+              depends_on = [\(dependencies)]
             }
 
             """
