@@ -1,7 +1,7 @@
 import ClusterModel
 
 /// Prevents machines from being treated as deleted when Slipway merely runs with other credentials or on another host.
-enum Whereabouts {
+enum AccountCheck {
     /// - Parameter forgetting: whether the cluster is about to be removed from the store. An unknown account is then refused too.
     /// - Throws: `.refused` if the cloud has none of the state's resources, and is not the account that they were created in.
     static func check(
