@@ -9,7 +9,7 @@ import Testing
 @testable import Operations
 
 /// Machines that run in another account must not be treated as deleted.
-@Suite struct WhereaboutsTests {
+@Suite struct AccountCheckTests {
     /// Creates the cluster in `account` (`there`), and pairs the same store with an empty second account (`here`).
     private func withTwoAccounts(_ account: String?, _ body: (_ there: Harness, _ here: Harness) async throws -> Void) async throws {
         try await Harness.with(world: SimulatedWorld(isIsolated: true, account: account)) { there in
