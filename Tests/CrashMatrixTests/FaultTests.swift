@@ -13,7 +13,7 @@ import Testing
     func randomFaultsOnlyDelayConvergence(_ scenario: Scenario) async throws {
         let beginning = try await Harness.beginning(of: scenario)
         let wanted = try await picture(scenario, beginning)
-        let share = scenario.wish == .roll ? 0.1 : 0.2
+        let share = scenario.action == .roll ? 0.1 : 0.2
         let runs = try await concurrently(1...scenario.times(6, daily: 3, roll: 2)) { seed in
             let conditions = Conditions(seed: UInt64(seed), faults: .evenly(share))
             return try await runsUntilDone(scenario, beginning, conditions, wanted: wanted, "seed \(seed)")

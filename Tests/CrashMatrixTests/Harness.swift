@@ -55,7 +55,7 @@ struct Harness: Sendable {
                     for uid in contents.networks.keys { contents.networks[uid]?.deploy("web", replicas: 2) }
                 }
             }
-            if case .restore(let lost) = scenario.wish {
+            if case .restore(let lost) = scenario.action {
                 _ = try await BackupCluster(stage.context())(scenario.wanted.name)
                 stage.world.with { contents in for machine in lost { contents.machines[machine] = nil } }
             }
@@ -86,7 +86,7 @@ struct Harness: Sendable {
     func perform(_ scenario: Scenario, _ failpoints: Failpoints? = nil, interrupt: Interrupt = Interrupt()) async throws {
         var context = context(failpoints)
         context.interrupt = interrupt
-        switch scenario.wish {
+        switch scenario.action {
         case .create: _ = try await CreateCluster(context)(scenario.wanted, yes: true) { _ in }
         case .update: _ = try await UpdateCluster(context)(scenario.wanted.name, spec: scenario.wanted, yes: true) { _ in }
         case .roll: _ = try await RollCluster(context)(scenario.wanted.name, spec: scenario.wanted, yes: true) { _ in }
@@ -100,13 +100,13 @@ struct Harness: Sendable {
     func repeating(_ scenario: Scenario) async throws {
         do {
             try await perform(scenario)
-        } catch let error as SlipwayError where scenario.wish == .delete && error.code == .notFound {}
+        } catch let error as SlipwayError where scenario.action == .delete && error.code == .notFound {}
     }
 
     var contents: SimulatedWorld.Contents { world.with { $0 } }
 
     func picture(_ scenario: Scenario) async throws -> EndState {
-        EndState(contents, try await store.readState(scenario.wanted.name), namesRanges: scenario.wish == .roll)
+        EndState(contents, try await store.readState(scenario.wanted.name), namesRanges: scenario.action == .roll)
     }
 
     /// Returns the differences from the result of an uninterrupted run.
@@ -120,7 +120,7 @@ struct Harness: Sendable {
         } catch {
             wrongs.append("the lock: \(error)")
         }
-        if scenario.wish == .delete {
+        if scenario.action == .delete {
             if !world.isEmpty { wrongs.append("something is left in the cloud") }
             if state != nil { wrongs.append("the state is left") }
             return wrongs

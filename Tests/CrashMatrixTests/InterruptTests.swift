@@ -41,7 +41,7 @@ import Testing
             do {
                 try await Interrupt.$current.withValue(interrupt) { try await stage.perform(scenario, failpoints, interrupt: interrupt) }
                 // The interrupt came too late. Repeating the command would start a second restore.
-                if case .restore = scenario.wish { return try await stage.next().wrongs(scenario, wanted: wanted) }
+                if case .restore = scenario.action { return try await stage.next().wrongs(scenario, wanted: wanted) }
             } catch let error as SlipwayError where error.code == .tryAgain {
             } catch is CancellationError {
             } catch {

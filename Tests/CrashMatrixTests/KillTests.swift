@@ -77,7 +77,7 @@ import Testing
                 // Repeating a restore that has finished would start another one.
                 if !failpoints.names.contains("no restore: recorded") { try await next.repeating(scenario) }
                 outcome.wrongs = try await next.wrongs(scenario, wanted: wanted)
-                if let secrets, scenario.wish != .delete, try await next.store.readSecrets(scenario.wanted.name) != secrets {
+                if let secrets, scenario.action != .delete, try await next.store.readSecrets(scenario.wanted.name) != secrets {
                     outcome.wrongs.append("the secrets were regenerated")
                 }
             } catch {

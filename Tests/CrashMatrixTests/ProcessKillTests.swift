@@ -22,8 +22,8 @@ import Testing
             return (try await stage.picture(scenario), trace.split(separator: "\n").count)
         }
         // Spread the points evenly, including the first and the last.
-        let wishes = scenario.wish == .create ? 28 : scenario.times(15, roll: 8)
-        let points = (0..<wishes).map { 1 + $0 * (count - 1) / (wishes - 1) }
+        let sampleCount = scenario.action == .create ? 28 : scenario.times(15, roll: 8)
+        let points = (0..<sampleCount).map { 1 + $0 * (count - 1) / (sampleCount - 1) }
         let wrongs = try await concurrently(points) { last in
             try await beginning.stage { stage in try await kill(at: last, scenario, stage, wanted: wanted) }
         }
@@ -35,7 +35,7 @@ import Testing
 
     /// Sends Ctrl-C while the process waits for an unresponsive machine.
     @Test func interruptedWaitExitsWith75() async throws {
-        let beginning = try await ProcessHarness.beginning(of: try #require(Scenario.tried.first { $0.isSmall && $0.wish == .delete }))
+        let beginning = try await ProcessHarness.beginning(of: try #require(Scenario.tried.first { $0.isSmall && $0.action == .delete }))
         try await beginning.stage { stage in
             let start = ["start", "cluster", "demo", "--yes"]
             try await stage.slipway(["stop", "cluster", "demo", "--yes"]).expect(0)
@@ -62,11 +62,11 @@ import Testing
         if killed.signal != SIGKILL { wrongs.append("it was not killed: \(killed)") }
         let secrets = try await stage.store.readSecrets("demo")
         let again = try await stage.run(scenario, [:])
-        let isOver = scenario.wish == .delete && again.status == 66
+        let isOver = scenario.action == .delete && again.status == 66
         if again.status != 0, !isOver { wrongs.append("the rerun: \(again)") }
         wrongs += EndState.wrongs(try stage.contents(), try await stage.store.readState("demo"))
         wrongs += try await stage.picture(scenario).differences(from: wanted)
-        if scenario.wish == .delete {
+        if scenario.action == .delete {
             let third = try await stage.run(scenario, [:])
             if third.status != 66 { wrongs.append("a second delete finds something: \(third)") }
         } else {
@@ -173,14 +173,14 @@ struct ProcessHarness: Sendable {
     }
 
     func picture(_ scenario: Scenario) async throws -> EndState {
-        EndState(try contents(), try await store.readState("demo"), namesRanges: scenario.wish == .roll)
+        EndState(try contents(), try await store.readState("demo"), namesRanges: scenario.action == .roll)
     }
 }
 
 extension Scenario {
     /// Returns the scenario's command line, which reads the spec from a file in `folder`.
     func arguments(folder: String) -> [String] {
-        switch wish {
+        switch action {
         case .create: ["create", "cluster", "demo", "-f", "\(folder)/demo.yaml", "--yes"]
         case .roll: ["rolling-update", "cluster", "demo", "-f", "\(folder)/demo.yaml", "--yes"]
         case .update: ["update", "cluster", "demo", "-f", "\(folder)/demo.yaml", "--yes"]

@@ -4,7 +4,7 @@ import TestSupport
 
 /// An operation, and the cluster that it starts from.
 struct Scenario: Sendable, CustomStringConvertible {
-    enum Wish: Sendable, Equatable {
+    enum ScenarioAction: Sendable, Equatable {
         case create, update, roll, upgrade, delete
         /// Restores a backup after the cluster has lost these machines.
         case restore(lost: [String])
@@ -15,27 +15,27 @@ struct Scenario: Sendable, CustomStringConvertible {
     var before: Cluster?
     /// The desired cluster. For a delete, the cluster to delete.
     var wanted: Cluster
-    var wish: Wish
+    var action: ScenarioAction
 
     /// Whether the cluster has one control plane node both before and after.
     var isSmall: Bool { wanted.spec.controlPlane.count == 1 && before?.spec.controlPlane.count ?? 1 == 1 }
 
     /// The standard scenarios. Rolls are slow, and those of pools hardly depend on the size of the control plane, so the daily run skips
     /// them for three nodes.
-    static let tried = all(controlPlane: 1) + all(controlPlane: 3).filter { TestDepth.isLong || $0.wish != .roll || $0.rollsControlPlane }
+    static let tried = all(controlPlane: 1) + all(controlPlane: 3).filter { TestDepth.isLong || $0.action != .roll || $0.rollsControlPlane }
 
     /// Scenarios on a cloud that has its own API endpoint, and whose machines generate their own host keys.
     static let onCloud: [Scenario] = [
-        all(controlPlane: 1).first { $0.wish == .create }, all(controlPlane: 1).first { $0.wish == .delete },
-        all(controlPlane: 3).first { $0.wish == .update && $0.wanted.spec.controlPlane.count == 1 },
-        all(controlPlane: 3).first { $0.rollsControlPlane && $0.wish == .roll },
+        all(controlPlane: 1).first { $0.action == .create }, all(controlPlane: 1).first { $0.action == .delete },
+        all(controlPlane: 3).first { $0.action == .update && $0.wanted.spec.controlPlane.count == 1 },
+        all(controlPlane: 3).first { $0.rollsControlPlane && $0.action == .roll },
     ].compactMap { $0?.onAWS }
 
     /// Scenarios on such a cloud with machines that are only reachable through a bastion, which is rolled along with the pools.
-    static let hidden: [Scenario] = all(controlPlane: 1).filter { [.create, .delete].contains($0.wish) || $0.rollsPools }.map { scenario in
+    static let hidden: [Scenario] = all(controlPlane: 1).filter { [.create, .delete].contains($0.action) || $0.rollsPools }.map { scenario in
         var copy = scenario.onAWS
         copy.description += ", behind a bastion"
-        for (path, type) in [(\Scenario.before, "t3.micro"), (\Scenario.wantedOrNone, scenario.wish == .roll ? "t3.small" : "t3.micro")] {
+        for (path, type) in [(\Scenario.before, "t3.micro"), (\Scenario.wantedOrNone, scenario.action == .roll ? "t3.small" : "t3.micro")] {
             copy[keyPath: path]?.spec.cloud.aws?.topology = .private
             copy[keyPath: path]?.spec.cloud.aws?.bastionType = type
         }
@@ -44,9 +44,9 @@ struct Scenario: Sendable, CustomStringConvertible {
 
     /// Scenarios that restore a cluster from its backup after it has lost its quorum.
     static let restored: [Scenario] = [1, 3].compactMap { controlPlane in
-        guard var scenario = all(controlPlane: controlPlane).first(where: { $0.wish == .delete }) else { return nil }
+        guard var scenario = all(controlPlane: controlPlane).first(where: { $0.action == .delete }) else { return nil }
         scenario.description = "restore, \(controlPlane == 1 ? "no control plane node" : "1 of 3 control plane nodes") left"
-        scenario.wish = .restore(
+        scenario.action = .restore(
             lost: controlPlane == 1 ? ["demo-control-plane-a-1"] : ["demo-control-plane-a-1", "demo-control-plane-b-2"])
         return scenario
     }
@@ -73,7 +73,7 @@ struct Scenario: Sendable, CustomStringConvertible {
     }
 
     /// Upgrades on hosts without a spare one, both with `upgrade` and as a roll with no update before it.
-    static let upgradedInPlace: [Scenario] = [(3, Wish.upgrade), (3, .roll), (1, .upgrade), (1, .roll)].map { controlPlane, wish in
+    static let upgradedInPlace: [Scenario] = [(3, ScenarioAction.upgrade), (3, .roll), (1, .upgrade), (1, .roll)].map { controlPlane, action in
         var before = cluster(controlPlane: controlPlane, zones: controlPlane)
         before.spec.cloud.provider = .simulatedHosts
         before.spec.pools.removeLast()
@@ -81,13 +81,13 @@ struct Scenario: Sendable, CustomStringConvertible {
         var wanted = before
         before.spec.kubernetesVersion = KubernetesVersion(major: 1, minor: 35, patch: 6)
         wanted.spec.kubernetesVersion = KubernetesVersion(major: 1, minor: 36, patch: 3)
-        return Scenario(description: "\(wish) to another release in place, \(controlPlane) + 2", before: before, wanted: wanted, wish: wish)
+        return Scenario(description: "\(action) to another release in place, \(controlPlane) + 2", before: before, wanted: wanted, action: action)
     }
 
     /// Replaces the host entries of a worker and of the control plane, with no spare host.
     static let relisted = Scenario(
         description: "swap two host entries", before: listing(controlPlane: 1, workers: [11, 12]),
-        wanted: listing(controlPlane: 2, workers: [12, 13]), wish: .update)
+        wanted: listing(controlPlane: 2, workers: [12, 13]), action: .update)
 
     /// Moves each worker to the next release through the one free host, in a separate plan each.
     static let throughSpare: Scenario = {
@@ -95,7 +95,7 @@ struct Scenario: Sendable, CustomStringConvertible {
         var wanted = before
         before.spec.kubernetesVersion = KubernetesVersion(major: 1, minor: 35, patch: 6)
         wanted.spec.kubernetesVersion = KubernetesVersion(major: 1, minor: 36, patch: 3)
-        return Scenario(description: "roll through a spare host", before: before, wanted: wanted, wish: .roll)
+        return Scenario(description: "roll through a spare host", before: before, wanted: wanted, action: .roll)
     }()
 
     /// Returns a cluster of one control plane node and two workers, on the hosts whose addresses end with these numbers.
@@ -123,13 +123,13 @@ struct Scenario: Sendable, CustomStringConvertible {
         return copy
     }
 
-    private var rollsPools: Bool { wish == .roll && wanted.spec.pools.first?.update.strategy == .replace && !rollsControlPlane }
+    private var rollsPools: Bool { action == .roll && wanted.spec.pools.first?.update.strategy == .replace && !rollsControlPlane }
 
     private var rollsControlPlane: Bool { wanted.spec.controlPlane.instanceType != before?.spec.controlPlane.instanceType }
 
     /// Returns how often to try something. The daily run tries less often than the long one, and rolls least of all.
     func times(_ number: Int, daily: Int? = nil, roll: Int) -> Int {
-        TestDepth.isLong ? number : [.roll, .upgrade].contains(wish) ? roll : daily ?? number
+        TestDepth.isLong ? number : [.roll, .upgrade].contains(action) ? roll : daily ?? number
     }
 
     /// Returns a cluster with this many control plane nodes and two pools.
@@ -160,34 +160,34 @@ struct Scenario: Sendable, CustomStringConvertible {
         let standing = cluster(controlPlane: controlPlane, zones: zones)
         let name = controlPlane == 1 ? "1 control plane node" : "\(controlPlane) control plane nodes"
         return [
-            Scenario(description: "create, \(name)", before: nil, wanted: standing, wish: .create),
+            Scenario(description: "create, \(name)", before: nil, wanted: standing, action: .create),
             Scenario(
                 description: "scale up, \(name)", before: standing, wanted: cluster(controlPlane: controlPlane, zones: zones, nodes: 4),
-                wish: .update
+                action: .update
             ),
             Scenario(
                 description: "add a pool, \(name)", before: standing, wanted: cluster(controlPlane: controlPlane, zones: zones, batch: 2),
-                wish: .update),
+                action: .update),
             Scenario(
                 description: controlPlane == 1 ? "1 control plane node becomes 3" : "3 control plane nodes become 1", before: standing,
-                wanted: cluster(controlPlane: controlPlane == 1 ? 3 : 1, zones: zones), wish: .update),
+                wanted: cluster(controlPlane: controlPlane == 1 ? 3 : 1, zones: zones), action: .update),
             Scenario(
                 description: "roll the pools, \(name)", before: standing,
-                wanted: cluster(controlPlane: controlPlane, zones: zones, type: "local.medium"), wish: .roll),
+                wanted: cluster(controlPlane: controlPlane, zones: zones, type: "local.medium"), action: .roll),
             Scenario(
                 description: "roll the control plane, \(name)", before: standing,
-                wanted: cluster(controlPlane: controlPlane, zones: zones, controlPlaneType: "local.medium"), wish: .roll),
+                wanted: cluster(controlPlane: controlPlane, zones: zones, controlPlaneType: "local.medium"), action: .roll),
             Scenario(
                 description: "change the pools in place, \(name)", before: standing,
-                wanted: cluster(controlPlane: controlPlane, zones: zones, type: "local.medium", strategy: .inPlace), wish: .roll),
-            Scenario(description: "delete, \(name)", before: standing, wanted: standing, wish: .delete),
+                wanted: cluster(controlPlane: controlPlane, zones: zones, type: "local.medium", strategy: .inPlace), action: .roll),
+            Scenario(description: "delete, \(name)", before: standing, wanted: standing, action: .delete),
         ]
             // Add-ons are installed and removed the same way for any size of control plane.
             + (controlPlane > 1
                 ? []
                 : [
-                    Scenario(description: "install an add-on", before: standing, wanted: named, wish: .update),
-                    Scenario(description: "remove an add-on", before: named, wanted: nameless, wish: .update),
+                    Scenario(description: "install an add-on", before: standing, wanted: named, action: .update),
+                    Scenario(description: "remove an add-on", before: named, wanted: nameless, action: .update),
                 ])
     }
 }

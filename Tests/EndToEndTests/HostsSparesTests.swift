@@ -56,9 +56,9 @@ private struct HostsScaling {
 
     private func grow(onto spare: Host, times: Int) async throws {
         try await ask("NodeGroupIncreaseSize", #"{"id": "nodes", "delta": 1}"#)
-        let wished = ContinuousClock.now
+        let requested = ContinuousClock.now
         try await expectLogged("done: grow pool nodes to 2", times: times, by: keeper)
-        harness.say("from a scale request to a ready node on \(spare.rawValue): \(text(seconds(since: wished)))")
+        harness.say("from a scale request to a ready node on \(spare.rawValue): \(text(seconds(since: requested)))")
         try await expectPool(on: [.w1, .w3])
     }
 

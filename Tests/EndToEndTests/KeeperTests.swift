@@ -70,9 +70,9 @@ struct KeeperTests {
 
                 try await rough.kubectl("apply", "-f", "-", input: Self.twoPodsApart)
                 _ = try await until("the autoscaler requests a machine") { try await autoscaler("loop").contains("grow") ? true : nil }
-                let wished = ContinuousClock.now
+                let requested = ContinuousClock.now
                 try await expectLogged("done: grow pool nodes to 2", by: keeper)
-                harness.say("from a scale request to a ready node: \(text(seconds(since: wished)))")
+                harness.say("from a scale request to a ready node: \(text(seconds(since: requested)))")
                 try await rough.kubectl("wait", "--for=condition=Ready", "pod/a", "pod/b", "--timeout=200s")
                 try await store.expectHealthy(TwoZoneCluster.name, wait: "2m")
 

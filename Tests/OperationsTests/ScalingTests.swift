@@ -65,10 +65,10 @@ import Testing
     @Test func poolGrowsImmediatelyAndUpdateKeepsSize() async throws {
         try await withKeeper { harness, keeper in
             let bell = keeper.scaler.newBell()
-            try keeper.scaler.wish("nodes") { try $0.grow(by: 2) }
+            try keeper.scaler.requestChange("nodes") { try $0.grow(by: 2) }
             #expect(try keeper.scaler.pool("nodes").size == 4)
             #expect(bell.isRequested)
-            try await expectError(.refused) { try keeper.scaler.wish("nodes") { try $0.grow(by: 1) } }
+            try await expectError(.refused) { try keeper.scaler.requestChange("nodes") { try $0.grow(by: 1) } }
             #expect(try await harness.turn(keeper, after: 0) == .watching, "\(keeper.status.detail)")
             #expect(try await ordinals(harness) == [1, 2, 3, 4])
             let statuses: [ScaledPool.Status] = try keeper.scaler.pool("nodes").instances.map(\.status)
@@ -156,9 +156,9 @@ import Testing
     @Test func namedMachineIsRemovedButNotBelowMinimum() async throws {
         try await withKeeper { harness, keeper in
             let all = try ids(keeper)
-            try await expectError(.refused) { try keeper.scaler.wish("nodes") { try $0.remove(all) } }
-            try await expectError(.refused) { try keeper.scaler.wish("nodes") { try $0.remove(["local:///other"]) } }
-            for _ in 1...2 { try keeper.scaler.wish("nodes") { try $0.remove([all[0]]) } }
+            try await expectError(.refused) { try keeper.scaler.requestChange("nodes") { try $0.remove(all) } }
+            try await expectError(.refused) { try keeper.scaler.requestChange("nodes") { try $0.remove(["local:///other"]) } }
+            for _ in 1...2 { try keeper.scaler.requestChange("nodes") { try $0.remove([all[0]]) } }
             #expect(try keeper.scaler.pool("nodes").size == 1)
             #expect(try await harness.turn(keeper) == .watching, "\(keeper.status.detail)")
             #expect(try await ordinals(harness) == [2])
@@ -181,11 +181,11 @@ import Testing
             harness.world.fail { what, isAfter in
                 !isAfter && what == "createMachine demo-nodes-a-3" ? SlipwayError(.failed, doing: what, cause: "no room") : nil
             }
-            try keeper.scaler.wish("nodes") { try $0.grow(by: 1) }
+            try keeper.scaler.requestChange("nodes") { try $0.grow(by: 1) }
             #expect(try await harness.turn(keeper) == .waiting)
             let lost = try failed(keeper)
             try #require(lost.count == 1)
-            try keeper.scaler.wish("nodes") { try $0.remove(lost) }
+            try keeper.scaler.requestChange("nodes") { try $0.remove(lost) }
             #expect(try await harness.turn(keeper, after: 0) == .watching, "\(keeper.status.detail)")
             #expect(try await ordinals(harness) == [1, 2])
             #expect(try keeper.scaler.pool("nodes").size == 2)
@@ -201,14 +201,14 @@ import Testing
             #expect(try await harness.turn(keeper, times: 2) == .waiting)
             let lost = try failed(keeper)
             try #require(lost.count == 1)
-            try keeper.scaler.wish("nodes") { try $0.remove(lost) }
+            try keeper.scaler.requestChange("nodes") { try $0.remove(lost) }
             #expect(try keeper.scaler.pool("nodes").size == 1)
             #expect(try ids(keeper).count == 1)
             // The autoscaler learns at once that it has to try another pool.
-            try keeper.scaler.wish("nodes") { try $0.grow(by: 1) }
-            let wished = try failed(keeper)
-            try #require(wished.count == 1)
-            try keeper.scaler.wish("nodes") { try $0.remove(wished) }
+            try keeper.scaler.requestChange("nodes") { try $0.grow(by: 1) }
+            let requested = try failed(keeper)
+            try #require(requested.count == 1)
+            try keeper.scaler.requestChange("nodes") { try $0.remove(requested) }
             harness.world.fail(nil)
             #expect(try await harness.turn(keeper, after: 60) == .watching, "\(keeper.status.detail)")
             #expect(try await ordinals(harness) == [2, 3])
@@ -222,7 +222,7 @@ import Testing
                 !isAfter && what == "createMachine demo-nodes-a-3" ? SlipwayError(.failed, doing: what, cause: "no room") : nil
             }
             if grows {
-                try keeper.scaler.wish("nodes") { try $0.grow(by: 1) }
+                try keeper.scaler.requestChange("nodes") { try $0.grow(by: 1) }
             } else {
                 harness.world.with { $0.machines[Harness.worker] = nil }
             }
@@ -235,7 +235,7 @@ import Testing
             #expect(try await harness.turn(next, after: 0) == .waiting, "\(next.status.detail)")
             let lost = try failed(next)
             try #require(lost.count == 1)
-            try next.scaler.wish("nodes") { try $0.remove(lost) }
+            try next.scaler.requestChange("nodes") { try $0.remove(lost) }
             #expect(try await harness.turn(next, after: 60) == .watching, "\(next.status.detail)")
             let wanted: [Int] = grows ? [1, 2] : [2, 3]
             #expect(try await ordinals(harness) == wanted)
@@ -245,7 +245,7 @@ import Testing
     @Test func pauseAndUnappliedSpecBlockScaling() async throws {
         try await withKeeper { harness, keeper in
             try keeper.scaler.checkAttended()
-            try keeper.scaler.wish("nodes") { try $0.grow(by: 1) }
+            try keeper.scaler.requestChange("nodes") { try $0.grow(by: 1) }
             _ = try await PauseKeeper(harness.context)("demo", for: Seconds(100))
             #expect(try await harness.turn(keeper) == .paused)
             try await expectError(.tryAgain) { try keeper.scaler.checkAttended() }
@@ -255,7 +255,7 @@ import Testing
             #expect(try await harness.turn(keeper, after: 100) == .needsPerson)
             let lost = try failed(keeper)
             #expect(lost.count == 1 && harness.world.changes.all.isEmpty)
-            try keeper.scaler.wish("nodes") { try $0.remove(lost) }
+            try keeper.scaler.requestChange("nodes") { try $0.remove(lost) }
             #expect(try await harness.turn(keeper) == .watching)
         }
     }
@@ -264,7 +264,7 @@ import Testing
         try await withKeeper { _, keeper in
             var status: KeeperStatus = keeper.status
             status.phase = .needsPerson
-            try keeper.scaler.wish("nodes") { try $0.grow(by: 1) }
+            try keeper.scaler.requestChange("nodes") { try $0.grow(by: 1) }
             keeper.scaler.note(status)
             let early: [String] = try failed(keeper)
             keeper.scaler.beginRound()
@@ -293,10 +293,10 @@ import Testing
             let uid = try await harness.uid
             harness.world.network(uid) { $0.deploy("web", replicas: 2, minAvailable: 2) }
             let oldest = try ids(keeper)[0]
-            try keeper.scaler.wish("nodes") { try $0.remove([oldest]) }
+            try keeper.scaler.requestChange("nodes") { try $0.remove([oldest]) }
             #expect(try await harness.turn(keeper) == .waiting)
             #expect(keeper.status.detail.contains("timed out after 2m"), "\(keeper.status.detail)")
-            try keeper.scaler.wish("nodes") { try $0.grow(by: 1) }
+            try keeper.scaler.requestChange("nodes") { try $0.grow(by: 1) }
             try await harness.turn(keeper, after: 0)
             #expect(try await ordinals(harness) == [1, 2, 3], "\(keeper.status.detail)")
             harness.world.with { $0.machines["demo-nodes-a-2"] = nil }
@@ -332,19 +332,19 @@ import Testing
         let stop = Interrupt()
         let scaler = PoolScaler(stop: stop)
         stop.request()
-        try await expectError(.tryAgain) { try scaler.wish("nodes") { try $0.grow(by: 1) } }
+        try await expectError(.tryAgain) { try scaler.requestChange("nodes") { try $0.grow(by: 1) } }
     }
 
     @Test func namedHostIsDrainedAndBecomesSpare() async throws {
         try await withKeeper(onHosts: true) { harness, keeper in
             let oldest = try ids(keeper)[0]
-            try keeper.scaler.wish("nodes") { try $0.remove([oldest]) }
+            try keeper.scaler.requestChange("nodes") { try $0.remove([oldest]) }
             #expect(try await harness.turn(keeper) == .watching, "\(keeper.status.detail)")
             #expect(try await taken(harness) == [12])
             let drains: [RunEvent] = harness.events.all.filter { $0.kind == .stepStarted && $0.action == .drainNode }
             let drained: [String] = drains.compactMap { $0.address?.name }
             #expect(drained == [Harness.worker])
-            try keeper.scaler.wish("nodes") { try $0.grow(by: 2) }
+            try keeper.scaler.requestChange("nodes") { try $0.grow(by: 2) }
             #expect(try await harness.turn(keeper) == .watching, "\(keeper.status.detail)")
             #expect(try await taken(harness) == [12, 11, 13])
             #expect(try await harness.validate() == [:])
@@ -356,14 +356,14 @@ import Testing
         try await withKeeper(onHosts: true) { harness, keeper in
             let unfit: IPv4Address = Self.host(13).address
             harness.world.with { $0.unfitHosts = [unfit] }
-            try keeper.scaler.wish("nodes") { try $0.grow(by: 2) }
+            try keeper.scaler.requestChange("nodes") { try $0.grow(by: 2) }
             #expect(try await harness.turn(keeper, times: 2) == .waiting, "\(keeper.status.detail)")
             #expect(try await taken(harness) == [11, 12, 14])
             let last = try #require(try keeper.scaler.pool("nodes").instances.last)
             var lacksCapacity = false
             if case .failed(let failure) = last.status { lacksCapacity = failure.lacksCapacity }
             #expect(lacksCapacity, "\(last)")
-            try keeper.scaler.wish("nodes") { try $0.remove([last.id]) }
+            try keeper.scaler.requestChange("nodes") { try $0.remove([last.id]) }
             #expect(try await harness.turn(keeper) == .watching, "\(keeper.status.detail)")
         }
     }
@@ -373,15 +373,15 @@ import Testing
             harness.world.fail { what, isAfter in
                 !isAfter && what == "createMachine demo-nodes-a-3" ? SlipwayError(.failed, doing: what, cause: "disk full") : nil
             }
-            try keeper.scaler.wish("nodes") { try $0.grow(by: 1) }
+            try keeper.scaler.requestChange("nodes") { try $0.grow(by: 1) }
             try await harness.turn(keeper)
             #expect(try await taken(harness) == [11, 12, 13], "\(keeper.status.detail)")
             let lost = try failed(keeper)
-            try keeper.scaler.wish("nodes") { try $0.remove(lost) }
+            try keeper.scaler.requestChange("nodes") { try $0.remove(lost) }
             try await harness.turn(keeper)
             let next = harness.keeper()
             try await harness.turn(next, after: 3600)
-            try next.scaler.wish("nodes") { try $0.grow(by: 2) }
+            try next.scaler.requestChange("nodes") { try $0.grow(by: 2) }
             #expect(try await harness.turn(next) == .watching, "\(next.status.detail)")
             #expect(try await taken(harness) == [11, 12, 14, 13])
         }
@@ -391,7 +391,7 @@ import Testing
         try await withKeeper(onHosts: true) { harness, keeper in
             let copies: [IPv4Address] = [Self.host(13).address, Self.host(14).address]
             harness.world.with { $0.clonedHosts = copies }
-            try keeper.scaler.wish("nodes") { try $0.grow(by: 2) }
+            try keeper.scaler.requestChange("nodes") { try $0.grow(by: 2) }
             try await harness.turn(keeper)
             #expect(try await taken(harness) == [11, 12, 13], "\(keeper.status.detail)")
         }
@@ -406,10 +406,10 @@ import Testing
             }
             #expect(try await harness.turn(keeper, times: 2, after: 3600) == .needsPerson)
             let oldest = try ids(keeper)[0]
-            try keeper.scaler.wish("nodes") { try $0.remove([oldest]) }
+            try keeper.scaler.requestChange("nodes") { try $0.remove([oldest]) }
             #expect(try await harness.turn(keeper) == .needsPerson)
             #expect(harness.world.changes.all.isEmpty)
-            try keeper.scaler.wish("nodes") { try $0.grow(by: 1) }
+            try keeper.scaler.requestChange("nodes") { try $0.grow(by: 1) }
             try await harness.turn(keeper)
             #expect(try await taken(harness) == [11, 12, 13], "\(keeper.status.detail)")
         }
@@ -419,7 +419,7 @@ import Testing
         try await withKeeper(onHosts: true) { harness, keeper in
             harness.world.with { $0.machines[Harness.worker] = nil }
             #expect(try await harness.turn(keeper, times: 2) == .needsPerson)
-            try keeper.scaler.wish("nodes") { try $0.grow(by: 1) }
+            try keeper.scaler.requestChange("nodes") { try $0.grow(by: 1) }
             try await harness.turn(keeper)
             let grown = try await taken(harness)
             #expect(grown == [11, 12, 13], "\(keeper.status.detail)")
@@ -441,7 +441,7 @@ import Testing
                 let first = dying.keeper(store: FailpointStore(harness.store, failpoints: failpoints))
                 first.scaler.note(try await harness.state(), history: KeeperHistory())
                 let oldest = try ids(first)[0]
-                try first.scaler.wish("nodes") { pool in
+                try first.scaler.requestChange("nodes") { pool in
                     if grows { try pool.grow(by: 1) } else { try pool.remove([oldest]) }
                 }
                 try await dying.turn(first, after: 3600)

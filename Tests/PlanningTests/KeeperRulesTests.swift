@@ -10,7 +10,7 @@ import Testing
         var scene = Scenario(workers: 10)
         scene.observation.maxima["nodes"] = 12
         scene.set(.hung, "w1", "w2", "w3", "w4")
-        scene.observation.wishes = [KeeperRepair(kind: .shrink, pool: "nodes", machines: ["w1", "w2", "w3", "w4"])]
+        scene.observation.scaleRequests = [KeeperRepair(kind: .shrink, pool: "nodes", machines: ["w1", "w2", "w3", "w4"])]
         #expect(scene.phase(after: 1200) == "held")
     }
 

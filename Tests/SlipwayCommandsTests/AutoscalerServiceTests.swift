@@ -44,7 +44,7 @@ import UnaryRPC
         scaler.note(
             KeeperStatus(uid: "", keeper: LockInfo.current(operation: "serve", version: "0"), time: Date(), phase: .paused, detail: ""))
         let growth = KeeperRepair(kind: .grow, pool: "nodes", machines: [])
-        try scaler.wish("nodes") { try $0.grow(by: 2) }
+        try scaler.requestChange("nodes") { try $0.grow(by: 2) }
         var failure = SlipwayError(.failed, doing: "creating", cause: "full")
         failure.lacksCapacity = true
         scaler.fail(growth, because: failure)

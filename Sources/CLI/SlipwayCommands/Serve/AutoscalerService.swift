@@ -30,11 +30,11 @@ struct AutoscalerService: Sendable {
             let node = Self.node(try scaler.template(of: request.text(1)))
             // Older releases read the first field, and later ones the second.
             return [.message(1, node), .message(2, node)]
-        case "NodeGroupIncreaseSize": try scaler.wish(request.text(2)) { try $0.grow(by: request.int32(1)) }
-        case "NodeGroupDecreaseTargetSize": try scaler.wish(request.text(2)) { $0.cancel(-request.int32(1)) }
+        case "NodeGroupIncreaseSize": try scaler.requestChange(request.text(2)) { try $0.grow(by: request.int32(1)) }
+        case "NodeGroupDecreaseTargetSize": try scaler.requestChange(request.text(2)) { $0.cancel(-request.int32(1)) }
         case "NodeGroupDeleteNodes":
             let ids: [String] = try request.messages(1).map { $0.text(1) }
-            try scaler.wish(request.text(2)) { try $0.remove(ids) }
+            try scaler.requestChange(request.text(2)) { try $0.remove(ids) }
         // Pricing and per-pool options must be unimplemented, or the autoscaler won't use its own defaults.
         default: return nil
         }

@@ -136,7 +136,7 @@ final class KeptCluster: Sendable {
         await scaler.learnTypes(of: state, by: context)
         scaler.note(state, history: stored)
         memory.withLock { $0.status.isBlind = true }
-        let observation = try await context.observation(at: state, wishes: scaler.wishes)
+        let observation = try await context.observation(at: state, scaleRequests: scaler.scaleRequests)
         memory.withLock { $0.status.isBlind = observation.blindness != nil }
         let time = now
         let watch = memory.withLock { memory -> FaultTracker in
@@ -225,7 +225,7 @@ final class KeptCluster: Sendable {
             detail = "could not \(repair.title): \(Self.text(failure))"
         }
         scaler.follow(await session.state)
-        if outcome == .done, !scaler.wishes.isEmpty { scaler.ring() }
+        if outcome == .done, !scaler.scaleRequests.isEmpty { scaler.ring() }
         keeper.board.count(repair.kind, outcome, of: name)
         // A keeper that lost the lock must not overwrite the next holder's history.
         try await session.ensureHeld(for: .zero)

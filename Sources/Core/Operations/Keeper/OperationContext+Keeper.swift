@@ -9,18 +9,18 @@ import StateStore
 /// A keeper's access to a cluster, apart from running plans.
 extension OperationContext {
     /// Observes machines and nodes. Logs in only if there is a problem, and then only to the control plane and the unhealthy machines.
-    func observation(at state: ClusterState, wishes: [KeeperRepair] = []) async throws -> KeeperObservation {
+    func observation(at state: ClusterState, scaleRequests: [KeeperRepair] = []) async throws -> KeeperObservation {
         let clients = try await keepersClients(state)
         return try await clients.closing { () async throws -> KeeperObservation in
             let secrets = try await clients.secretsCache.existing()
             let digest = RecoveryBundle.digest(cluster: state.identity, desired: state.desired, secretsVersion: secrets?.versionID ?? "")
             let isRotating = secrets?.rotation != nil
             var seen = try await RunContext.waiting { try await clients.machinesAndNodes(state) }
-            var observation = KeeperObservation(state, seen: seen, isRotating: isRotating, recoveryDigest: digest, wishes: wishes)
+            var observation = KeeperObservation(state, seen: seen, isRotating: isRotating, recoveryDigest: digest, scaleRequests: scaleRequests)
             if !observation.isWhole, observation.blindness == nil, observation.begun == nil {
                 let concerned = observation.machines.filter { $0.role == .controlPlane || $0.condition != .healthy }.map(\.name)
                 seen.hosts = try await clients.observe(state, only: Set(concerned)).hosts
-                observation = KeeperObservation(state, seen: seen, isRotating: isRotating, recoveryDigest: digest, wishes: wishes)
+                observation = KeeperObservation(state, seen: seen, isRotating: isRotating, recoveryDigest: digest, scaleRequests: scaleRequests)
             }
             // A stop that was interrupted looks like machines that have crashed.
             if observation.machines.contains(where: { $0.condition == .stopped }) {

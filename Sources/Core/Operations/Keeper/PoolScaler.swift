@@ -63,7 +63,7 @@ public final class PoolScaler: Sendable {
     }
 
     /// - Throws: `.notFound`; `.tryAgain` once the keeper is stopping; any error from `change`.
-    public func wish(_ name: String, _ change: (inout ScaledPool) throws -> Void) throws {
+    public func requestChange(_ name: String, _ change: (inout ScaledPool) throws -> Void) throws {
         try checkStaying()
         try memory.withLock { memory in
             guard var pool = memory.pools[name] else { throw Self.unknown(name) }
@@ -92,7 +92,7 @@ public final class PoolScaler: Sendable {
 
     // MARK: For the keeper
 
-    var wishes: [KeeperRepair] { pools.flatMap(\.wishes) }
+    var scaleRequests: [KeeperRepair] { pools.flatMap(\.scaleRequests) }
 
     /// Returns a new interrupt that the next scale request triggers.
     func newBell() -> Interrupt {

@@ -38,7 +38,7 @@ public struct KeeperObservation: Sendable, Equatable {
     /// The `max` of each autoscaled pool.
     public var maxima: [String: Int] = [:]
     /// The pending scale requests from cluster-autoscaler.
-    public var wishes: [KeeperRepair] = []
+    public var scaleRequests: [KeeperRepair] = []
 
     /// Whether all machines are healthy and no pool has work pending.
     public var isWhole: Bool { pools.allSatisfy { isWhole($0) } && machines.allSatisfy { $0.condition == .healthy } }
@@ -46,14 +46,14 @@ public struct KeeperObservation: Sendable, Equatable {
     /// The worker pools in the spec or the state.
     var pools: [String] { Set(machines.filter { $0.role == .worker }.map(\.pool)).union(counts.keys).sorted() }
 
-    var leaving: Set<String> { Set(wishes.flatMap(\.machines)) }
+    var leaving: Set<String> { Set(scaleRequests.flatMap(\.machines)) }
 
     func scales(_ pool: String) -> Bool { maxima[pool] != nil }
     func members(of pool: String) -> [Machine] { machines.filter { $0.pool == pool } }
     func surplus(of pool: String) -> Int { members(of: pool).count - counts[pool, default: 0] }
     func isWhole(_ pool: String) -> Bool {
         surplus(of: pool) == 0 && members(of: pool).allSatisfy { $0.condition == .healthy && !$0.isNew }
-            && !wishes.contains { $0.pool == pool }
+            && !scaleRequests.contains { $0.pool == pool }
     }
 
     /// Returns whether a repair is still unfinished.
@@ -68,7 +68,7 @@ extension KeeperObservation {
     ///   - seen: The machines and nodes, and the facts of the machines that were logged in to.
     ///   - recoveryDigest: The digest of the stored spec and secrets. Only commands that apply a spec update the control plane's
     ///     recovery bundles, so the bundles show which spec was applied last.
-    public init(_ state: ClusterState, seen: Observation, isRotating: Bool, recoveryDigest: String, wishes: [KeeperRepair] = []) {
+    public init(_ state: ClusterState, seen: Observation, isRotating: Bool, recoveryDigest: String, scaleRequests: [KeeperRepair] = []) {
         let records = Dictionary(seen.cloud.machines.map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
         let nodes = Dictionary(seen.cluster.nodes.map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
         let entries = state.machines.values.sorted { $0.name < $1.name }
@@ -84,7 +84,7 @@ extension KeeperObservation {
             cluster: state.name, machines: machines,
             counts: Dictionary(state.desired.spec.pools.map { ($0.name, state.size(of: $0)) }, uniquingKeysWith: { first, _ in first }))
         for pool in state.desired.spec.pools { maxima[pool.name] = pool.maximum }
-        self.wishes = wishes
+        self.scaleRequests = scaleRequests
         begun = isRotating ? "a rotation of keys" : Self.begun(state)
         makesMachines = state.desired.spec.cloud.provider.traits.makesMachines
         for entry in entries where entry.role == .controlPlane {

@@ -8,8 +8,8 @@ extension KeeperObservation {
     /// Returns the pending size changes for a pool, removals first.
     func scaling(of pool: String) -> [KeeperRepair] {
         guard scales(pool) else { return [] }
-        let own = wishes.filter { $0.pool == pool }
-        let wished: Int? = own.first { $0.kind == .grow }?.size
+        let own = scaleRequests.filter { $0.pool == pool }
+        let requestedSize: Int? = own.first { $0.kind == .grow }?.size
         let (members, leaving) = (self.members(of: pool), self.leaving)
         let silent: [String] = members.filter { isSilentHost($0) }.map(\.name)
         let going: [String] = own.flatMap(\.machines).filter { !silent.contains($0) }
@@ -17,8 +17,8 @@ extension KeeperObservation {
         let begun: [String] = members.filter { $0.isNew && !leaving.contains($0.name) }.map(\.name)
         // Repair lost machines first, or the first new machine would just replace one. Hosts are never repaired, so don't wait for that.
         let awaitsRepair: Bool = makesMachines && members.contains { $0.condition == .gone && !$0.isNew }
-        guard wished != nil || !begun.isEmpty, !awaitsRepair else { return removals }
-        return removals + [KeeperRepair(kind: .grow, pool: pool, machines: [], made: begun, size: wished ?? counts[pool])]
+        guard requestedSize != nil || !begun.isEmpty, !awaitsRepair else { return removals }
+        return removals + [KeeperRepair(kind: .grow, pool: pool, machines: [], made: begun, size: requestedSize ?? counts[pool])]
     }
 }
 

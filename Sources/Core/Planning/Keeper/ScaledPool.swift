@@ -28,7 +28,7 @@ public struct ScaledPool: Sendable {
     public var obstacle: String?
     private var members: [MachineEntry] = []
     /// The requested size, or 0 once the state has that many machines.
-    private var wished = 0
+    private var requestedSize = 0
     private var leaving: Set<String> = []
     private var failure: Failure?
     /// The machines that weren't in service when the pass failed. Later ones may belong to a rolling update.
@@ -49,7 +49,7 @@ public struct ScaledPool: Sendable {
     private var shown: [MachineEntry] { members.filter { !hidden.contains($0.design.name) } }
     private var staying: [MachineEntry] { stayers(among: members) }
     /// The `size` including hidden machines.
-    private var target: Int { max(wished, staying.count) }
+    private var target: Int { max(requestedSize, staying.count) }
     private var coming: Set<String> { Set(members.filter { isComing($0) }.map { $0.design.name }) }
 
     private func stayers(among machines: [MachineEntry]) -> [MachineEntry] {
@@ -80,15 +80,15 @@ public struct ScaledPool: Sendable {
     }
 
     /// The scale requests for the keeper to carry out.
-    public var wishes: [KeeperRepair] {
-        var wishes: [KeeperRepair] = []
-        if !leaving.isEmpty { wishes.append(KeeperRepair(kind: .shrink, pool: spec.name, machines: leaving.sorted())) }
+    public var scaleRequests: [KeeperRepair] {
+        var scaleRequests: [KeeperRepair] = []
+        if !leaving.isEmpty { scaleRequests.append(KeeperRepair(kind: .shrink, pool: spec.name, machines: leaving.sorted())) }
         // Machines count against `max` until they are deleted.
         let added = min(pending, spec.largestSize - staying.count - leaving.count)
         if added > 0 {
-            wishes.append(KeeperRepair(kind: .grow, pool: spec.name, machines: [], size: staying.count + leaving.count + added))
+            scaleRequests.append(KeeperRepair(kind: .grow, pool: spec.name, machines: [], size: staying.count + leaving.count + added))
         }
-        return wishes
+        return scaleRequests
     }
 
     // MARK: Updates from the keeper
@@ -100,7 +100,7 @@ public struct ScaledPool: Sendable {
         leaving = leaving.union(begun).intersection(members.map { $0.design.name })
         // Cancel removals if `min` was raised.
         if staying.count < spec.count { leaving = [] }
-        wished = min(wished, spec.largestSize)
+        requestedSize = min(requestedSize, spec.largestSize)
         let coming = self.coming
         failed.formIntersection(coming)
         successors.formIntersection(coming)
@@ -135,7 +135,7 @@ public struct ScaledPool: Sendable {
     }
 
     private mutating func settle() {
-        if pending == 0 { wished = 0 }
+        if pending == 0 { requestedSize = 0 }
         if pending == 0, failed.isSubset(of: leaving) { failure = nil }
     }
 
@@ -145,12 +145,12 @@ public struct ScaledPool: Sendable {
         guard delta > 0, delta <= spec.largestSize - target else {
             throw refusal("it has \(target) machines and at most \(spec.largestSize), so it cannot grow by \(delta)")
         }
-        wished = target + delta
+        requestedSize = target + delta
     }
 
     /// Cancels up to `count` pending machines. Never throws, because an error would abort every autoscaler loop.
     public mutating func cancel(_ count: Int) {
-        wished = target - min(max(count, 0), pending)
+        requestedSize = target - min(max(count, 0), pending)
         settle()
     }
 
@@ -178,7 +178,7 @@ public struct ScaledPool: Sendable {
         guard names.isEmpty || staying.count - names.count >= spec.count else {
             throw refusal("it would have fewer machines than its min of \(spec.count)")
         }
-        wished = target - names.count
+        requestedSize = target - names.count
         hidden.formUnion(givenUp)
         leaving.formUnion(names)
         cancel(unnamed)
