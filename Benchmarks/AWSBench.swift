@@ -48,7 +48,7 @@ enum AWSBench {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent("slipway-bench-\(UUID().uuidString)").path
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(atPath: folder) }
-        let world = SimulatedWorld(provider: .aws)
+        let simulator = Simulator(provider: .aws)
         let store = FileStateStore(root: "\(folder)/state", keyFile: KeyFile(path: "\(folder)/key"))
         for (name, work) in operations {
             let aws = try cloud()
@@ -56,8 +56,8 @@ enum AWSBench {
                 run: .live, store: store,
                 infrastructure: { _ in
                     Infrastructure(
-                        cloud: HybridCloud(aws: aws, world: world), hosts: world, assets: { _, _ in world.assets },
-                        connect: { world.connect($0) })
+                        cloud: HybridCloud(aws: aws, simulator: simulator), hosts: simulator, assets: { _, _ in simulator.assets },
+                        connect: { simulator.connect($0) })
                 })
             _ = try callsOnServer()
             let start = ContinuousClock.now
@@ -72,7 +72,7 @@ enum AWSBench {
             let mutating = AWSCalls.changing(calls).values.reduce(0, +)
             print("measured\t\(name)\t\(Int(took))\t\(all)\t\(mutating)")
         }
-        guard try await cloud().clusters().isEmpty, world.isEmpty else { throw BenchmarkError("the delete left resources behind") }
+        guard try await cloud().clusters().isEmpty, simulator.isEmpty else { throw BenchmarkError("the delete left resources behind") }
     }
 
     private static func cloud() throws -> AWSCloud {

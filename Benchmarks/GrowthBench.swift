@@ -24,47 +24,47 @@ enum GrowthBench {
     }
 
     /// Runs `body` with an empty simulated cloud, a store, and the spec of a cluster with three control plane nodes.
-    static func withWorld<Result>(
-        workers: Int, _ body: (SimulatedWorld, OperationContext, Cluster) async throws -> Result
+    static func withSimulator<Result>(
+        workers: Int, _ body: (Simulator, OperationContext, Cluster) async throws -> Result
     ) async throws -> Result {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent("slipway-bench-\(UUID().uuidString)").path
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(atPath: folder) }
         let clock = TestClock()
-        let world = SimulatedWorld(run: clock.context)
+        let simulator = Simulator(run: clock.context)
         let context = OperationContext(
             run: clock.context, store: FileStateStore(root: "\(folder)/state", keyFile: KeyFile(path: "\(folder)/key")),
             infrastructure: { _ in
-                Infrastructure(cloud: world, hosts: world, assets: { _, _ in world.assets }, connect: { world.connect($0) })
+                Infrastructure(cloud: simulator, hosts: simulator, assets: { _, _ in simulator.assets }, connect: { simulator.connect($0) })
             })
         var cluster = Fixtures.cluster(workers: workers, zones: ["local-a", "local-b", "local-c"])
         cluster.spec.controlPlane.count = 3
         cluster.spec.network.podCIDR = Fixtures.cidr("10.128.0.0/12")
         cluster.spec.cloud.local = LocalCloudSpec(cidr: Fixtures.cidr("100.96.0.0/20"))
-        return try await body(world, context, cluster)
+        return try await body(simulator, context, cluster)
     }
 
     private static func life(workers: Int) async throws -> [(command: String, seconds: Double)] {
-        try await withWorld(workers: workers, measure)
+        try await withSimulator(workers: workers, measure)
     }
 
     private static func measure(
-        _ world: SimulatedWorld, _ context: OperationContext, _ cluster: Cluster
+        _ simulator: Simulator, _ context: OperationContext, _ cluster: Cluster
     ) async throws -> [(command: String, seconds: Double)] {
         var cluster = cluster
         let workers = cluster.spec.pools[0].count
         let create = try await processorTime { _ = try await CreateCluster(context)(cluster, yes: true) { _ in } }
-        world.with { contents in
+        simulator.with { contents in
             for uid in contents.networks.keys { contents.networks[uid]?.deploy("web", replicas: 10) }
         }
         cluster.spec.pools[0].instanceType = "local.medium"
         let roll = try await processorTime { _ = try await RollCluster(context)(cluster.name, spec: cluster, yes: true) { _ in } }
-        let resized = world.with { $0.machines.values.count { $0.record.instanceType == "local.medium" } }
+        let resized = simulator.with { $0.machines.values.count { $0.record.instanceType == "local.medium" } }
         guard resized == workers else { throw BenchmarkError("\(resized) of \(workers) workers were resized") }
         let delete = try await processorTime {
             _ = try await DeleteCluster(context)(cluster.name, lostAt: cluster.spec.place, yes: true) { _ in }
         }
-        guard world.isEmpty else { throw BenchmarkError("the delete left something behind") }
+        guard simulator.isEmpty else { throw BenchmarkError("the delete left something behind") }
         return [("create", create), ("roll", roll), ("delete", delete)]
     }
 

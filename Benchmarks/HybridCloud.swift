@@ -6,7 +6,7 @@ import SimulatedCloud
 /// calls go to the simulator, where they take no time.
 struct HybridCloud: CloudWithDefaults, LoadBalancerService {
     let aws: AWSCloud
-    let world: SimulatedWorld
+    let simulator: Simulator
 
     var provider: CloudProvider { aws.provider }
     var calls: [String: Int]? { aws.calls }
@@ -45,62 +45,62 @@ struct HybridCloud: CloudWithDefaults, LoadBalancerService {
 
     func ensureNetwork(_ request: NetworkRequest) async throws -> NetworkRecord {
         let record = try await aws.ensureNetwork(request)
-        _ = try await world.ensureNetwork(request)
-        world.network(request.cluster.uid) { $0.record = record }
+        _ = try await simulator.ensureNetwork(request)
+        simulator.network(request.cluster.uid) { $0.record = record }
         return record
     }
 
     func deleteNetwork(_ cluster: ClusterIdentity) async throws {
         try await aws.deleteNetwork(cluster)
-        try await world.deleteNetwork(cluster)
+        try await simulator.deleteNetwork(cluster)
     }
 
     func createMachine(_ request: MachineRequest) async throws -> MachineRecord {
         let record = try await aws.createMachine(request)
-        _ = try await world.createMachine(request)
-        world.machine(request.name) { $0.record = record }
+        _ = try await simulator.createMachine(request)
+        simulator.machine(request.name) { $0.record = record }
         return record
     }
 
     func startMachine(_ cluster: ClusterIdentity, name: String) async throws -> MachineRecord {
         let record = try await aws.startMachine(cluster, name: name)
-        _ = try await world.startMachine(cluster, name: name)
-        world.machine(name) { $0.record = record }
+        _ = try await simulator.startMachine(cluster, name: name)
+        simulator.machine(name) { $0.record = record }
         return record
     }
 
     func stopMachine(_ cluster: ClusterIdentity, name: String) async throws {
         try await aws.stopMachine(cluster, name: name)
-        try await world.stopMachine(cluster, name: name)
+        try await simulator.stopMachine(cluster, name: name)
     }
 
     func resizeMachine(_ cluster: ClusterIdentity, name: String, instanceType: String) async throws {
         try await aws.resizeMachine(cluster, name: name, instanceType: instanceType)
-        try await world.resizeMachine(cluster, name: name, instanceType: instanceType)
+        try await simulator.resizeMachine(cluster, name: name, instanceType: instanceType)
     }
 
     func deleteMachine(_ cluster: ClusterIdentity, name: String) async throws {
         try await aws.deleteMachine(cluster, name: name)
-        try await world.deleteMachine(cluster, name: name)
+        try await simulator.deleteMachine(cluster, name: name)
     }
 
     func joinEndpoint(_ cluster: ClusterIdentity, machine: String) async throws {
         try await aws.joinEndpoint(cluster, machine: machine)
-        try await world.joinEndpoint(cluster, machine: machine)
+        try await simulator.joinEndpoint(cluster, machine: machine)
     }
 
     func leaveEndpoint(_ cluster: ClusterIdentity, machine: String) async throws {
         try await aws.leaveEndpoint(cluster, machine: machine)
-        try await world.leaveEndpoint(cluster, machine: machine)
+        try await simulator.leaveEndpoint(cluster, machine: machine)
     }
 
     func setRoute(_ cluster: ClusterIdentity, podCIDR: IPv4CIDR, machine: String) async throws {
         try await aws.setRoute(cluster, podCIDR: podCIDR, machine: machine)
-        try await world.setRoute(cluster, podCIDR: podCIDR, machine: machine)
+        try await simulator.setRoute(cluster, podCIDR: podCIDR, machine: machine)
     }
 
     func deleteRoute(_ cluster: ClusterIdentity, podCIDR: IPv4CIDR) async throws {
         try await aws.deleteRoute(cluster, podCIDR: podCIDR)
-        try await world.deleteRoute(cluster, podCIDR: podCIDR)
+        try await simulator.deleteRoute(cluster, podCIDR: podCIDR)
     }
 }

@@ -53,7 +53,7 @@ enum RollBench {
         state.apply(.desired(cluster.resized))
         let rehearsal = try await RehearsePlan(
             plan, state: state, secrets: cluster.secrets.encoded(),
-            world: SimulatedWorld.Contents(resembling: cluster.observation, state: cluster.state), conditions: conditions,
+            simulator: Simulator.Contents(resembling: cluster.observation, state: cluster.state), conditions: conditions,
             start: SettledCluster.now)()
         guard rehearsal.steps.count == plan.steps.count else {
             throw BenchmarkError("\(rehearsal.steps.count) of \(plan.steps.count) steps were done")

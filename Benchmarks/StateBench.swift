@@ -90,7 +90,7 @@ enum StateBench {
         func rehearse(_ journal: (any RunJournal)?) async throws -> Double {
             let start = ContinuousClock.now
             _ = try await RehearsePlan(
-                plan, state: state, secrets: nil, world: SimulatedWorld.Contents(), conditions: Conditions(seed: 1),
+                plan, state: state, secrets: nil, simulator: Simulator.Contents(), conditions: Conditions(seed: 1),
                 start: SettledCluster.now,
                 parallelism: 256, journal: journal)()
             return (ContinuousClock.now - start) / .seconds(1)

@@ -8,9 +8,9 @@ struct EndState: Equatable {
 
     /// - Parameter namesRanges: whether to replace pod ranges and addresses with their machine's name. A rerun may reuse those that a
     ///   machine released, which a single run can't.
-    init(_ world: SimulatedWorld.Contents, _ state: ClusterState?, namesRanges: Bool = false) {
+    init(_ simulator: Simulator.Contents, _ state: ClusterState?, namesRanges: Bool = false) {
         var lines: [String] = []
-        for machine in world.machines.values.sorted(by: { $0.record.name < $1.record.name }) {
+        for machine in simulator.machines.values.sorted(by: { $0.record.name < $1.record.name }) {
             let name = machine.record.name
             lines.append("\(name) \(machine.record.status) \(machine.record.address) etcd \(machine.hasEtcdData)")
             lines.append("\(name) has a host key of its own: \(machine.ownHostKey != nil), one ready: \(machine.stagedHostKey != nil)")
@@ -25,7 +25,7 @@ struct EndState: Equatable {
             lines.append(
                 "\(name) tags \(machine.record.tags.keys.sorted()) whole \(machine.specDigest != nil) pause \(machine.hasPauseImage)")
         }
-        for network in world.networks.values {
+        for network in simulator.networks.values {
             for node in network.nodes.sorted(by: { $0.name < $1.name }) {
                 lines.append("node \(node.name) \(node.podCIDR ?? "") \(node.labels.sorted { $0.key < $1.key }) \(node.taints)")
                 if node.unschedulable { lines.append("node \(node.name) is cordoned") }
@@ -37,7 +37,7 @@ struct EndState: Equatable {
             lines.append("etcd \(members.map { "\($0.name) \($0.url) \($0.isLearner ? "learner" : "voter")" })")
             lines.append("objects \(network.objects.keys.sorted()) tags \(tags.sorted { $0.key < $1.key })")
         }
-        lines.append("made \(world.made.sorted())")
+        lines.append("made \(simulator.made.sorted())")
         if let state {
             lines.append("between releases \(state.isBetweenReleases)")
             lines.append("state \(state.machines.keys.sorted()) \(state.highWater.sorted { $0.key < $1.key }) \(state.etcd)")
@@ -46,7 +46,7 @@ struct EndState: Equatable {
         }
         self.lines = lines.map { line in state.map { line.replacing($0.uid, with: "UID") } ?? line }
         guard namesRanges else { return }
-        for machine in world.machines.values {
+        for machine in simulator.machines.values {
             let own = [(machine.record.tags[Tag.podCIDR], "RANGE"), ("\(machine.record.address)", "ADDRESS")]
             for case (let text?, let word) in own {
                 self.lines = self.lines.map { $0.replacing(text, with: "\(word)-OF-\(machine.record.name)") }
@@ -55,13 +55,13 @@ struct EndState: Equatable {
     }
 
     /// Returns the violations of invariants that hold for every scenario.
-    static func wrongs(_ world: SimulatedWorld.Contents, _ state: ClusterState?) -> [String] {
+    static func wrongs(_ simulator: Simulator.Contents, _ state: ClusterState?) -> [String] {
         var wrongs: [String] = []
-        if Set(world.made).count != world.made.count { wrongs.append("a machine was created twice: \(world.made.sorted())") }
+        if Set(simulator.made).count != simulator.made.count { wrongs.append("a machine was created twice: \(simulator.made.sorted())") }
         let known = Set(state?.machines.keys.map { $0 } ?? [])
-        let there = Set(world.machines.keys)
+        let there = Set(simulator.machines.keys)
         if known != there { wrongs.append("the state has \(known.sorted()), the cloud has \(there.sorted())") }
-        for machine in world.machines.values {
+        for machine in simulator.machines.values {
             let name = machine.record.name
             if let served = machine.servedHostKey,
                 served != machine.record.tags[Tag.hostKey] || served != state?.machines[name]?.hostKeyFingerprint
@@ -72,16 +72,16 @@ struct EndState: Equatable {
                 wrongs.append("\(name) has a different access address in the state")
             }
         }
-        for network in world.networks.values {
+        for network in simulator.networks.values {
             if network.cluster.uid != state?.uid { wrongs.append("a network is orphaned: \(network.cluster)") }
             let nodes = Set(network.nodes.map(\.name))
-            let wanted = Set(world.machines.values.filter { $0.record.role.isOfNodes }.map(\.record.name))
+            let wanted = Set(simulator.machines.values.filter { $0.record.role.isOfNodes }.map(\.record.name))
             if nodes != wanted { wrongs.append("nodes \(nodes.sorted()) of machines \(wanted.sorted())") }
             if Set(network.routes.values) != wanted || network.routes.count != wanted.count {
                 wrongs.append("routes \(network.routes) of machines \(wanted.sorted())")
             }
         }
-        let addresses = world.machines.values.map { "\($0.record.address)" }
+        let addresses = simulator.machines.values.map { "\($0.record.address)" }
         if Set(addresses).count != addresses.count { wrongs.append("an address was assigned twice: \(addresses.sorted())") }
         let ranges = state?.machines.values.map { "\($0.podCIDR)" } ?? []
         if Set(ranges).count != ranges.count { wrongs.append("a pod range was assigned twice: \(ranges.sorted())") }

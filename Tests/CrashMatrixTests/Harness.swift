@@ -10,12 +10,12 @@ import Testing
 /// A store in a folder and an in-memory simulator, on which operations run as successive processes would.
 struct Harness: Sendable {
     let folder: String
-    let world: SimulatedWorld
+    let simulator: Simulator
     let clock: TestClock
 
     /// The starting point of a scenario, which can be copied any number of times.
     struct StartingPoint: Sendable {
-        var world: SimulatedWorld
+        var simulator: Simulator
         var files: FolderCopy
 
         /// Runs `body` on a copy of the starting point, with the given conditions and failpoints.
@@ -27,9 +27,9 @@ struct Harness: Sendable {
                 let clock = TestClock()
                 let monitor = SafetyMonitor()
                 defer { #expect(monitor.violations == []) }
-                let world = SimulatedWorld(
-                    copying: world, run: clock.context, conditions: conditions, failpoints: failpoints, monitor: monitor)
-                return try await body(Harness(folder: folder, world: world, clock: clock))
+                let simulator = Simulator(
+                    copying: simulator, run: clock.context, conditions: conditions, failpoints: failpoints, monitor: monitor)
+                return try await body(Harness(folder: folder, simulator: simulator, clock: clock))
             }
         }
     }
@@ -46,26 +46,26 @@ struct Harness: Sendable {
             let clock = TestClock()
             let stage = Harness(
                 folder: folder,
-                world: SimulatedWorld(
+                simulator: Simulator(
                     provider: scenario.wanted.spec.cloud.provider, versions: SupportedVersions.tested.map(\.version), run: clock.context),
                 clock: clock)
             if let before = scenario.before {
                 _ = try await CreateCluster(stage.context())(before, yes: true) { _ in }
-                stage.world.with { contents in
+                stage.simulator.with { contents in
                     for uid in contents.networks.keys { contents.networks[uid]?.deploy("web", replicas: 2) }
                 }
             }
             if case .restore(let lost) = scenario.action {
                 _ = try await BackupCluster(stage.context())(scenario.wanted.name)
-                stage.world.with { contents in for machine in lost { contents.machines[machine] = nil } }
+                stage.simulator.with { contents in for machine in lost { contents.machines[machine] = nil } }
             }
-            return StartingPoint(world: SimulatedWorld(copying: stage.world), files: try FolderCopy(of: folder))
+            return StartingPoint(simulator: Simulator(copying: stage.simulator), files: try FolderCopy(of: folder))
         }
     }
 
     /// Returns the harness for the next process, without faults or failpoints.
     func next() -> Harness {
-        Harness(folder: folder, world: SimulatedWorld(copying: world, run: clock.context, conditions: .instant), clock: clock)
+        Harness(folder: folder, simulator: Simulator(copying: simulator, run: clock.context, conditions: .instant), clock: clock)
     }
 
     var store: FileStateStore { FileStateStore(root: "\(folder)/state", keyFile: KeyFile(path: "\(folder)/key")) }
@@ -73,8 +73,8 @@ struct Harness: Sendable {
     func context(_ failpoints: Failpoints? = nil) -> OperationContext {
         var context = OperationContext(
             run: clock.context, store: failpoints.map { FailpointStore(store, failpoints: $0) } ?? store,
-            infrastructure: { [world] _ in
-                Infrastructure(cloud: world, hosts: world, assets: { _, _ in world.assets }, connect: { world.connect($0) })
+            infrastructure: { [simulator] _ in
+                Infrastructure(cloud: simulator, hosts: simulator, assets: { _, _ in simulator.assets }, connect: { simulator.connect($0) })
             })
         // Most digests are the same at every point, and computing them would take a quarter of the total time.
         context.digests = Self.digests
@@ -103,7 +103,7 @@ struct Harness: Sendable {
         } catch let error as SlipwayError where scenario.action == .delete && error.code == .notFound {}
     }
 
-    var contents: SimulatedWorld.Contents { world.with { $0 } }
+    var contents: Simulator.Contents { simulator.with { $0 } }
 
     func picture(_ scenario: Scenario) async throws -> EndState {
         EndState(contents, try await store.readState(scenario.wanted.name), namesRanges: scenario.action == .roll)
@@ -121,7 +121,7 @@ struct Harness: Sendable {
             wrongs.append("the lock: \(error)")
         }
         if scenario.action == .delete {
-            if !world.isEmpty { wrongs.append("something is left in the cloud") }
+            if !simulator.isEmpty { wrongs.append("something is left in the cloud") }
             if state != nil { wrongs.append("the state is left") }
             return wrongs
         }

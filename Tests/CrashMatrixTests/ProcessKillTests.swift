@@ -157,15 +157,15 @@ struct ProcessHarness: Sendable {
 
     var store: FileStateStore { FileStateStore(root: "\(folder)/state", keyFile: KeyFile(path: "\(folder)/key")) }
 
-    var worldPath: String { "\(folder)/state/.simulated-world.json" }
+    var simulatorPath: String { "\(folder)/state/.simulated-world.json" }
 
-    func contents() throws -> SimulatedWorld.Contents {
-        try SimulatedWorld(file: WorldFile(path: worldPath)).transaction { $0 }
+    func contents() throws -> Simulator.Contents {
+        try Simulator(file: SimulatorFile(path: simulatorPath)).transaction { $0 }
     }
 
     /// Makes the workers stop or resume accepting logins.
     func hang(_ hangs: Bool) throws {
-        try SimulatedWorld(file: WorldFile(path: worldPath)).transaction { contents in
+        try Simulator(file: SimulatorFile(path: simulatorPath)).transaction { contents in
             for name in contents.machines.keys where contents.machines[name]?.record.role == .worker {
                 contents.machines[name]?.hangs = hangs
             }

@@ -25,7 +25,7 @@ struct SharedStoreTests {
             let server = try S3Server.shared
             return server.environment.merging([
                 "SLIPWAY_STATE": "s3://\(server.bucket)/\(prefix)", "SLIPWAY_S3_LEASE": lease,
-                "SLIPWAY_SIMULATED_WORLD": stage.worldPath,
+                "SLIPWAY_SIMULATED_WORLD": stage.simulatorPath,
             ]) { $1 }
         }
     }

@@ -54,13 +54,13 @@ import Testing
 
     /// Simulates an eventually consistent cloud that returns stale tags for a few seconds.
     @Test(arguments: [0.5, 20]) func bootstrapWaitsForLaggingTag(_ lag: Double) async throws {
-        let (harness, world) = try await lagging(by: lag)
-        try await world.tagNetwork(harness.state.identity, tags: [Tag.etcdMark: try #require(Self.forming.tag)])
+        let (harness, simulator) = try await lagging(by: lag)
+        try await simulator.tagNetwork(harness.state.identity, tags: [Tag.etcdMark: try #require(Self.forming.tag)])
         let hosts = FakeHosts(log: harness.log)
         hosts.on("endpoint health")
         hosts.on("member list", says: Self.listing(Self.members))
         hosts.on(EtcdFormation.finishScript)
-        let driver = EtcdDriver(login: MachineLogin(hosts: hosts, secretsCache: try Sample.secretsCache()), cloud: world)
+        let driver = EtcdDriver(login: MachineLogin(hosts: hosts, secretsCache: try Sample.secretsCache()), cloud: simulator)
         let start = harness.clock.now
         #expect(try await driver.perform(step, in: harness.context) == .changed)
         #expect((lag...lag + 1).contains(harness.clock.now.timeIntervalSince(start)))
@@ -68,14 +68,14 @@ import Testing
     }
 
     @Test func bootstrapIsRefusedIfTagIsMissingOrInitialised() async throws {
-        let (harness, world) = try await lagging(by: 0.5)
+        let (harness, simulator) = try await lagging(by: 0.5)
         let hosts = FakeHosts(log: harness.log)
-        let driver = EtcdDriver(login: MachineLogin(hosts: hosts, secretsCache: try Sample.secretsCache()), cloud: world)
+        let driver = EtcdDriver(login: MachineLogin(hosts: hosts, secretsCache: try Sample.secretsCache()), cloud: simulator)
         let start = harness.clock.now
         try await expectError(.refused) { _ = try await driver.perform(step, in: harness.context) }
         #expect(harness.clock.now.timeIntervalSince(start) >= 60)
 
-        try await world.tagNetwork(harness.state.identity, tags: [Tag.etcdMark: "initialised t"])
+        try await simulator.tagNetwork(harness.state.identity, tags: [Tag.etcdMark: "initialised t"])
         try await harness.clock.context.sleep(.seconds(1))
         let second = harness.clock.now
         let error = try await expectError(.refused) { _ = try await driver.perform(step, in: harness.context) }
@@ -84,14 +84,14 @@ import Testing
         #expect(hosts.calls.isEmpty)
     }
 
-    private func lagging(by lag: Double) async throws -> (StepHarness, SimulatedWorld) {
+    private func lagging(by lag: Double) async throws -> (StepHarness, Simulator) {
         let harness = harness()
-        let world = SimulatedWorld(run: harness.clock.context, conditions: Conditions(lag: lag))
-        _ = try await world.ensureNetwork(
+        let simulator = Simulator(run: harness.clock.context, conditions: Conditions(lag: lag))
+        _ = try await simulator.ensureNetwork(
             NetworkRequest(
                 cluster: harness.state.identity, cidr: nil, podCIDR: Fixtures.podCIDR, serviceCIDR: Fixtures.serviceCIDR, tags: [:]))
         try await harness.clock.context.sleep(.seconds(lag + 1))
-        return (harness, world)
+        return (harness, simulator)
     }
 
     @Test func membersAreWipedThenStartedThenFinalized() async throws {

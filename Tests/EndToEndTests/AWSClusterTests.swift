@@ -6,7 +6,7 @@ import Testing
 /// The main AWS scenario, on real machines behind a network that only allows the traffic configured through the API.
 @Suite(
     "AWSClusterTests", .serialized, .harness("aws-cluster"),
-    .enabled(if: AWSWorld.mayRun, Comment(rawValue: AWSWorld.missing ?? "")))
+    .enabled(if: AWSMock.mayRun, Comment(rawValue: AWSMock.missing ?? "")))
 struct AWSClusterTests {
     static let name = "demo"
     static let zones = ["us-east-1a", "us-east-1b", "us-east-1c"]
@@ -14,8 +14,8 @@ struct AWSClusterTests {
     @Test("a cluster is created, rolled without a failed request, repaired and deleted, leaving the account empty")
     func clusterLifecycleLeavesAccountEmpty() async throws {
         try await withHarness { harness in
-            try await AWSWorld.with(harness) { world in
-                let cluster = AWSCluster(store: Store(harness: harness, name: "state-aws", world: world), world: world)
+            try await AWSMock.with(harness) { mock in
+                let cluster = AWSCluster(store: Store(harness: harness, name: "state-aws", mock: mock), mock: mock)
                 let before = try await cluster.listing()
                 try await cluster.create()
                 try await cluster.expectFirstKeysDead()

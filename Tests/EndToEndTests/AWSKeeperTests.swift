@@ -5,7 +5,7 @@ import Testing
 /// Tests `spec.keeper` on AWS, using only the control plane's IAM role. Part of `make test-long`.
 @Suite(
     "AWSKeeperTests", .serialized, .harness("aws-keeper"),
-    .enabled(if: AWSWorld.mayRun, Comment(rawValue: AWSWorld.missing ?? "")))
+    .enabled(if: AWSMock.mayRun, Comment(rawValue: AWSMock.missing ?? "")))
 struct AWSKeeperTests {
     private static let name = AWSCluster.name
     private static let location = "s3://clusters/slipway"
@@ -14,27 +14,27 @@ struct AWSKeeperTests {
     func keeperReplacesTerminatedWorker() async throws {
         try await withHarness { harness in
             let digest = try await harness.offerPackage()
-            try await AWSWorld.with(harness) { world in
+            try await AWSMock.with(harness) { mock in
                 do {
-                    try await runScenario(world, digest: digest)
+                    try await runScenario(mock, digest: digest)
                 } catch {
                     // Collect the logs now: the machines are deleted with the mock.
-                    await saveDiagnostics(world)
+                    await saveDiagnostics(mock)
                     throw error
                 }
             }
         }
     }
 
-    private func runScenario(_ world: AWSWorld, digest: String) async throws {
-        var store = Store(harness: world.harness, name: "state-keeper", world: world)
-        let key: String = try await makeBucketAndKey(AWSCluster(store: store, world: world))
+    private func runScenario(_ mock: AWSMock, digest: String) async throws {
+        var store = Store(harness: mock.harness, name: "state-keeper", mock: mock)
+        let key: String = try await makeBucketAndKey(AWSCluster(store: store, mock: mock))
         store.variables = ["SLIPWAY_STATE": Self.location, "SLIPWAY_KMS_KEY": key, "AWS_REGION": "us-east-1"]
-        let cluster = AWSCluster(store: store, world: world)
+        let cluster = AWSCluster(store: store, mock: mock)
         let before = try await cluster.listing()
 
-        let assets = try await world.publish(world.harness.mirror)
-        let files = try await world.publish("\(world.harness.folder)/files")
+        let assets = try await mock.publish(mock.harness.mirror)
+        let files = try await mock.publish("\(mock.harness.folder)/files")
         try await cluster.create(
             """
             apiVersion: slipway.dev/v1alpha1
@@ -53,7 +53,7 @@ struct AWSKeeperTests {
         try await expectWatching(cluster)
         try await expectWorkerReplaced(cluster)
         try await expectWatching(cluster)
-        try await expectNoDenial(world)
+        try await expectNoDenial(mock)
 
         try await cluster.delete()
         let after = try await cluster.listing()
@@ -81,7 +81,7 @@ struct AWSKeeperTests {
 
     /// Terminates a worker and waits for its replacement. No operator command runs in between.
     private func expectWorkerReplaced(_ cluster: AWSCluster) async throws {
-        let (store, world) = (cluster.store, cluster.world)
+        let (store, mock) = (cluster.store, cluster.mock)
         let machines: [Store.Machine] = try await store.machines(Self.name)
         let lost = try machines.worker
         let control: String = try instance(of: try machines.control)
@@ -89,8 +89,8 @@ struct AWSKeeperTests {
         try await cluster.python("boto3.client('ec2', region_name='us-east-1').terminate_instances(InstanceIds=['\(id)'])")
         let terminated = ContinuousClock.now
         _ = try await until(every: .seconds(1), "the keeper has replaced \(lost.name)") { () async throws -> Bool? in
-            try await expectNoDenial(world)
-            let printed: String = try await journal(of: control, in: world)
+            try await expectNoDenial(mock)
+            let printed: String = try await journal(of: control, in: mock)
             try check(!printed.contains("could not replace"), "the keeper could not replace \(lost.name)")
             return printed.contains("done: replace \(lost.name)") ? true : nil
         }
@@ -100,7 +100,7 @@ struct AWSKeeperTests {
             #"jsonpath={range .items[*]}{.metadata.name} {.status.conditions[?(@.type=="Ready")].status} {end}"#)
         let words: [String] = nodes.split(separator: " ").map { String($0) }
         try check(words.count == 2 && words[0] != lost.name && words[1] == "True", "the pool's nodes are: \(nodes)")
-        world.harness.say("from a terminated worker to a ready node: \(text(took))")
+        mock.harness.say("from a terminated worker to a ready node: \(text(took))")
     }
 
     private struct Clusters: Decodable {
@@ -128,8 +128,8 @@ struct AWSKeeperTests {
     }
 
     /// Fails on any call that the role was denied, even one that the keeper can do without.
-    private func expectNoDenial(_ world: AWSWorld) async throws {
-        let denied: [String] = try await world.query("denials", as: [String].self).filter { $0.contains(":assumed-role/") }
+    private func expectNoDenial(_ mock: AWSMock) async throws {
+        let denied: [String] = try await mock.query("denials", as: [String].self).filter { $0.contains(":assumed-role/") }
         try check(denied.isEmpty, "the role lacks a permission:\n\(denied.joined(separator: "\n"))")
     }
 
@@ -146,25 +146,25 @@ struct AWSKeeperTests {
 
     private struct Instance: Decodable { var real: String }
 
-    private func journal(of instance: String, in world: AWSWorld) async throws -> String {
+    private func journal(of instance: String, in mock: AWSMock) async throws -> String {
         let script = "journalctl --quiet --no-pager --all --unit slipway-keeper"
-        let ran = try await world.post("run", #"{"machine": "\#(instance)", "script": "\#(script)"}"#).json(ScriptResult.self)
+        let ran = try await mock.post("run", #"{"machine": "\#(instance)", "script": "\#(script)"}"#).json(ScriptResult.self)
         return ran.output + ran.errors
     }
 
-    private func saveDiagnostics(_ world: AWSWorld) async {
-        let harness = world.harness
-        let instances: [String: Instance] = (try? await world.query("machines", as: [String: Instance].self)) ?? [:]
+    private func saveDiagnostics(_ mock: AWSMock) async {
+        let harness = mock.harness
+        let instances: [String: Instance] = (try? await mock.query("machines", as: [String: Instance].self)) ?? [:]
         try? FileManager.default.createDirectory(atPath: harness.artifacts, withIntermediateDirectories: true)
         for (id, instance) in instances where instance.real == "running" {
-            guard let printed = try? await journal(of: id, in: world), !printed.isEmpty else { continue }
+            guard let printed = try? await journal(of: id, in: mock), !printed.isEmpty else { continue }
             let path = "\(harness.artifacts)/keeper-\(id).journal"
             try? Data(printed.utf8).write(to: URL(filePath: path))
             harness.say("the keeper's journal on \(id), saved in full to \(path):")
             for line in printed.split(separator: "\n").suffix(60) { harness.say("| \(line)") }
         }
         for verb in ["denials", "problems"] {
-            let lines: [String] = (try? await world.query(verb, as: [String].self)) ?? ["the mock does not respond"]
+            let lines: [String] = (try? await mock.query(verb, as: [String].self)) ?? ["the mock does not respond"]
             harness.say("the mock's \(verb): \(lines.count)")
             for line in lines { harness.say("| \(line)") }
         }

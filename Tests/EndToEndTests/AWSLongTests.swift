@@ -4,13 +4,13 @@ import Testing
 /// AWS scenarios that are too slow for `make test`.
 @Suite(
     "AWSLongTests", .serialized, .harness("aws-long"),
-    .enabled(if: AWSWorld.mayRun, Comment(rawValue: AWSWorld.missing ?? "")))
+    .enabled(if: AWSMock.mayRun, Comment(rawValue: AWSMock.missing ?? "")))
 struct AWSLongTests {
     @Test("validate reports each deleted rule and route")
     func validateReportsEachDeletedRuleAndRoute() async throws {
         try await withHarness { harness in
-            try await AWSWorld.with(harness) { world in
-                let cluster = AWSCluster(store: Store(harness: harness, name: "state-aws", world: world), world: world)
+            try await AWSMock.with(harness) { mock in
+                let cluster = AWSCluster(store: Store(harness: harness, name: "state-aws", mock: mock), mock: mock)
                 try await cluster.create()
                 try await cluster.expectLossesNamed(every: 1)
                 try await cluster.delete()
@@ -21,8 +21,8 @@ struct AWSLongTests {
     @Test("no request to the API fails while the control plane is replaced, or restarts, behind its load balancer")
     func apiStaysAvailableDuringRollAndRestart() async throws {
         try await withHarness { harness in
-            try await AWSWorld.with(harness) { world in
-                let cluster = AWSCluster(store: Store(harness: harness, name: "state-api", world: world), world: world)
+            try await AWSMock.with(harness) { mock in
+                let cluster = AWSCluster(store: Store(harness: harness, name: "state-api", mock: mock), mock: mock)
                 try await cluster.create()
                 try await cluster.expectAPIRolledWithoutFailure()
                 try await cluster.delete()
@@ -33,8 +33,8 @@ struct AWSLongTests {
     @Test("a spot pool falls back to an available type and zone, an interruption notice moves its pods, and STS accepts their tokens")
     func spotPoolHandlesFallbackAndInterruption() async throws {
         try await withHarness { harness in
-            try await AWSWorld.with(harness) { world in
-                let cluster = AWSCluster(store: Store(harness: harness, name: "state-spot", world: world), world: world)
+            try await AWSMock.with(harness) { mock in
+                let cluster = AWSCluster(store: Store(harness: harness, name: "state-spot", mock: mock), mock: mock)
                 try await cluster.makeIssuerBucket()
                 try await cluster.createShortOfCapacity()
                 try await cluster.expectRoleForPods()
@@ -47,15 +47,15 @@ struct AWSLongTests {
     @Test("machines download their own binaries, so a 10 Mbit/s link is enough")
     func createWorksOverSlowLink() async throws {
         try await withHarness { harness in
-            try await AWSWorld.with(harness) { world in
-                let assets = try await world.publish(harness.mirror)
+            try await AWSMock.with(harness) { mock in
+                let assets = try await mock.publish(harness.mirror)
                 var took: [Duration] = []
                 for rate in ["1gbit", "10mbit"] {
-                    try await world.limit(to: rate)
-                    let cluster = AWSCluster(store: Store(harness: harness, name: "state-\(rate)", world: world), world: world)
-                    let sent = try world.sent
+                    try await mock.limit(to: rate)
+                    let cluster = AWSCluster(store: Store(harness: harness, name: "state-\(rate)", mock: mock), mock: mock)
+                    let sent = try mock.sent
                     took.append(try await ContinuousClock().measure { try await cluster.create(assets: assets) })
-                    let megabytes = (try world.sent - sent) / 1_000_000
+                    let megabytes = (try mock.sent - sent) / 1_000_000
                     harness.say("3 + 3 over \(rate): \(took[took.count - 1]), \(megabytes) MB sent")
                     // The binaries alone are more than a gigabyte.
                     try check(megabytes < 50, "\(megabytes) MB went through the operator's link")

@@ -4,13 +4,13 @@ import Testing
 /// Machines without public addresses, in a VPC that Slipway doesn't own.
 @Suite(
     "AWSPrivateTests", .serialized, .harness("aws-private"),
-    .enabled(if: AWSWorld.mayRun, Comment(rawValue: AWSWorld.missing ?? "")))
+    .enabled(if: AWSMock.mayRun, Comment(rawValue: AWSMock.missing ?? "")))
 struct AWSPrivateTests {
     @Test("a cluster runs behind a bastion and a NAT gateway, and leaves the existing VPC unchanged")
     func privateClusterRunsInExistingVPC() async throws {
         try await withHarness { harness in
-            try await AWSWorld.with(harness) { world in
-                let cluster = AWSCluster(store: Store(harness: harness, name: "state-private", world: world), world: world)
+            try await AWSMock.with(harness) { mock in
+                let cluster = AWSCluster(store: Store(harness: harness, name: "state-private", mock: mock), mock: mock)
                 let vpc = try await cluster.makeForeignParts()
                 let before = (try await cluster.listing(), try await cluster.records())
                 try await cluster.create(cluster.privateSpecification(in: vpc))
@@ -31,8 +31,8 @@ struct AWSPrivateTests {
     @Test("a cluster runs in existing subnets, and pod traffic uses their route tables")
     func clusterRunsInExistingSubnets() async throws {
         try await withHarness { harness in
-            try await AWSWorld.with(harness) { world in
-                let cluster = AWSCluster(store: Store(harness: harness, name: "state-subnets", world: world), world: world)
+            try await AWSMock.with(harness) { mock in
+                let cluster = AWSCluster(store: Store(harness: harness, name: "state-subnets", mock: mock), mock: mock)
                 let output = try await cluster.makeForeignSubnets()
                 let before = try await cluster.listing()
                 try await cluster.createBesideTerraform(output)

@@ -9,11 +9,11 @@ struct HostsClusterTests {
     @Test("hosts are checked and claimed, one is released without a failed request, and all end up unchanged")
     func clusterLifecycleLeavesHostsUnchanged() async throws {
         try await withHarness { harness in
-            try await HostsWorld.with(harness) { world in
-                let cluster = HostsCluster(world: world)
-                let found = try await HostsBaseline(world)
+            try await HostsMock.with(harness) { mock in
+                let cluster = HostsCluster(mock: mock)
+                let found = try await HostsBaseline(mock)
                 try await expectFaultsNamed(cluster)
-                try await found.expectUnchanged(world.hosts)
+                try await found.expectUnchanged(mock.hosts)
 
                 try await createWithAKill(cluster)
                 try await expectTakenInOrder(cluster)
@@ -28,7 +28,7 @@ struct HostsClusterTests {
                 let traffic = HostsTraffic(cluster: cluster)
                 try await traffic.deploy()
                 try await traffic.expectPodsReachEachOther(on: .w1, .w2)
-                try await expectTunnelClosedToStrangers(world)
+                try await expectTunnelClosedToStrangers(mock)
                 try await expectPodNetworkWatched(cluster)
 
                 try cluster.writeSpec(workers: [.w2, .w3])
@@ -37,7 +37,7 @@ struct HostsClusterTests {
                 try await found.expectUnchanged([.w1])
 
                 try await cluster.slipway("delete", "cluster", cluster.name, "--yes").expect(0)
-                try await found.expectUnchanged(world.hosts)
+                try await found.expectUnchanged(mock.hosts)
             }
         }
     }
@@ -52,10 +52,10 @@ struct HostsClusterTests {
 
     /// Checks that `validate hosts` reports each injected fault. Leaves a valid spec behind.
     private func expectFaultsNamed(_ cluster: HostsCluster) async throws {
-        let world = cluster.world
+        let mock = cluster.mock
         try cluster.writeSpec(workers: [.w1, .w2, .w3], unpinned: .w3)
         let remedies = try await cluster.expectFinding("login", at: .w3).map(\.remedy)
-        let line = "hostKey: \"\(try world.fingerprint(.w3))\""
+        let line = "hostKey: \"\(try mock.fingerprint(.w3))\""
         try check(remedies.contains { $0.contains(line) }, "no remedy has the line to paste: \(remedies)")
 
         try cluster.writeSpec(workers: [.w1, .w2, .w3])
@@ -65,22 +65,22 @@ struct HostsClusterTests {
         try await cluster.expectFinding("sudo", at: .w2, passwordFile: wrong)
 
         // Block the port on the router, where no rule of Slipway's can open it.
-        let rule = ["FORWARD", "-d", HostsWorld.Host.w2.address, "-p", "udp", "--dport", "8472", "-j", "DROP"]
-        try await world.run(at: .router, "iptables", ["-I"] + rule).expect(0)
+        let rule = ["FORWARD", "-d", HostsMock.Host.w2.address, "-p", "udp", "--dport", "8472", "-j", "DROP"]
+        try await mock.run(at: .router, "iptables", ["-I"] + rule).expect(0)
         try await cluster.expectFinding("reach")
-        try await world.run(at: .router, "iptables", ["-D"] + rule).expect(0)
+        try await mock.run(at: .router, "iptables", ["-D"] + rule).expect(0)
 
         // A stopped k3s leaves this bridge behind.
-        _ = try await world.on(.w3, "ip link add cni0 type bridge")
+        _ = try await mock.on(.w3, "ip link add cni0 type bridge")
         try await cluster.expectFinding("owner", at: .w3)
-        _ = try await world.on(.w3, "ip link delete cni0")
+        _ = try await mock.on(.w3, "ip link delete cni0")
 
         try await cluster.slipway("validate", "hosts", "-f", cluster.specFile).expect(0)
     }
 
     private func expectPodNetworkWatched(_ cluster: HostsCluster) async throws {
-        let world = cluster.world
-        let forwarding = try await world.on(
+        let mock = cluster.mock
+        let forwarding = try await mock.on(
             .w1,
             """
             echo net.ipv4.ip_forward=0 >/etc/sysctl.d/99-hardening.conf
@@ -94,9 +94,9 @@ struct HostsClusterTests {
         try check(forwarding.split(separator: "\n") == ["1", "1"], "IP forwarding is: \(forwarding)")
 
         let rule = "INPUT -p udp --dport 8472 -j DROP"
-        _ = try await world.on(.w1, "iptables -w -I \(rule)")
+        _ = try await mock.on(.w1, "iptables -w -I \(rule)")
         let output = try await cluster.slipway("validate", "cluster", cluster.name).expect(2).output
-        _ = try await world.on(.w1, "iptables -w -D \(rule)")
+        _ = try await mock.on(.w1, "iptables -w -D \(rule)")
         let machine = try await cluster.machine(on: .w1)
         try check(output.contains("node/\(machine): no other node reaches its pods"), "validate says: \(output)")
         try await cluster.slipway("validate", "cluster", cluster.name, "--wait", "2m").expect(0)
@@ -116,7 +116,7 @@ struct HostsClusterTests {
 
     private func expectTakenInOrder(_ cluster: HostsCluster) async throws {
         let machines = try await cluster.machines().sorted { $0.name < $1.name }
-        let pools: [(String, [HostsWorld.Host])] = [("control-plane", HostsWorld.Host.controlPlane), ("nodes", [.w1, .w2])]
+        let pools: [(String, [HostsMock.Host])] = [("control-plane", HostsMock.Host.controlPlane), ("nodes", [.w1, .w2])]
         for (pool, hosts) in pools {
             let addresses = machines.filter { $0.name.hasPrefix("\(cluster.name)-\(pool)-a-") }.compactMap(\.address)
             try check(addresses == hosts.map(\.address), "the machines of \(pool) are on \(addresses)")
@@ -125,24 +125,24 @@ struct HostsClusterTests {
 
     /// Checks that a cluster from another store can't claim the same hosts.
     private func expectOthersRefused(_ cluster: HostsCluster) async throws {
-        let claimFile = try await cluster.world.on(.cp1, "cat /etc/slipway/host.json")
+        let claimFile = try await cluster.mock.on(.cp1, "cat /etc/slipway/host.json")
         try check(claimFile.contains(cluster.name), "the claim file does not name the cluster:\n\(claimFile)")
-        let other = HostsCluster(world: cluster.world, name: "rival")
+        let other = HostsCluster(mock: cluster.mock, name: "rival")
         try other.writeSpec(workers: [.w1, .w2])
         let refused = try await other.slipway("create", "cluster", other.name, "-f", other.specFile, "--yes").expect(77)
         try refused.expectErrors(contain: cluster.name)
-        let after = try await cluster.world.on(.cp1, "cat /etc/slipway/host.json")
+        let after = try await cluster.mock.on(.cp1, "cat /etc/slipway/host.json")
         try check(after == claimFile, "the claim file has changed:\n\(after)")
     }
 
     /// Checks that the tunnel drops packets from the router, which isn't in the cluster. The host's own firewall would allow them.
-    private func expectTunnelClosedToStrangers(_ world: HostsWorld) async throws {
+    private func expectTunnelClosedToStrangers(_ mock: HostsMock) async throws {
         let count = "iptables -w -t mangle -nvxL SLIPWAY-TUNNEL | awk '$3 == \"DROP\" { all += $1 } END { print all + 0 }'"
         // The counters are reset whenever the chain is rewritten.
         _ = try await until(within: .seconds(30), "SLIPWAY-TUNNEL drops a packet of the router") { () async throws -> Bool? in
-            let before = Int(try await world.on(.w1, count)) ?? 0
-            try await world.run(at: .router, "bash", ["-c", "echo hello >/dev/udp/\(HostsWorld.Host.w1.address)/8472"]).expect(0)
-            let after = Int(try await world.on(.w1, count)) ?? 0
+            let before = Int(try await mock.on(.w1, count)) ?? 0
+            try await mock.run(at: .router, "bash", ["-c", "echo hello >/dev/udp/\(HostsMock.Host.w1.address)/8472"]).expect(0)
+            let after = Int(try await mock.on(.w1, count)) ?? 0
             return after > before ? true : nil
         }
     }

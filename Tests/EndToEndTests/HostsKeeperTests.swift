@@ -6,7 +6,7 @@ import Testing
 /// Tests `spec.keeper` on hosts, with a bucket and a file server on their router. Part of `make test-long`.
 @Suite("HostsKeeperTests", .serialized, .harness("hosts-keeper"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct HostsKeeperTests {
-    private typealias Host = HostsWorld.Host
+    private typealias Host = HostsMock.Host
 
     private static let bucket = "clusters"
     private static let store = "s3://\(bucket)/slipway"
@@ -16,57 +16,57 @@ struct HostsKeeperTests {
     func standbyKeeperTakesOver() async throws {
         try await withHarness { harness in
             let digest = try await harness.offerPackage()
-            try await HostsWorld.with(harness, hosts: Host.controlPlane + [.w3]) { world in
-                try await withServers(world) { variables in try await runScenario(world, variables: variables, digest: digest) }
+            try await HostsMock.with(harness, hosts: Host.controlPlane + [.w3]) { mock in
+                try await withServers(mock) { variables in try await runScenario(mock, variables: variables, digest: digest) }
             }
         }
     }
 
-    private func runScenario(_ world: HostsWorld, variables: [String: String], digest: String) async throws {
-        let cluster = HostsCluster(world: world)
+    private func runScenario(_ mock: HostsMock, variables: [String: String], digest: String) async throws {
+        let cluster = HostsCluster(mock: mock)
         func slipway(_ arguments: String...) async throws {
-            let result = try await world.run(at: .operatorsDesk, world.harness.binary, arguments, environment: variables)
-            world.harness.say("\(text(result.seconds))  \(result.status)  slipway \(arguments.prefix(2).joined(separator: " "))")
+            let result = try await mock.run(at: .operatorsDesk, mock.harness.binary, arguments, environment: variables)
+            mock.harness.say("\(text(result.seconds))  \(result.status)  slipway \(arguments.prefix(2).joined(separator: " "))")
             try result.expect(0)
         }
         func apply(_ verb: String, withKeeper: Bool) async throws {
             try cluster.writeSpec(workers: [.w3], count: 1)
             if withKeeper {
-                let url = "http://\(HostsWorld.jumpAddress):\(Self.filePort)/slipway.deb"
+                let url = "http://\(HostsMock.jumpAddress):\(Self.filePort)/slipway.deb"
                 let line = "  keeper: {package: \"\(url)\", sha256: \"\(digest)\", store: \"\(Self.store)\"}\n"
                 let spec = try String(contentsOfFile: cluster.specFile, encoding: .utf8) + line
                 try Data(spec.utf8).write(to: URL(filePath: cluster.specFile))
             }
             try await slipway(verb, "cluster", cluster.name, "-f", cluster.specFile, "--yes")
         }
-        try await placeCredentials(world, variables: variables)
-        let found = try await HostsBaseline(world)
+        try await placeCredentials(mock, variables: variables)
+        let found = try await HostsBaseline(mock)
 
         try await apply("create", withKeeper: true)
-        let first = try await worker(among: Host.controlPlane, in: world)
+        let first = try await worker(among: Host.controlPlane, in: mock)
         try await slipway("validate", "cluster", cluster.name, "--wait", "5m")
 
-        try await world.on(first, "systemctl stop slipway-keeper")
+        try await mock.on(first, "systemctl stop slipway-keeper")
         let stopped = ContinuousClock.now
-        let second = try await worker(among: Host.controlPlane.filter { $0 != first }, in: world)
-        world.harness.say("\(text(seconds(since: stopped)))  \(second.rawValue) takes over from \(first.rawValue)")
+        let second = try await worker(among: Host.controlPlane.filter { $0 != first }, in: mock)
+        mock.harness.say("\(text(seconds(since: stopped)))  \(second.rawValue) takes over from \(first.rawValue)")
         // Start kubelet, as a reboot or `start cluster` would.
-        try await world.on(first, "systemctl start kubelet")
-        let third = try await worker(among: Host.controlPlane, in: world)
+        try await mock.on(first, "systemctl start kubelet")
+        let third = try await worker(among: Host.controlPlane, in: mock)
         try check(third == second, "\(third.rawValue) has taken over from \(second.rawValue), which was healthy")
 
         // The command holds the lock while it stops the keepers.
         try await apply("update", withKeeper: false)
         for host in Host.controlPlane {
-            let left = try await world.on(host, Self.leftovers)
+            let left = try await mock.on(host, Self.leftovers)
             try check(left.isEmpty, "\(host.rawValue) still has:\n\(left)")
         }
         try await slipway("validate", "cluster", cluster.name)
 
         try await apply("update", withKeeper: true)
-        _ = try await worker(among: Host.controlPlane, in: world)
+        _ = try await worker(among: Host.controlPlane, in: mock)
         try await slipway("delete", "cluster", cluster.name, "--yes")
-        try await found.expectUnchanged(world.hosts)
+        try await found.expectUnchanged(mock.hosts)
     }
 
     private static let leftovers = """
@@ -75,13 +75,13 @@ struct HostsKeeperTests {
         """
 
     /// Waits until one of these hosts watches a healthy cluster and all others stand by, and returns that host.
-    private func worker(among hosts: [Host], in world: HostsWorld) async throws -> Host {
+    private func worker(among hosts: [Host], in mock: HostsMock) async throws -> Host {
         let script = #"curl --silent 127.0.0.1:9478/metrics | sed -n 's/^slipway_keeper_phase.*phase="\(.*\)"} 1$/\1/p'"#
         var phases: [String] = []
         return try await until(within: .seconds(240), every: .seconds(1), "one keeper works and the others stand by: \(phases)") {
             () async throws -> Host? in
             phases = []
-            for host in hosts { phases.append(try await world.on(host, script)) }
+            for host in hosts { phases.append(try await mock.on(host, script)) }
             guard phases.filter({ $0 == "standing-by" }).count == hosts.count - 1, let index = phases.firstIndex(of: "watching") else {
                 return nil
             }
@@ -92,33 +92,33 @@ struct HostsKeeperTests {
     // MARK: Operator setup
 
     /// Copies the store's key, the bucket's credentials and the SSH key to each control plane host.
-    private func placeCredentials(_ world: HostsWorld, variables: [String: String]) async throws {
-        let keyFile = world.harness.keyFile
-        try await world.harness.run("sh", ["-euc", #"umask 077; [ -e "$0" ] || openssl rand -base64 32 >"$0""#, keyFile]).expect(0)
+    private func placeCredentials(_ mock: HostsMock, variables: [String: String]) async throws {
+        let keyFile = mock.harness.keyFile
+        try await mock.harness.run("sh", ["-euc", #"umask 077; [ -e "$0" ] || openssl rand -base64 32 >"$0""#, keyFile]).expect(0)
         let key = try String(contentsOfFile: keyFile, encoding: .utf8)
-        let identity = try String(contentsOfFile: world.keyFile, encoding: .utf8)
+        let identity = try String(contentsOfFile: mock.keyFile, encoding: .utf8)
         let lines: String = variables.filter { $0.key.hasPrefix("AWS_") }.map { "\($0.key)=\($0.value)\n" }.joined()
         let script = """
             umask 077
-            mkdir -p /etc/slipway-keeper/.config/slipway '\(world.folder)'
+            mkdir -p /etc/slipway-keeper/.config/slipway '\(mock.folder)'
             printf %s '\(lines)' >/etc/slipway-keeper/environment
             printf %s '\(key)' >/etc/slipway-keeper/.config/slipway/key
-            printf %s '\(identity)' >'\(world.keyFile)'
+            printf %s '\(identity)' >'\(mock.keyFile)'
             """
-        for host in Host.controlPlane { try await world.on(host, script) }
+        for host in Host.controlPlane { try await mock.on(host, script) }
     }
 
     /// - Parameter body: Receives the environment variables that select the store.
-    private func withServers(_ world: HostsWorld, _ body: ([String: String]) async throws -> Void) async throws {
+    private func withServers(_ mock: HostsMock, _ body: ([String: String]) async throws -> Void) async throws {
         let python = try unwrap(S3Server.python, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test-long")
-        let address = HostsWorld.jumpAddress
-        let folder = world.harness.folder
+        let address = HostsMock.jumpAddress
+        let folder = mock.harness.folder
         let files: [String] = ["-m", "http.server", "\(Self.filePort)", "--bind", address, "--directory", "\(folder)/files"]
         // The server exits when its standard input closes, so give it a pipe that it holds open itself.
         let server = Manual.root.appendingPathComponent("Tests/Mocks/s3-server").path
         let s3: [String] = ["-euc", #"mkfifo "$0"; exec "$@" <>"$0""#, "\(folder)/s3-input", python, server, Self.bucket]
-        _ = try await world.run(at: .router, python, files) { fileServer in
-            _ = try await world.run(at: .router, "sh", s3, environment: ["S3_SERVER_ADDRESS": address]) { bucket in
+        _ = try await mock.run(at: .router, python, files) { fileServer in
+            _ = try await mock.run(at: .router, "sh", s3, environment: ["S3_SERVER_ADDRESS": address]) { bucket in
                 let port = try await until("the bucket's server prints its port") { () throws -> Int? in
                     try check(bucket.isRunning && fileServer.isRunning, "a server has exited:\n\(bucket.errors)\(fileServer.errors)")
                     return Int(bucket.output.trimmingCharacters(in: .whitespacesAndNewlines))

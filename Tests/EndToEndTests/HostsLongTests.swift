@@ -5,21 +5,21 @@ import Testing
 @Suite("HostsLongTests", .serialized, .harness("hosts-long"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct HostsLongTests {
     /// There is no spare, so each machine's host is known.
-    private static let workers: [HostsWorld.Host] = [.w1, .w2]
+    private static let workers: [HostsMock.Host] = [.w1, .w2]
 
     @Test("a cluster survives hosts that are disconnected, rebooted, rolled, killed and reinstalled, and the loss of its store")
     func clusterSurvivesHostFailures() async throws {
         try await withHarness { harness in
-            try await HostsWorld.with(harness, hosts: HostsWorld.Host.controlPlane + Self.workers) { world in
-                let cluster = HostsCluster(world: world)
-                var found = try await HostsBaseline(world)
+            try await HostsMock.with(harness, hosts: HostsMock.Host.controlPlane + Self.workers) { mock in
+                let cluster = HostsCluster(mock: mock)
+                var found = try await HostsBaseline(mock)
                 try cluster.writeSpec(workers: Self.workers)
                 try await cluster.slipway("create", "cluster", cluster.name, "-f", cluster.specFile, "--yes").expect(0)
                 try await cluster.expectHealthy(workers: Self.workers)
                 let traffic = HostsTraffic(cluster: cluster)
                 try await traffic.deploy()
 
-                try await world.cause(.reboot, .w1)
+                try await mock.cause(.reboot, .w1)
                 try await traffic.expectPodsReachEachOther(on: .w1, .w2)
                 try await cluster.expectHealthy(workers: Self.workers)
 
@@ -30,15 +30,15 @@ struct HostsLongTests {
                 try await expectDeadWorkerComesBackAsNew(cluster)
 
                 let old = try await cluster.machine(on: .w1)
-                try await world.cause(.reinstall, .w1)
+                try await mock.cause(.reinstall, .w1)
                 try await found.retake(at: .w1)
-                try await cluster.update().expect(77).expectErrors(contain: try world.fingerprint(.w1))
+                try await cluster.update().expect(77).expectErrors(contain: try mock.fingerprint(.w1))
                 try await found.expectUnchanged([.w1])
                 try await expectJoinsAsNew(cluster, after: old)
 
                 try await expectRecovered(cluster)
                 try await expectDeletedAroundADeadHost(cluster)
-                try await found.expectUnchanged(world.hosts)
+                try await found.expectUnchanged(mock.hosts)
             }
         }
     }
@@ -46,7 +46,7 @@ struct HostsLongTests {
     /// Rolls one machine at a time instead of using `--all`, because the client needs a host that stays up.
     private func expectRollWithoutFailure(_ traffic: HostsTraffic) async throws {
         let cluster = traffic.cluster
-        let rolls: [([HostsWorld.Host], HostsWorld.Host)] = [(Self.workers, .cp1), (HostsWorld.Host.controlPlane, .w2)]
+        let rolls: [([HostsMock.Host], HostsMock.Host)] = [(Self.workers, .cp1), (HostsMock.Host.controlPlane, .w2)]
         for (hosts, gate) in rolls {
             try await traffic.expectNoFailure(through: gate) {
                 for host in hosts {
@@ -59,26 +59,26 @@ struct HostsLongTests {
     }
 
     private func expectCutSurvived(_ cluster: HostsCluster) async throws {
-        try await cluster.world.cause(.cut, .cp1)
+        try await cluster.mock.cause(.cut, .cp1)
         // A worker that had also lost the API would become not ready at about the same time.
         var sightings = 0
         _ = try await until(every: .seconds(2), "the node of the host that is cut off stays not ready") { () async throws -> Bool? in
             guard let ready = try? await cluster.readyNodes(asking: .cp2) else { return nil }
             try check(ready.isSuperset(of: Self.workers.map(\.address)), "only the nodes on \(ready.sorted()) are ready")
-            if !ready.contains(HostsWorld.Host.cp1.address) { sightings += 1 }
+            if !ready.contains(HostsMock.Host.cp1.address) { sightings += 1 }
             return sightings > 7 ? true : nil
         }
         let machines = try await cluster.machines()
         try check(machines.count == 5, "the machines are \(machines.map(\.name))")
         try await cluster.slipway("update", "cluster", cluster.name).expect(0)
-        try await cluster.world.cause(.mend, .cp1)
+        try await cluster.mock.cause(.mend, .cp1)
         try await cluster.expectHealthy(workers: Self.workers)
     }
 
     private func expectStopAndStart(_ cluster: HostsCluster) async throws {
         try await cluster.slipway("stop", "cluster", cluster.name, "--yes").expect(0)
-        for host in cluster.world.hosts {
-            let running = try await cluster.world.on(host, "ps -e -o comm= | awk '/^(kube|etcd)/'")
+        for host in cluster.mock.hosts {
+            let running = try await cluster.mock.on(host, "ps -e -o comm= | awk '/^(kube|etcd)/'")
             try check(running.isEmpty, "\(host.rawValue) still runs:\n\(running)")
         }
         try await cluster.slipway("start", "cluster", cluster.name, "--yes").expect(0)
@@ -87,17 +87,17 @@ struct HostsLongTests {
 
     private func expectDeadWorkerComesBackAsNew(_ cluster: HostsCluster) async throws {
         let old = try await cluster.machine(on: .w1)
-        try await cluster.world.cause(.kill, .w1)
+        try await cluster.mock.cause(.kill, .w1)
         let warned = try await cluster.update().expect(0)
         try check(
-            warned.errors.contains(old) || warned.errors.contains(HostsWorld.Host.w1.address),
+            warned.errors.contains(old) || warned.errors.contains(HostsMock.Host.w1.address),
             "the unreachable host is not mentioned:\(warned.lastWords)")
 
         try cluster.writeSpec(workers: [.w2], count: 1)
         try await cluster.update().expect(0)
         try await cluster.expectHealthy(workers: [.w2])
 
-        try await cluster.world.cause(.boot, .w1)
+        try await cluster.mock.cause(.boot, .w1)
         try await expectJoinsAsNew(cluster, after: old)
     }
 
@@ -111,13 +111,13 @@ struct HostsLongTests {
     }
 
     private func expectDeletedAroundADeadHost(_ cluster: HostsCluster) async throws {
-        try await cluster.world.cause(.kill, .w2)
+        try await cluster.mock.cause(.kill, .w2)
         try await cluster.slipway("delete", "cluster", cluster.name, "--yes").expect(69).expectErrors(contain: "--forget-machines")
         let forgotten = try await cluster.slipway("delete", "cluster", cluster.name, "--forget-machines", "--yes").expect(0)
         let uid = try unwrap(
             forgotten.errors.firstMatch(of: /--uid\s+([0-9a-f]{8})/), "nothing says how to clean it:\(forgotten.lastWords)"
         ).1
-        try await cluster.world.cause(.boot, .w2)
+        try await cluster.mock.cause(.boot, .w2)
         try await cluster.slipway("delete", "cluster", cluster.name, "-f", cluster.specFile, "--uid", String(uid), "--yes").expect(0)
     }
 

@@ -8,8 +8,8 @@ struct HostsMaintenanceTests {
     @Test("a cluster behind ufw and nftables is upgraded, rolled through a spare, restored, rotated and reconciled")
     func maintenanceCommandsWorkOnHosts() async throws {
         try await withHarness { harness in
-            try await HostsWorld.with(harness) { world in
-                try await HostsMaintenance(cluster: HostsCluster(world: world)).run()
+            try await HostsMock.with(harness) { mock in
+                try await HostsMaintenance(cluster: HostsCluster(mock: mock)).run()
             }
         }
     }
@@ -18,7 +18,7 @@ struct HostsMaintenanceTests {
 /// `cp1` has ufw, `w2` has nftables, `w1` lacks a package, and `w3` is the spare. Most commands take longer with each control plane host,
 /// so there is only one until a part needs three.
 private struct HostsMaintenance {
-    typealias Host = HostsWorld.Host
+    typealias Host = HostsMock.Host
 
     private static let package = "conntrack"
     /// The longest allowed API outage, in seconds. Kubernetes marks a node not ready after 40.
@@ -26,7 +26,7 @@ private struct HostsMaintenance {
 
     let cluster: HostsCluster
 
-    private var world: HostsWorld { cluster.world }
+    private var mock: HostsMock { cluster.mock }
     private var harness: Harness { cluster.harness }
     private var name: String { cluster.name }
     /// One pod per worker, because each eviction takes seconds.
@@ -34,7 +34,7 @@ private struct HostsMaintenance {
 
     func run() async throws {
         try await timed("checks") { try await prepareHosts() }
-        let found = try await HostsBaseline(world)
+        let found = try await HostsBaseline(mock)
         try await timed("create") { try await create() }
         try await part("pods") { try await traffic.expectPodsReachEachOther(on: .w1, .w2) }
         try await part("upgrade") { try await upgrade() }
@@ -45,7 +45,7 @@ private struct HostsMaintenance {
         try await part("cut") { try await cutOffTheAPIServerInUse() }
         try await timed("delete") {
             try await cluster.slipway("delete", "cluster", name, "--yes", "--delete-backups").expect(0)
-            try await found.expectUnchanged(world.hosts)
+            try await found.expectUnchanged(mock.hosts)
         }
     }
 
@@ -62,7 +62,7 @@ private struct HostsMaintenance {
         } catch {
             harness.say("-- \(title): FAILED")
             Issue.record("\(title): \(String(describing: error))")
-            await world.keepLogs(in: "\(harness.artifacts)/\(title)")
+            await mock.keepLogs(in: "\(harness.artifacts)/\(title)")
             try await cluster.slipway("update", "cluster", name, "--yes").expect(0)
         }
     }
@@ -76,11 +76,11 @@ private struct HostsMaintenance {
 
     /// Sets up two firewalls that Slipway rejects, then follows its advice.
     private func prepareHosts() async throws {
-        let firewalls = HostsFirewalls(world: world)
+        let firewalls = HostsFirewalls(mock: mock)
         try await firewalls.enableUFW(on: .cp1)
         try await firewalls.loadNftables(on: .w2)
-        try await world.offer(Self.package, to: .w1)
-        try await world.on(.w1, "dpkg --purge \(Self.package)")
+        try await mock.offer(Self.package, to: .w1)
+        try await mock.on(.w1, "dpkg --purge \(Self.package)")
         try cluster.writeSpec(workers: [.w1, .w2, .w3], controlPlaneCount: 1)
 
         let report = try await cluster.refusal()
@@ -106,7 +106,7 @@ private struct HostsMaintenance {
     }
 
     private func hasPackage(_ host: Host) async throws -> Bool {
-        try await world.on(host, "dpkg --status \(Self.package) || :").contains("install ok installed")
+        try await mock.on(host, "dpkg --status \(Self.package) || :").contains("install ok installed")
     }
 
     // MARK: Under load
@@ -133,10 +133,10 @@ private struct HostsMaintenance {
     private func refuseIncompatibleRelease() async throws {
         let next = try await RelabelledMirror.make(harness, rejecting: .kubelet)
         let processes = "systemctl show --property=MainPID kubelet kube-apiserver etcd containerd; ls /opt/slipway/bin"
-        let before = try await world.on(.cp1, processes)
+        let before = try await mock.on(.cp1, processes)
         try await cluster.slipway("upgrade", "cluster", name, "--to", next.version, "--assets", next.folder, "--yes").expect(77)
             .expectErrors(contain: "unknown flag: --cert-dir")
-        #expect(try await world.on(.cp1, processes) == before)
+        #expect(try await mock.on(.cp1, processes) == before)
         try await change("kubernetesVersion=\(try unwrap(Setup.release, "the mirror has no stable.txt"))")
     }
 
@@ -156,7 +156,7 @@ private struct HostsMaintenance {
         harness.say(String(comparison))
         let purge = try unwrap(comparison.firstMatch(of: /packages stay: (apt-get .+)/), "the comparison names no package").1
         let stayed = try await hasPackage(.w1)
-        try await world.on(.w1, "\(purge) --yes")
+        try await mock.on(.w1, "\(purge) --yes")
         let outlivedPurge = try await hasPackage(.w1)
         #expect(stayed && !outlivedPurge)
         try await found.expectUnchanged([.w1])
@@ -195,7 +195,7 @@ private struct HostsMaintenance {
         let word = try await cluster.kubectl("get", "secret", "kept", "-o", "jsonpath={.data.word}")
         let encoded = Data("kept".utf8).base64EncodedString()
         #expect(word == encoded)
-        let refused = try await world.run(at: .router, "kubectl", ["--kubeconfig", old, "--context", name, "get", "nodes"])
+        let refused = try await mock.run(at: .router, "kubectl", ["--kubeconfig", old, "--context", name, "get", "nodes"])
         try refused.expect(1).expectErrors(contain: "certificate signed by unknown authority")
     }
 
@@ -204,7 +204,7 @@ private struct HostsMaintenance {
     /// Reconciles a cluster that needs both a repair and an update.
     private func reconcile() async throws {
         try await change("spec.controlPlane.count=3")
-        try await world.on(.w2, "systemctl stop kube-proxy.service")
+        try await mock.on(.w2, "systemctl stop kube-proxy.service")
         try await cluster.slipway("reconcile", "cluster", name, "--yes").expect(0)
         try await expectValid()
         let ready = try await cluster.readyNodes(asking: .cp3)
@@ -222,12 +222,12 @@ private struct HostsMaintenance {
         }
 
         let start = ContinuousClock.now
-        try await world.cause(.cut, server)
+        try await mock.cause(.cut, server)
         var next: [Host?] = []
         // Don't throw here: the host must be reconnected even if a worker finds no API server.
         for worker in users { next.append(try? await apiServer(of: worker)) }
         let gap = seconds(since: start)
-        try await world.cause(.mend, server)
+        try await mock.cause(.mend, server)
 
         let ways = zip(users, next).map { worker, found in "\(worker.rawValue) to \(found?.rawValue ?? "none")" }.joined(separator: ", ")
         harness.say("without \(server.rawValue), its workers had no API for \(text(gap)) at most: \(ways)")
@@ -244,7 +244,7 @@ private struct HostsMaintenance {
                 --key kube-proxy.key https://127.0.0.1:6443/readyz; do sleep 0.1; done'
             ps -ww -o args= -p "$(systemctl show --property=MainPID --value slipway-api-proxy.service)"
             """
-        let proxy = try await world.on(worker, script)
+        let proxy = try await mock.on(worker, script)
         return try unwrap(Host.controlPlane.first { proxy.hasSuffix(" \($0.address):6443") }, "\(worker.rawValue) runs: \(proxy)")
     }
 }

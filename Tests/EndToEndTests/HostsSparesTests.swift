@@ -8,22 +8,22 @@ struct HostsSparesTests {
     @Test("a pool grows onto its spare, releases the named host unchanged, and grows onto that host again")
     func hostPoolScalesOntoSpares() async throws {
         try await withHarness { harness in
-            try await HostsWorld.with(harness, hosts: [.cp1, .w1, .w3]) { world in
-                let cluster = HostsCluster(world: world)
-                let found = try await HostsBaseline(world)
+            try await HostsMock.with(harness, hosts: [.cp1, .w1, .w3]) { mock in
+                let cluster = HostsCluster(mock: mock)
+                let found = try await HostsBaseline(mock)
                 try cluster.writeSpec(controlPlane: [.cp1], workers: [.w1, .w3], count: 1, maximum: 2, controlPlaneCount: 1)
                 try await cluster.slipway("create", "cluster", cluster.name, "-f", cluster.specFile, "--yes").expect(0)
                 try await cluster.kubectl("apply", "-f", "-", input: TwoZoneCluster.steady(replicas: 1))
                 try await cluster.kubectl("rollout", "status", "deployment/steady", "--timeout=500s")
 
                 // No other command may run beside the keeper, because the keeper's jump host logins would count against it.
-                try await harness.withKeeper(store: cluster.store, in: world) { keeper in
+                try await harness.withKeeper(store: cluster.store, in: mock) { keeper in
                     try await HostsScaling(cluster: cluster, keeper: keeper).run(found)
                 }
                 try await cluster.expectHealthy(controlPlane: [.cp1], workers: [.w1, .w3])
                 try await cluster.expectNothingToDo()
                 try await cluster.slipway("delete", "cluster", cluster.name, "--yes").expect(0)
-                try await found.expectUnchanged(world.hosts)
+                try await found.expectUnchanged(mock.hosts)
             }
         }
     }
@@ -31,7 +31,7 @@ struct HostsSparesTests {
 
 /// `w1` is the pool's first host, and `w3` its spare.
 private struct HostsScaling {
-    typealias Host = HostsWorld.Host
+    typealias Host = HostsMock.Host
 
     let cluster: HostsCluster
     let keeper: RunningProgram

@@ -5,40 +5,40 @@ import Testing
 /// Hosts with extra services: `w3` runs firewalld, and `w2` runs the parts of Ubuntu Server that Debian also packages.
 @Suite("HostsSystemsTests", .serialized, .harness("hosts-systems"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct HostsSystemsTests {
-    private static let workers: [HostsWorld.Host] = [.w2, .w3]
+    private static let workers: [HostsMock.Host] = [.w2, .w3]
 
     @Test("pods reach each other behind firewalld and beside networkd, also after both were reloaded")
     func podsConnectWithFirewalldAndNetworkd() async throws {
         try await withHarness { harness in
-            try await HostsWorld.with(harness, hosts: [.cp1] + Self.workers) { world in
-                let cluster = HostsCluster(world: world)
-                try await HostsFirewalls(world: world).enableFirewalld(on: .w3)
-                try await addPartsOfUbuntu(to: .w2, in: world)
+            try await HostsMock.with(harness, hosts: [.cp1] + Self.workers) { mock in
+                let cluster = HostsCluster(mock: mock)
+                try await HostsFirewalls(mock: mock).enableFirewalld(on: .w3)
+                try await addPartsOfUbuntu(to: .w2, in: mock)
                 try cluster.writeSpec(controlPlane: [.cp1], workers: Self.workers, controlPlaneCount: 1)
                 try await followAdvice(cluster)
                 // A reload lists the same rules in another order.
-                try await world.on(.w3, "firewall-cmd --reload")
-                let found = try await HostsBaseline(world)
+                try await mock.on(.w3, "firewall-cmd --reload")
+                let found = try await HostsBaseline(mock)
 
                 let printed = try await cluster.slipway("create", "cluster", cluster.name, "-f", cluster.specFile, "--yes").expect(0).errors
                 #expect(printed.contains("each reload of firewalld"))
                 let traffic = HostsTraffic(cluster: cluster, replicas: 2)
                 try await traffic.deploy()
                 try await traffic.expectPodsReachEachOther(on: .w2, .w3)
-                let nameServers = try await world.on(.w2, "grep ^nameserver /run/slipway/resolv.conf")
+                let nameServers = try await mock.on(.w2, "grep ^nameserver /run/slipway/resolv.conf")
                 #expect(nameServers == "nameserver 10.77.2.1")
 
-                try await world.on(.w3, "firewall-cmd --reload")
-                try await world.on(.w2, "systemctl restart systemd-networkd.service")
+                try await mock.on(.w3, "firewall-cmd --reload")
+                try await mock.on(.w2, "systemctl restart systemd-networkd.service")
                 _ = try await until(within: .seconds(120), "the tunnel drops foreign packets again") { () async throws -> Bool? in
-                    let rules = try await world.on(.w3, "iptables-save -t mangle")
+                    let rules = try await mock.on(.w3, "iptables-save -t mangle")
                     return rules.contains("-A SLIPWAY-TUNNEL -j DROP") ? true : nil
                 }
                 try await traffic.expectPodsReachEachOther(on: .w2, .w3)
                 try await cluster.expectHealthy(controlPlane: [.cp1], workers: Self.workers)
 
                 try await cluster.slipway("delete", "cluster", cluster.name, "--yes").expect(0)
-                try await found.expectUnchanged(world.hosts)
+                try await found.expectUnchanged(mock.hosts)
             }
         }
     }
@@ -51,16 +51,16 @@ struct HostsSystemsTests {
         #expect(links.map(\.cause) == ["firewalld would drop the packets of pods"])
         for finding in links + ports {
             let line = try unwrap(finding.remedy.firstMatch(of: /for how in .+/), "nothing to paste is in: \(finding.remedy)").output
-            try await cluster.world.on(.w3, String(line))
+            try await cluster.mock.on(.w3, String(line))
         }
         try await cluster.slipway("validate", "hosts", "-f", cluster.specFile).expect(0)
     }
 
     /// Makes the host resemble Ubuntu: networkd manages the interface and keeps its address, `/etc/resolv.conf` points to resolved's stub,
     /// and awk is gawk.
-    private func addPartsOfUbuntu(to host: HostsWorld.Host, in world: HostsWorld) async throws {
-        try await world.unpack(["systemd-resolved", "gawk", "libmpfr6", "libsigsegv2", "libreadline8"], on: host)
-        try await world.on(
+    private func addPartsOfUbuntu(to host: HostsMock.Host, in mock: HostsMock) async throws {
+        try await mock.unpack(["systemd-resolved", "gawk", "libmpfr6", "libsigsegv2", "libreadline8"], on: host)
+        try await mock.on(
             host,
             """
             ln -sfT /usr/bin/gawk /etc/alternatives/awk

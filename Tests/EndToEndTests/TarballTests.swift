@@ -12,8 +12,8 @@ struct TarballTests {
             let tarball = URL(filePath: try unwrap(Setup.environment["SLIPWAY_TEST_TARBALL"], "there is no tarball"))
             let root = "\(harness.folder)/\(suite)"
             try await harness.run(Manual.root.appending(path: "scripts/debian-root").path, [suite, root]).expect(0)
-            try await HostsWorld.with(harness, hosts: OrdinaryUser.hosts) { world in
-                try await OrdinaryUser.with(world, root: root) { user in
+            try await HostsMock.with(harness, hosts: OrdinaryUser.hosts) { mock in
+                try await OrdinaryUser.with(mock, root: root) { user in
                     try await user.run("grep", "-x", "VERSION_CODENAME=\(suite)", "/etc/os-release").expect(0)
                     let found = try await user.run("find", "/usr", "-name", "libssh2*", "-o", "-name", "libswift*").expect(0).output
                     try check(found.isEmpty, "the system is not bare:\n\(found)")

@@ -11,13 +11,13 @@ extension MachineTests {
     @Suite struct Convergence {
         @Test func killedCreateIsCompleted() async throws {
             let before = try await HostSnapshot.settled()
-            try await World.with { world in
-                let cluster = world.cluster()
+            try await LocalHarness.with { harness in
+                let cluster = harness.cluster()
                 let names = try LocalNames(uid: cluster.uid)
-                let cloud = world.cloud
+                let cloud = harness.cloud
 
                 // Killed after writing the network's record but before creating the network, and then with half of the network created.
-                let request = try world.networkRequest(cluster)
+                let request = try harness.networkRequest(cluster)
                 try disk.createFolder(cloud.records.cluster(cluster.uid))
                 let file = NetworkFile(
                     identity: cluster, cidr: try cidr("100.97.77.0/24"), podCIDR: request.podCIDR,
@@ -31,7 +31,7 @@ extension MachineTests {
                 #expect(try await cloud.observe(cluster).network?.isUp == true)
 
                 // Killed while the disk was being prepared.
-                let machineRequest = try await world.request(cluster, "a")
+                let machineRequest = try await harness.request(cluster, "a")
                 try disk.createFolder("\(cloud.records.machines(cluster.uid))/.new-a/root/upper/etc")
                 #expect(try await cloud.observe(cluster).machines == [])
 
@@ -42,7 +42,7 @@ extension MachineTests {
                     try await cloud.publishMachine(machineRequest, image: image, wanted: wanted)
                 }
                 #expect(try disk.list(cloud.records.machines(cluster.uid)) == ["a"])
-                #expect(try await world.status(cluster, "a") == .stopped)
+                #expect(try await harness.status(cluster, "a") == .stopped)
                 #expect(published.address == network.cidr.address(at: 11))
 
                 // Killed after creating the namespace's file but not the namespace, with a stray process in the cgroup.
@@ -54,11 +54,11 @@ extension MachineTests {
                     [
                         "-c", "for file; do echo 0 >$file; done; exec setsid --fork sleep 600 </dev/null >/dev/null 2>&1", "sh",
                     ] + cgroups.entrances(names.machine("a")), doing: "leaving a process")
-                #expect(try await world.status(cluster, "a") == .stopped)
+                #expect(try await harness.status(cluster, "a") == .stopped)
 
                 let machine = try await cloud.createMachine(machineRequest)
                 #expect(machine.address == published.address)
-                #expect(try await world.ssh(cluster, machine, "hostname") == "a")
+                #expect(try await harness.ssh(cluster, machine, "hostname") == "a")
                 let sleepers = try cgroups.members(names.machine("a")).filter { ProcessStatus.read("\($0)")?.command == "sleep" }
                 #expect(sleepers == [])
             }
@@ -67,35 +67,35 @@ extension MachineTests {
 
         @Test func killedDeleteIsCompleted() async throws {
             let before = try await HostSnapshot.settled()
-            try await World.with { world in
-                let cluster = world.cluster()
-                let cloud = world.cloud
-                _ = try await world.network(cluster)
-                _ = try await world.create(cluster, "a")
-                let b = try await world.create(cluster, "b")
+            try await LocalHarness.with { harness in
+                let cluster = harness.cluster()
+                let cloud = harness.cloud
+                _ = try await harness.network(cluster)
+                _ = try await harness.create(cluster, "a")
+                let b = try await harness.create(cluster, "b")
 
                 // Killed after marking the machine as terminated.
                 var file = try #require(try cloud.records.machine(cluster.uid, named: "a"))
                 file.isTerminated = true
                 try cloud.records.write(file, of: cluster.uid)
-                #expect(try await world.status(cluster, "a") == .terminated)
-                let request = try await world.request(cluster, "a")
+                #expect(try await harness.status(cluster, "a") == .terminated)
+                let request = try await harness.request(cluster, "a")
                 let refused = await #expect(throws: SlipwayError.self) { try await cloud.createMachine(request) }
                 #expect(refused?.code == .refused)
                 try await cloud.deleteMachine(cluster, name: "a")
-                #expect(try await world.status(cluster, "a") == nil)
+                #expect(try await harness.status(cluster, "a") == nil)
 
                 // The records are removed manually while a machine runs. They are moved because rm(1) fails on a folder that the machine
                 // writes to.
-                try await world.ssh(cluster, b, "true")
-                try disk.rename(cloud.records.root, "\(world.folder)/taken-away")
+                try await harness.ssh(cluster, b, "true")
+                try disk.rename(cloud.records.root, "\(harness.folder)/taken-away")
                 #expect(try await cloud.observe(cluster) == CloudObservation())
-                #expect(try world.processes(cluster, "b").leader != nil)
+                #expect(try harness.processes(cluster, "b").leader != nil)
                 try await cloud.deleteNetwork(cluster)
-                #expect(try world.processes(cluster, "b").leader == nil)
+                #expect(try harness.processes(cluster, "b").leader == nil)
 
                 // Killed after the machine's folder was moved aside. Deleting the network cleans it up.
-                _ = try await world.network(cluster)
+                _ = try await harness.network(cluster)
                 try disk.createFolder("\(cloud.records.machines(cluster.uid))/.gone-c/root/upper")
                 try await cloud.deleteNetwork(cluster)
                 #expect(!disk.exists(cloud.records.cluster(cluster.uid)))
@@ -104,11 +104,11 @@ extension MachineTests {
         }
 
         @Test func failedStartIncludesConsoleOutput() async throws {
-            try await World.with { world in
-                let cluster = world.cluster()
-                let cloud = world.cloud
-                _ = try await world.network(cluster)
-                let request = try await world.request(cluster, "a")
+            try await LocalHarness.with { harness in
+                let cluster = harness.cluster()
+                let cloud = harness.cloud
+                _ = try await harness.network(cluster)
+                let request = try await harness.request(cluster, "a")
                 let image = try await LocalImage.ensure(cacheRoot: cloud.cacheRoot, progress: { _ in })
                 let wanted = try await PreinstalledFiles([:], cacheRoot: cloud.cacheRoot)
                 _ = try await cloud.withClusterLock(cluster) {
@@ -120,7 +120,7 @@ extension MachineTests {
                 let error = await #expect(throws: SlipwayError.self) { try await cloud.createMachine(request) }
                 #expect(error?.address == Address(.machine, "a"))
                 #expect(error?.log.contains { $0.contains("mount") } == true, "\(String(describing: error?.log))")
-                #expect(try await world.status(cluster, "a") == .stopped)
+                #expect(try await harness.status(cluster, "a") == .stopped)
                 try disk.createFolder(work)
                 #expect(try await cloud.createMachine(request).status == .running)
             }
@@ -128,19 +128,19 @@ extension MachineTests {
 
         @Test func clustersWithSameNameAreIsolated() async throws {
             let before = try await HostSnapshot.settled()
-            try await World.with { world in
-                try await World.with { other in
-                    let (one, two) = (world.cluster("demo"), other.cluster("demo"))
-                    async let makingOne = world.network(one)
+            try await LocalHarness.with { harness in
+                try await LocalHarness.with { other in
+                    let (one, two) = (harness.cluster("demo"), other.cluster("demo"))
+                    async let makingOne = harness.network(one)
                     async let makingTwo = other.network(two)
                     let (first, second) = (try await makingOne, try await makingTwo)
                     #expect(!first.cidr.overlaps(second.cidr))
-                    async let creatingOne = world.create(one, "demo-nodes-a-1")
+                    async let creatingOne = harness.create(one, "demo-nodes-a-1")
                     async let creatingTwo = other.create(two, "demo-nodes-a-1")
                     let (mine, theirs) = (try await creatingOne, try await creatingTwo)
                     #expect(mine.providerID != theirs.providerID)
-                    try await world.cloud.deleteMachine(one, name: mine.name)
-                    try await world.cloud.deleteNetwork(one)
+                    try await harness.cloud.deleteMachine(one, name: mine.name)
+                    try await harness.cloud.deleteNetwork(one)
                     #expect(try await other.cloud.observe(two).network?.isUp == true)
                     #expect(try await other.ssh(two, theirs, "hostname") == theirs.name)
                 }
@@ -149,25 +149,25 @@ extension MachineTests {
         }
 
         @Test func rangeInUseIsRefused() async throws {
-            try await World.with { world in
-                let one = world.cluster("one")
-                _ = try await world.network(one, cidr: "100.97.1.0/24")
-                let two = world.cluster("two")
-                let taken = await #expect(throws: SlipwayError.self) { try await world.network(two, cidr: "100.97.0.0/16") }
+            try await LocalHarness.with { harness in
+                let one = harness.cluster("one")
+                _ = try await harness.network(one, cidr: "100.97.1.0/24")
+                let two = harness.cluster("two")
+                let taken = await #expect(throws: SlipwayError.self) { try await harness.network(two, cidr: "100.97.0.0/16") }
                 #expect(taken?.code == .refused)
                 #expect(taken?.cause.contains("cluster one") == true)
                 // Preflight finds the conflict before anything is stored. A cluster's own range does not block its next run.
                 for (name, range, isFree) in [("two", "100.97.0.0/16", false), ("one", "100.97.1.0/24", true)] {
                     let wanted = try spec(name, cidr: range)
                     if isFree {
-                        try await world.cloud.preflight(wanted)
+                        try await harness.cloud.preflight(wanted)
                     } else {
-                        let early = await #expect(throws: SlipwayError.self) { try await world.cloud.preflight(wanted) }
+                        let early = await #expect(throws: SlipwayError.self) { try await harness.cloud.preflight(wanted) }
                         #expect(early?.code == .refused && early?.cause.contains("cluster one") == true)
                     }
                 }
                 // The range is used by a link on the host, which here belongs to a cluster under another root.
-                try await World.with { other in
+                try await LocalHarness.with { other in
                     let three = other.cluster("three")
                     let taken = await #expect(throws: SlipwayError.self) { try await other.network(three, cidr: "100.97.1.0/25") }
                     #expect(taken?.cause.contains("slw\(one.uid)") == true)
@@ -175,17 +175,17 @@ extension MachineTests {
                 // The range is taken while the cluster is down.
                 let names = try LocalNames(uid: one.uid)
                 try await LocalNetwork.takeDown(names)
-                try await World.with { other in
+                try await LocalHarness.with { other in
                     _ = try await other.network(other.cluster("four"), cidr: "100.97.1.128/25")
-                    let lost = await #expect(throws: SlipwayError.self) { try await world.network(one) }
+                    let lost = await #expect(throws: SlipwayError.self) { try await harness.network(one) }
                     #expect(lost?.cause.contains("100.97.1.128/25") == true)
                 }
-                _ = try await world.network(one)
-                let changed = await #expect(throws: SlipwayError.self) { try await world.network(one, cidr: "100.97.2.0/24") }
+                _ = try await harness.network(one)
+                let changed = await #expect(throws: SlipwayError.self) { try await harness.network(one, cidr: "100.97.2.0/24") }
                 #expect(changed?.code == .refused)
-                let small = await #expect(throws: SlipwayError.self) { try await world.network(two, cidr: "100.97.3.0/28") }
+                let small = await #expect(throws: SlipwayError.self) { try await harness.network(two, cidr: "100.97.3.0/28") }
                 #expect(small?.code == .refused)
-                #expect(try await world.cloud.observe(two) == CloudObservation())
+                #expect(try await harness.cloud.observe(two) == CloudObservation())
             }
         }
 

@@ -12,74 +12,74 @@ import Testing
     @Test func twoMachinesRunAndLeaveNoTrace() async throws {
         let before = try await HostSnapshot.settled()
         _ = try await LocalImage.ensure(cacheRoot: LocalCloud().cacheRoot, progress: { print($0) })
-        try await World.with { world in
-            let cluster = world.cluster()
-            let network = try await world.network(cluster)
+        try await LocalHarness.with { harness in
+            let cluster = harness.cluster()
+            let network = try await harness.network(cluster)
             #expect(network.gateway == network.cidr.address(at: 1))
-            async let creatingA = world.create(cluster, "demo-nodes-a-1", zone: "local-a")
-            async let creatingB = world.create(cluster, "demo-nodes-b-1", zone: "local-b")
+            async let creatingA = harness.create(cluster, "demo-nodes-a-1", zone: "local-a")
+            async let creatingB = harness.create(cluster, "demo-nodes-b-1", zone: "local-b")
             let (a, b) = (try await creatingA, try await creatingB)
             #expect(Set([a.address, b.address]) == Set([11, 12].compactMap { network.cidr.address(at: $0) }))
             #expect(a.providerID != b.providerID)
 
-            let observed = try await world.cloud.observe(cluster)
+            let observed = try await harness.cloud.observe(cluster)
             #expect(observed.network?.isUp == true)
             #expect(observed.network?.record == network)
             #expect(observed.machines == [a, b])
             #expect(observed.machines.map(\.zone) == ["local-a", "local-b"])
             #expect(observed.machines.map(\.status) == [.running, .running])
             #expect(
-                try await world.cloud.clusters() == [
+                try await harness.cloud.clusters() == [
                     ClusterFootprint(identity: cluster, store: "file:///test", machines: [a.name, b.name])
                 ])
 
-            #expect(try await world.ssh(cluster, a, "hostname") == a.name)
-            #expect(try await world.ssh(cluster, b, "hostname") == b.name)
-            try await world.ssh(cluster, a, "ping -c 1 -w 60 \(b.address); ping -c 1 -w 60 \(network.gateway)")
+            #expect(try await harness.ssh(cluster, a, "hostname") == a.name)
+            #expect(try await harness.ssh(cluster, b, "hostname") == b.name)
+            try await harness.ssh(cluster, a, "ping -c 1 -w 60 \(b.address); ping -c 1 -w 60 \(network.gateway)")
             #expect(
-                try await world.ssh(cluster, a, "cat /etc/machine-id") != world.ssh(cluster, b, "cat /etc/machine-id"))
-            #expect(try await !world.cloud.consoleTail(cluster, name: a.name, lines: 5).isEmpty)
+                try await harness.ssh(cluster, a, "cat /etc/machine-id") != harness.ssh(cluster, b, "cat /etc/machine-id"))
+            #expect(try await !harness.cloud.consoleTail(cluster, name: a.name, lines: 5).isEmpty)
 
             // Repeating the requests re-creates nothing.
-            let leader = try world.processes(cluster, a.name).leader?.pid
-            #expect(try await world.create(cluster, a.name) == a)
-            #expect(try world.processes(cluster, a.name).leader?.pid == leader)
-            #expect(try await world.network(cluster) == network)
-            let foreign = try await world.request(cluster, a.name, token: "another")
-            let taken = await #expect(throws: SlipwayError.self) { try await world.cloud.createMachine(foreign) }
+            let leader = try harness.processes(cluster, a.name).leader?.pid
+            #expect(try await harness.create(cluster, a.name) == a)
+            #expect(try harness.processes(cluster, a.name).leader?.pid == leader)
+            #expect(try await harness.network(cluster) == network)
+            let foreign = try await harness.request(cluster, a.name, token: "another")
+            let taken = await #expect(throws: SlipwayError.self) { try await harness.cloud.createMachine(foreign) }
             #expect(taken?.code == .refused)
             #expect(taken?.address == Address(.machine, a.name))
 
-            let busy = await #expect(throws: SlipwayError.self) { try await world.cloud.deleteNetwork(cluster) }
+            let busy = await #expect(throws: SlipwayError.self) { try await harness.cloud.deleteNetwork(cluster) }
             #expect(busy?.code == .refused)
-            for machine in [a, b] { try await world.cloud.deleteMachine(cluster, name: machine.name) }
-            #expect(try await world.cloud.observe(cluster).machines == [])
-            try await world.cloud.deleteNetwork(cluster)
-            #expect(try await world.cloud.observe(cluster) == CloudObservation())
-            #expect(!disk.exists(world.cloud.records.root))
-            try await world.cloud.deleteMachine(cluster, name: a.name)
-            try await world.cloud.deleteNetwork(cluster)
+            for machine in [a, b] { try await harness.cloud.deleteMachine(cluster, name: machine.name) }
+            #expect(try await harness.cloud.observe(cluster).machines == [])
+            try await harness.cloud.deleteNetwork(cluster)
+            #expect(try await harness.cloud.observe(cluster) == CloudObservation())
+            #expect(!disk.exists(harness.cloud.records.root))
+            try await harness.cloud.deleteMachine(cluster, name: a.name)
+            try await harness.cloud.deleteNetwork(cluster)
         }
         try await expectHostUnchanged(since: before)
     }
 
     @Test func machineCanRunPodsWithoutTouchingTheHost() async throws {
         let before = try await HostSnapshot.settled()
-        try await World.with { world in
-            let cluster = world.cluster()
-            _ = try await world.network(cluster)
-            let machine = try await world.create(cluster, "demo-nodes-a-1")
-            let facts = try await world.ssh(cluster, machine, "cat /run/slipway/machine.env")
+        try await LocalHarness.with { harness in
+            let cluster = harness.cluster()
+            _ = try await harness.network(cluster)
+            let machine = try await harness.create(cluster, "demo-nodes-a-1")
+            let facts = try await harness.ssh(cluster, machine, "cat /run/slipway/machine.env")
             #expect(facts.contains("CGROUP_ROOT=/"))
             let (type, host) = (InstanceType.local[0], try HostCapacity.current())
             #expect(facts.contains("\nSYSTEM_RESERVED=\(host.beyond(type))"), "\(facts)")
-            try await expectLimit(world, cluster, machine, type)
-            #expect(try await world.ssh(cluster, machine, "systemctl is-system-running --wait || systemctl --failed") == "running")
+            try await expectLimit(harness, cluster, machine, type)
+            #expect(try await harness.ssh(cluster, machine, "systemctl is-system-running --wait || systemctl --failed") == "running")
             #expect(
-                try await world.ssh(cluster, machine, "systemctl is-active containerd etcd keepalived || true")
+                try await harness.ssh(cluster, machine, "systemctl is-active containerd etcd keepalived || true")
                     == "inactive\ninactive\ninactive")
             #expect(
-                try await world.ssh(
+                try await harness.ssh(
                     cluster, machine,
                     """
                     for name in kernel/panic kernel/panic_on_oops vm/overcommit_memory; do echo 10 >/proc/sys/$name; done
@@ -88,7 +88,7 @@ import Testing
                     cat /proc/sys/net/ipv4/ip_forward
                     """) == "10\n10\n10\n1")
             if facts.contains("CGROUP_DRIVER=cgroupfs") {
-                try await world.ssh(
+                try await harness.ssh(
                     cluster, machine,
                     """
                     for folder in /sys/fs/cgroup/*; do
@@ -98,7 +98,7 @@ import Testing
                     """)
             }
             // Run a pod with containerd and runc, using the machine's own programs and a memory limit.
-            let pod = try await world.ssh(
+            let pod = try await harness.ssh(
                 cluster, machine,
                 """
                 systemctl start containerd
@@ -112,63 +112,63 @@ import Testing
                 """)
             #expect(pod.contains("/kubepods/pod1/test"))
             // Deleting the machine kills the pod and removes what it wrote outside the overlay.
-            try await world.cloud.deleteMachine(cluster, name: machine.name)
-            #expect(try disk.list(world.cloud.records.machines(cluster.uid)) == [])
+            try await harness.cloud.deleteMachine(cluster, name: machine.name)
+            #expect(try disk.list(harness.cloud.records.machines(cluster.uid)) == [])
         }
         try await expectHostUnchanged(since: before)
     }
 
     /// Checks that the machine has its type's memory limit, and that exceeding it kills only the offending process.
-    private func expectLimit(_ world: World, _ cluster: ClusterIdentity, _ machine: MachineRecord, _ type: InstanceType) async throws {
-        let limit = try await world.ssh(
+    private func expectLimit(_ harness: LocalHarness, _ cluster: ClusterIdentity, _ machine: MachineRecord, _ type: InstanceType) async throws {
+        let limit = try await harness.ssh(
             cluster, machine, "cat /sys/fs/cgroup/memory/memory.limit_in_bytes 2>/dev/null || cat /sys/fs/cgroup/memory.max")
         #expect(limit == "\(type.resources.memory)")
         let services = "systemctl show --property=MainPID,NRestarts ssh systemd-journald dbus"
-        let before = try await world.ssh(cluster, machine, services)
+        let before = try await harness.ssh(cluster, machine, services)
         // This command allocates memory until it is killed.
-        let greedy = try await world.ssh(cluster, machine, "tail /dev/zero >/dev/null 2>&1 && echo ended || echo $?")
+        let greedy = try await harness.ssh(cluster, machine, "tail /dev/zero >/dev/null 2>&1 && echo ended || echo $?")
         #expect(greedy == "137", "killed")
-        #expect(try await world.ssh(cluster, machine, services) == before)
+        #expect(try await harness.ssh(cluster, machine, services) == before)
     }
 
     @Test func podRoutesReachMachines() async throws {
-        try await World.with { world in
-            let cluster = world.cluster()
-            _ = try await world.network(cluster)
-            async let creatingA = world.create(cluster, "a")
-            async let creatingB = world.create(cluster, "b")
+        try await LocalHarness.with { harness in
+            let cluster = harness.cluster()
+            _ = try await harness.network(cluster)
+            async let creatingA = harness.create(cluster, "a")
+            async let creatingB = harness.create(cluster, "b")
             let (a, b) = (try await creatingA, try await creatingB)
             let range = try cidr("10.244.7.0/24")
-            try await world.ssh(
+            try await harness.ssh(
                 cluster, b,
                 "ip link add pods type bridge; ip addr add 10.244.7.1/24 dev pods; ip link set pods up; sysctl -qw net.ipv4.ip_forward=1")
-            await #expect(throws: SlipwayError.self) { try await world.ssh(cluster, a, "ping -c 1 -W 1 10.244.7.1") }
-            try await world.cloud.setRoute(cluster, podCIDR: range, machine: "b")
-            try await world.cloud.setRoute(cluster, podCIDR: range, machine: "b")
-            #expect(try await world.cloud.observe(cluster).routes == ["10.244.7.0/24": "b"])
-            try await world.ssh(cluster, a, "ping -c 1 -w 60 10.244.7.1")
-            try await world.cloud.setRoute(cluster, podCIDR: range, machine: "a")
-            #expect(try await world.cloud.observe(cluster).routes == ["10.244.7.0/24": "a"])
-            try await world.cloud.deleteRoute(cluster, podCIDR: range)
-            try await world.cloud.deleteRoute(cluster, podCIDR: range)
-            #expect(try await world.cloud.observe(cluster).routes == [:])
+            await #expect(throws: SlipwayError.self) { try await harness.ssh(cluster, a, "ping -c 1 -W 1 10.244.7.1") }
+            try await harness.cloud.setRoute(cluster, podCIDR: range, machine: "b")
+            try await harness.cloud.setRoute(cluster, podCIDR: range, machine: "b")
+            #expect(try await harness.cloud.observe(cluster).routes == ["10.244.7.0/24": "b"])
+            try await harness.ssh(cluster, a, "ping -c 1 -w 60 10.244.7.1")
+            try await harness.cloud.setRoute(cluster, podCIDR: range, machine: "a")
+            #expect(try await harness.cloud.observe(cluster).routes == ["10.244.7.0/24": "a"])
+            try await harness.cloud.deleteRoute(cluster, podCIDR: range)
+            try await harness.cloud.deleteRoute(cluster, podCIDR: range)
+            #expect(try await harness.cloud.observe(cluster).routes == [:])
             let missing = await #expect(throws: SlipwayError.self) {
-                try await world.cloud.setRoute(cluster, podCIDR: range, machine: "c")
+                try await harness.cloud.setRoute(cluster, podCIDR: range, machine: "c")
             }
             #expect(missing?.code == .notFound)
             // Another machine may get this address next, so no route to it may remain.
-            try await world.cloud.setRoute(cluster, podCIDR: range, machine: "b")
-            try await world.cloud.deleteMachine(cluster, name: "b")
-            #expect(try await world.cloud.observe(cluster).routes == [:])
+            try await harness.cloud.setRoute(cluster, podCIDR: range, machine: "b")
+            try await harness.cloud.deleteMachine(cluster, name: "b")
+            #expect(try await harness.cloud.observe(cluster).routes == [:])
         }
     }
 
     @Test func stoppedMachineRestartsWithItsData() async throws {
-        try await World.with { world in
-            let cluster = world.cluster()
-            _ = try await world.network(cluster)
-            let machine = try await world.create(cluster, "a")
-            let first = try await world.ssh(
+        try await LocalHarness.with { harness in
+            let cluster = harness.cluster()
+            _ = try await harness.network(cluster)
+            let machine = try await harness.create(cluster, "a")
+            let first = try await harness.ssh(
                 cluster, machine,
                 """
                 for folder in /root /var/lib/containerd /var/lib/kubelet /var/lib/etcd; do echo kept >$folder/mark; done
@@ -176,12 +176,12 @@ import Testing
                 sync
                 cat /proc/sys/kernel/random/boot_id
                 """)
-            try await world.cloud.stopMachine(cluster, name: "a")
-            #expect(try await world.status(cluster, "a") == .stopped)
-            #expect(try world.processes(cluster, "a").cgroups.members(try LocalNames(uid: cluster.uid).machine("a")) == [])
-            try await world.cloud.stopMachine(cluster, name: "a")
-            #expect(try await world.cloud.startMachine(cluster, name: "a") == machine)
-            let second = try await world.ssh(
+            try await harness.cloud.stopMachine(cluster, name: "a")
+            #expect(try await harness.status(cluster, "a") == .stopped)
+            #expect(try harness.processes(cluster, "a").cgroups.members(try LocalNames(uid: cluster.uid).machine("a")) == [])
+            try await harness.cloud.stopMachine(cluster, name: "a")
+            #expect(try await harness.cloud.startMachine(cluster, name: "a") == machine)
+            let second = try await harness.ssh(
                 cluster, machine,
                 """
                 cat /root/mark /var/lib/containerd/mark /var/lib/kubelet/mark /var/lib/etcd/mark
@@ -194,63 +194,63 @@ import Testing
     }
 
     @Test func rebootedMachineComesBack() async throws {
-        try await World.with { world in
-            let cluster = world.cluster()
-            _ = try await world.network(cluster)
-            let machine = try await world.create(cluster, "a")
+        try await LocalHarness.with { harness in
+            let cluster = harness.cluster()
+            _ = try await harness.network(cluster)
+            let machine = try await harness.create(cluster, "a")
             let boot = "cat /proc/sys/kernel/random/boot_id /proc/1/stat | cut -d ' ' -f 1,22"
-            let first = try await world.ssh(cluster, machine, "systemctl is-system-running --wait >/dev/null || :; \(boot)")
+            let first = try await harness.ssh(cluster, machine, "systemctl is-system-running --wait >/dev/null || :; \(boot)")
             // The reboot may cut off this login, which is then retried.
-            try await world.ssh(cluster, machine, "[ -e /root/told ] || { touch /root/told; systemctl reboot || :; }")
+            try await harness.ssh(cluster, machine, "[ -e /root/told ] || { touch /root/told; systemctl reboot || :; }")
             let again = try await RunContext.live.poll(every: .milliseconds(200), for: .seconds(300)) {
-                let now = try? await world.ssh(cluster, machine, boot)
+                let now = try? await harness.ssh(cluster, machine, boot)
                 return now.flatMap { $0.isEmpty || first.contains($0) ? nil : true }
             }
             #expect(again == true)
-            #expect(try await world.status(cluster, "a") == .running)
+            #expect(try await harness.status(cluster, "a") == .running)
         }
     }
 
     @Test func killedMachineIsStoppedAndStartsAgain() async throws {
-        try await World.with { world in
-            let cluster = world.cluster()
-            _ = try await world.network(cluster)
-            let machine = try await world.create(cluster, "a")
-            let leader = try #require(try world.processes(cluster, "a").leader)
+        try await LocalHarness.with { harness in
+            let cluster = harness.cluster()
+            _ = try await harness.network(cluster)
+            let machine = try await harness.create(cluster, "a")
+            let leader = try #require(try harness.processes(cluster, "a").leader)
             Glibc.kill(leader.pid, SIGKILL)
             let status = try await RunContext.live.poll(every: .milliseconds(50), for: .seconds(300)) {
-                try await world.status(cluster, "a") == .stopped ? true : nil
+                try await harness.status(cluster, "a") == .stopped ? true : nil
             }
             #expect(status == true)
-            _ = try await world.cloud.startMachine(cluster, name: "a")
-            #expect(try await world.ssh(cluster, machine, "hostname") == "a")
+            _ = try await harness.cloud.startMachine(cluster, name: "a")
+            #expect(try await harness.ssh(cluster, machine, "hostname") == "a")
         }
     }
 
     /// Killing only systemd-nspawn leaves the machine running. It must still be observed and deletable.
     @Test func machineWithoutSupervisorIsObservedAndDeleted() async throws {
         let before = try await HostSnapshot.settled()
-        try await World.with { world in
-            let cluster = world.cluster()
-            _ = try await world.network(cluster)
-            let machine = try await world.create(cluster, "a")
-            let processes = try world.processes(cluster, "a")
+        try await LocalHarness.with { harness in
+            let cluster = harness.cluster()
+            _ = try await harness.network(cluster)
+            let machine = try await harness.create(cluster, "a")
+            let processes = try harness.processes(cluster, "a")
             let supervisor = try #require(
                 try processes.cgroups.members(processes.cgroup).first { ProcessStatus.read("\($0)")?.command == "systemd-nspawn" })
             Glibc.kill(supervisor, SIGKILL)
-            #expect(try await world.ssh(cluster, machine, "hostname") == "a")
-            #expect(try await world.status(cluster, "a") == .running)
-            try await world.cloud.deleteMachine(cluster, name: "a")
+            #expect(try await harness.ssh(cluster, machine, "hostname") == "a")
+            #expect(try await harness.status(cluster, "a") == .running)
+            try await harness.cloud.deleteMachine(cluster, name: "a")
         }
         try await expectHostUnchanged(since: before)
     }
 
     @Test func frozenMachineIsObservedAndDeleted() async throws {
-        try await World.with { world in
-            let cluster = world.cluster()
-            _ = try await world.network(cluster)
-            _ = try await world.create(cluster, "a")
-            let processes = try world.processes(cluster, "a")
+        try await LocalHarness.with { harness in
+            let cluster = harness.cluster()
+            _ = try await harness.network(cluster)
+            _ = try await harness.create(cluster, "a")
+            let processes = try harness.processes(cluster, "a")
             let leader = try #require(try processes.leader)
             let folders: [String] = processes.cgroups.folders(processes.cgroup)
             var frozen: [String] = []
@@ -266,19 +266,19 @@ import Testing
             } else {
                 for folder in folders where disk.exists("\(folder)/cgroup.freeze") { try disk.set("\(folder)/cgroup.freeze", to: "1") }
             }
-            #expect(try await world.status(cluster, "a") == .running)
-            try await world.cloud.deleteMachine(cluster, name: "a")
+            #expect(try await harness.status(cluster, "a") == .running)
+            try await harness.cloud.deleteMachine(cluster, name: "a")
             let left: [String] = folders.filter { disk.exists($0) }
             #expect(left.isEmpty)
         }
     }
 
     @Test func machineIsDetachedFromParentProcess() async throws {
-        try await World.with { world in
-            let cluster = world.cluster()
-            _ = try await world.network(cluster)
-            _ = try await world.create(cluster, "a")
-            let processes = try world.processes(cluster, "a")
+        try await LocalHarness.with { harness in
+            let cluster = harness.cluster()
+            _ = try await harness.network(cluster)
+            _ = try await harness.create(cluster, "a")
+            let processes = try harness.processes(cluster, "a")
             let supervisors = try processes.cgroups.members(processes.cgroup).filter {
                 ProcessStatus.read("\($0)")?.command == "systemd-nspawn"
             }
@@ -297,8 +297,8 @@ import Testing
                 #expect(try disk.text("/proc/\(pid)/status")?.contains("PPid:\t\(getpid())\n") == false)
             }
             // No lock is still held.
-            _ = try await world.cloud.withMachineLock(cluster, "a") { true }
-            _ = try await world.cloud.withClusterLock(cluster) { true }
+            _ = try await harness.cloud.withMachineLock(cluster, "a") { true }
+            _ = try await harness.cloud.withClusterLock(cluster) { true }
         }
     }
 
@@ -310,49 +310,49 @@ import Testing
 
     @Test func machinesComeBackAfterHostReboot() async throws {
         let before = try await HostSnapshot.settled()
-        try await World.with { world in
-            let cluster = world.cluster()
-            let network = try await world.network(cluster)
-            let a = try await world.create(cluster, "a")
+        try await LocalHarness.with { harness in
+            let cluster = harness.cluster()
+            let network = try await harness.network(cluster)
+            let a = try await harness.create(cluster, "a")
             let range = try cidr("10.244.3.0/24")
-            try await world.cloud.setRoute(cluster, podCIDR: range, machine: "a")
-            try await world.ssh(cluster, a, "echo kept >/root/mark; sync")
+            try await harness.cloud.setRoute(cluster, podCIDR: range, machine: "a")
+            try await harness.ssh(cluster, a, "echo kept >/root/mark; sync")
             let names = try LocalNames(uid: cluster.uid)
 
             // Remove everything that a host reboot would: processes, cgroups, namespaces and links.
-            try await world.processes(cluster, "a").kill()
+            try await harness.processes(cluster, "a").kill()
             try await LocalNetwork.removeNamespace(names.machine("a"))
             try await LocalNetwork.takeDown(names)
 
-            let observed = try await world.cloud.observe(cluster)
+            let observed = try await harness.cloud.observe(cluster)
             #expect(observed.network?.isUp == false)
             #expect(observed.machines.map(\.status) == [.stopped])
             #expect(observed.routes == ["10.244.3.0/24": "a"])
-            let early = await #expect(throws: SlipwayError.self) { try await world.cloud.startMachine(cluster, name: "a") }
+            let early = await #expect(throws: SlipwayError.self) { try await harness.cloud.startMachine(cluster, name: "a") }
             #expect(early?.cause.contains("network is down") == true)
 
-            #expect(try await world.network(cluster) == network)
-            #expect(try await world.cloud.observe(cluster).network?.isUp == true)
-            #expect(try await world.cloud.observe(cluster).routes == ["10.244.3.0/24": "a"])
-            #expect(try await world.cloud.startMachine(cluster, name: "a") == a)
-            #expect(try await world.ssh(cluster, a, "cat /root/mark") == "kept")
+            #expect(try await harness.network(cluster) == network)
+            #expect(try await harness.cloud.observe(cluster).network?.isUp == true)
+            #expect(try await harness.cloud.observe(cluster).routes == ["10.244.3.0/24": "a"])
+            #expect(try await harness.cloud.startMachine(cluster, name: "a") == a)
+            #expect(try await harness.ssh(cluster, a, "cat /root/mark") == "kept")
         }
         try await expectHostUnchanged(since: before)
     }
 
     @Test func networkIsRepairedWhileMachinesRun() async throws {
-        try await World.with { world in
-            let cluster = world.cluster()
-            let network = try await world.network(cluster)
-            let a = try await world.create(cluster, "a")
+        try await LocalHarness.with { harness in
+            let cluster = harness.cluster()
+            let network = try await harness.network(cluster)
+            let a = try await harness.create(cluster, "a")
             let names = try LocalNames(uid: cluster.uid)
-            let leader = try world.processes(cluster, "a").leader
+            let leader = try harness.processes(cluster, "a").leader
             try await LocalNetwork.removeNamespace(names.machine("a"))
             try await LocalNetwork.takeDown(names)
-            #expect(try await world.cloud.observe(cluster).network?.isUp == false)
-            #expect(try await world.network(cluster) == network)
-            #expect(try await world.ssh(cluster, a, "ping -c 1 -w 60 \(network.gateway) >/dev/null; hostname") == "a")
-            #expect(try world.processes(cluster, "a").leader == leader)
+            #expect(try await harness.cloud.observe(cluster).network?.isUp == false)
+            #expect(try await harness.network(cluster) == network)
+            #expect(try await harness.ssh(cluster, a, "ping -c 1 -w 60 \(network.gateway) >/dev/null; hostname") == "a")
+            #expect(try harness.processes(cluster, "a").leader == leader)
         }
     }
 }

@@ -12,39 +12,39 @@ extension MachineTests {
     @Test func machinesHaveEgress() async throws {
         try await FakeInternet.with { outside in
             let before = try await HostSnapshot.settled()
-            try await World.with(outside: outside.name) { world in
-                let cluster = world.cluster()
+            try await LocalHarness.with(outside: outside.name) { harness in
+                let cluster = harness.cluster()
                 var spec = Fixtures.cluster().spec
                 spec.network.egress = true
-                var request = try world.networkRequest(cluster)
+                var request = try harness.networkRequest(cluster)
                 request.spec = spec
-                _ = try await world.cloud.ensureNetwork(request)
-                let machine = try await world.create(cluster, "a")
+                _ = try await harness.cloud.ensureNetwork(request)
+                let machine = try await harness.create(cluster, "a")
                 let fetch = "curl --silent --show-error --max-time 60 http://web.outside.test:8080/page"
-                #expect(try await world.ssh(cluster, machine, fetch) == FakeInternet.page)
+                #expect(try await harness.ssh(cluster, machine, fetch) == FakeInternet.page)
                 // Connect as a pod would, from a range that is not routable outside.
-                try await world.ssh(
+                try await harness.ssh(
                     cluster, machine,
                     """
                     ip address add 10.244.7.2/32 dev lo
                     iptables -t nat -A POSTROUTING -s 10.244.7.0/24 ! -d 10.244.0.0/16 -j MASQUERADE
                     """)
-                #expect(try await world.ssh(cluster, machine, "\(fetch) --interface 10.244.7.2") == FakeInternet.page)
-                #expect(try await world.cloud.observe(cluster).network?.parts == ["egress": "open"])
+                #expect(try await harness.ssh(cluster, machine, "\(fetch) --interface 10.244.7.2") == FakeInternet.page)
+                #expect(try await harness.cloud.observe(cluster).network?.parts == ["egress": "open"])
 
                 // Stopping the uplink's process, as a reboot would, takes the network down until it is brought up again.
                 try await Uplink(names: try LocalNames(uid: cluster.uid)).stop()
-                #expect(try await world.cloud.observe(cluster).network?.isUp == false)
+                #expect(try await harness.cloud.observe(cluster).network?.isUp == false)
                 request.spec = nil
-                _ = try await world.cloud.ensureNetwork(request)
-                #expect(try await world.ssh(cluster, machine, fetch) == FakeInternet.page)
+                _ = try await harness.cloud.ensureNetwork(request)
+                #expect(try await harness.ssh(cluster, machine, fetch) == FakeInternet.page)
 
                 spec.network.egress = false
                 request.spec = spec
-                _ = try await world.cloud.ensureNetwork(request)
-                let observed = try await world.cloud.observe(cluster).network
+                _ = try await harness.cloud.ensureNetwork(request)
+                let observed = try await harness.cloud.observe(cluster).network
                 #expect(observed?.isUp == true && observed?.parts == ["egress": "closed"])
-                #expect(try await world.ssh(cluster, machine, "\(fetch) >/dev/null 2>&1 || echo closed") == "closed")
+                #expect(try await harness.ssh(cluster, machine, "\(fetch) >/dev/null 2>&1 || echo closed") == "closed")
             }
             try await expectHostUnchanged(since: before)
         }

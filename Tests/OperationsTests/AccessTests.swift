@@ -37,7 +37,7 @@ import Testing
             let way = try await AdminAccess(harness.context).login("demo", machine: Harness.worker)
             let login = try #require(way.last)
             #expect(way.count == 1)
-            let record = harness.world.with { $0.machines[Harness.worker]?.record }
+            let record = harness.simulator.with { $0.machines[Harness.worker]?.record }
             #expect(login.endpoint.address == record?.address && login.endpoint.hostKeyFingerprint == record?.tags[Tag.hostKey])
             #expect(login.line?.hasPrefix("\(login.endpoint.address) ssh-ed25519 ") == true)
             try await expectError(.notFound) { _ = try await AdminAccess(harness.context).login("demo", machine: "stranger") }
@@ -72,12 +72,12 @@ import Testing
         try await Harness.with { harness in
             _ = try await harness.create(yes: false)
             #expect(try await Inspect(harness.context).cluster("demo").phase == "planned")
-            harness.world.fail { what, _ in what.contains("deliver and") ? SlipwayError(.failed, doing: "forming", cause: "no") : nil }
+            harness.simulator.fail { what, _ in what.contains("deliver and") ? SlipwayError(.failed, doing: "forming", cause: "no") : nil }
             _ = try? await harness.create()
             #expect(try await Inspect(harness.context).cluster("demo").phase == "forming")
             let machines = try await Inspect(harness.context).machines("demo")
             #expect(machines.map(\.status) == ["running", "running"])
-            harness.world.fail { what, _ in what.hasPrefix("deleteNetwork") ? SlipwayError(.failed, doing: "deleting", cause: "no") : nil }
+            harness.simulator.fail { what, _ in what.hasPrefix("deleteNetwork") ? SlipwayError(.failed, doing: "deleting", cause: "no") : nil }
             _ = try? await harness.delete()
             #expect(try await Inspect(harness.context).cluster("demo").phase == "deleting")
         }

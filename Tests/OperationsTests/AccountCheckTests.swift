@@ -12,9 +12,9 @@ import Testing
 @Suite struct AccountCheckTests {
     /// Creates the cluster in `account` (`there`), and pairs the same store with an empty second account (`here`).
     private func withTwoAccounts(_ account: String?, _ body: (_ there: Harness, _ here: Harness) async throws -> Void) async throws {
-        try await Harness.with(world: SimulatedWorld(isIsolated: true, account: account)) { there in
+        try await Harness.with(simulator: Simulator(isIsolated: true, account: account)) { there in
             _ = try await there.create()
-            let here = Harness(folder: there.folder, world: SimulatedWorld(isIsolated: true, account: "account two"), store: "state")
+            let here = Harness(folder: there.folder, simulator: Simulator(isIsolated: true, account: "account two"), store: "state")
             try await body(there, here)
         }
     }
@@ -32,7 +32,7 @@ import Testing
             #expect(try await there.store.readSecrets("demo") != nil)
             #expect(try await there.validate() == [:])
             _ = try await there.delete()
-            #expect(there.world.isEmpty)
+            #expect(there.simulator.isEmpty)
         }
     }
 
@@ -41,7 +41,7 @@ import Testing
             let error = try await expectError(.refused) { _ = try await here.update() }
             #expect(error.cause.contains("account one") && error.cause.contains("account two"), "\(error)")
             try await expectError(.refused) { _ = try await StartCluster(here.context)("demo", yes: true) { _ in } }
-            #expect(here.world.isEmpty)
+            #expect(here.simulator.isEmpty)
             #expect(try await there.update().plan.isEmpty)
         }
     }
@@ -50,13 +50,13 @@ import Testing
         try await withTwoAccounts("account one") { there, here in
             _ = try await DeleteCluster(here.context)("demo", lostAt: CloudLocation(.local), forgetsMachines: true, yes: true) { _ in }
             #expect(try await there.store.clusters().isEmpty)
-            #expect(!there.world.isEmpty)
+            #expect(!there.simulator.isEmpty)
         }
     }
 
     @Test func machinesMissingFromOwnAccountAreForgotten() async throws {
         try await Harness.withCluster { harness in
-            harness.world.with { $0 = SimulatedWorld.Contents() }
+            harness.simulator.with { $0 = Simulator.Contents() }
             _ = try await harness.delete()
             #expect(try await harness.store.clusters().isEmpty)
         }
@@ -65,12 +65,12 @@ import Testing
     /// The cloud has nothing left, but the state still lists resources.
     @Test(arguments: ["account one", nil]) func deleteInterruptedAfterLastMachineFinishes(_ account: String?) async throws {
         try await withTwoAccounts(account) { there, _ in
-            there.world.fail { what, isAfter in
+            there.simulator.fail { what, isAfter in
                 isAfter && what.hasPrefix("delete") ? SlipwayError(.failed, doing: "deleting", cause: "the response was lost") : nil
             }
             await #expect(throws: RunFailure.self) { _ = try await there.delete() }
-            there.world.with { $0 = SimulatedWorld.Contents() }
-            there.world.fail(nil)
+            there.simulator.with { $0 = Simulator.Contents() }
+            there.simulator.fail(nil)
             let state = try await there.state()
             #expect(state.deleting && state.network != nil)
             _ = try await there.delete()

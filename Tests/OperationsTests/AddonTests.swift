@@ -23,20 +23,20 @@ import Testing
             let results = try await RestoreCluster(harness.context)("demo", backup: copy.id, yes: true) { _ in }
             let removals = results.flatMap(\.plan.steps).filter { $0.action.name == .removeAddon }.map(\.id)
             #expect(removals == [])
-            harness.world.machine(Harness.controlPlaneNode) { $0.services[.apiserver] = "failed" }
+            harness.simulator.machine(Harness.controlPlaneNode) { $0.services[.apiserver] = "failed" }
             #expect(try await harness.validate()["addons"] == ["cluster/demo: the add-ons cannot be read while the API is not ready"])
         }
     }
 
     private func objects(_ harness: Harness) async throws -> [String: JSONValue] {
         let uid = try await harness.uid
-        return try #require(harness.world.with { $0.networks[uid]?.objects })
+        return try #require(harness.simulator.with { $0.networks[uid]?.objects })
     }
 
     /// Runs `body` on a cluster in which a user has created the namespace `shop`.
     private func withShop(_ body: (Harness) async throws -> Void) async throws {
         try await Harness.withCluster { harness in
-            harness.world.network(try await harness.uid) { $0.objects["Namespace/shop"] = ["kind": "Namespace", "metadata": ["name": "shop"]] }
+            harness.simulator.network(try await harness.uid) { $0.objects["Namespace/shop"] = ["kind": "Namespace", "metadata": ["name": "shop"]] }
             try await body(harness)
         }
     }
@@ -57,10 +57,10 @@ import Testing
             #expect(step.after.contains { $0.hasSuffix("#admit-node") }, "its pods need nodes")
             #expect(try await objects(harness)["Deployment/kube-system/coredns"] != nil)
             #expect(try await harness.validate() == [:])
-            harness.world.changes.clear()
-            #expect(try await harness.update().plan.isEmpty && harness.world.changes.all.isEmpty)
+            harness.simulator.changes.clear()
+            #expect(try await harness.update().plan.isEmpty && harness.simulator.changes.all.isEmpty)
             // The image is loaded only on machines that run the add-on's pods.
-            let images = harness.world.with { $0.machines.mapValues { $0.images ?? [] } }
+            let images = harness.simulator.with { $0.machines.mapValues { $0.images ?? [] } }
             #expect(images[Harness.controlPlaneNode] == [] && images[Harness.worker]?.count == 1)
         }
     }
@@ -73,7 +73,7 @@ import Testing
             #expect(try await status(harness)["dns"] == "installed")
             #expect(try await harness.validate() == [:])
             #expect(try await addonRecord(harness)?.objects.contains { $0.kind == "Service" && $0.name == "kube-dns" } == true)
-            #expect(harness.world.with { $0.machines[Harness.worker]?.images?.isEmpty } == false, "the image is loaded on the existing machine")
+            #expect(harness.simulator.with { $0.machines[Harness.worker]?.images?.isEmpty } == false, "the image is loaded on the existing machine")
             var without = Self.named
             without.spec.addons = []
             let removed = try await harness.update(without)
@@ -89,7 +89,7 @@ import Testing
             cluster.spec.addons = ["dns", "metrics", "storage"].map { AddonSpec(name: $0) }
             try await harness.update(cluster)
             #expect(try await harness.validate() == [:])
-            let images = harness.world.with { $0.machines[Harness.worker]?.images?.count }
+            let images = harness.simulator.with { $0.machines[Harness.worker]?.images?.count }
             #expect(images == 4, "the worker has them all")
         }
     }
@@ -97,7 +97,7 @@ import Testing
     @Test func installWaitsForTerminatingNamespace() async throws {
         try await Harness.withCluster { harness in
             let (uid, key) = (try await harness.uid, "Namespace/local-path-storage")
-            harness.world.network(uid) { network in
+            harness.simulator.network(uid) { network in
                 network.objects[key] = [
                     "kind": "Namespace",
                     "metadata": [
@@ -105,8 +105,8 @@ import Testing
                     ],
                 ]
             }
-            harness.events.watch { [world = harness.world] event in
-                if event.message.contains("still being deleted") { world.network(uid) { $0.objects[key] = nil } }
+            harness.events.watch { [simulator = harness.simulator] event in
+                if event.message.contains("still being deleted") { simulator.network(uid) { $0.objects[key] = nil } }
             }
             var cluster = Fixtures.cluster()
             cluster.spec.addons = [AddonSpec(name: "storage")]
@@ -122,7 +122,7 @@ import Testing
             let theirs: JSONValue = [
                 "apiVersion": "v1", "kind": "Service", "metadata": ["name": "kube-dns", "namespace": "kube-system"],
             ]
-            harness.world.network(uid) { $0.objects["Service/kube-system/kube-dns"] = theirs }
+            harness.simulator.network(uid) { $0.objects["Service/kube-system/kube-dns"] = theirs }
             let preview = try await harness.update(Self.named, yes: false).plan
             #expect(preview.warnings.contains { $0.hasPrefix("dns: it will be refused: the cluster has a Service kube-system/kube-dns") })
             let run = await #expect(throws: RunFailure.self) { try await harness.update(Self.named) }
@@ -190,7 +190,7 @@ import Testing
             cluster.spec.manifests = [ManifestSpec(name: "shop", content: web)]
             try await harness.update(cluster)
             #expect(try await harness.validate() == [:])
-            harness.world.network(try await harness.uid) { network in
+            harness.simulator.network(try await harness.uid) { network in
                 var members = network.objects["Deployment/shop/web"]?.members ?? [:]
                 members["status"] = ["updatedReplicas": 2, "availableReplicas": 1]
                 network.objects["Deployment/shop/web"] = .object(members)
@@ -212,15 +212,15 @@ import Testing
     @Test(arguments: [nil, "ErrImagePull: not found"]) func applyWaitsForSlowImagePullButNotForFailedOne(complaint: String?) async throws {
         try await withShop { harness in
             let uid = try await harness.uid
-            harness.world.network(uid) { network in
+            harness.simulator.network(uid) { network in
                 network.pods.append(
                     PodObservation(
                         namespace: "shop", name: "web-1", uid: "web-1", node: Harness.worker, phase: "Pending", isReady: false, podIP: nil,
                         labels: [:], waiting: complaint))
             }
-            harness.events.watch { [world = harness.world] event in
+            harness.events.watch { [simulator = harness.simulator] event in
                 guard event.message.contains("still being pulled") else { return }
-                world.network(uid) { network in
+                simulator.network(uid) { network in
                     network.objects["Deployment/shop/web"] = network.objects["Deployment/shop/web"].map {
                         .object($0.members.filter { $0.key != "status" })
                     }
@@ -272,16 +272,16 @@ import Testing
             var cluster = try await harness.state().desired
             for (name, version) in [("shop", "v1"), ("shop", "v2"), ("store", "v2")] {
                 cluster.spec.manifests = [ManifestSpec(name: name, content: scaler(version))]
-                harness.world.changes.clear()
+                harness.simulator.changes.clear()
                 try await harness.update(cluster)
                 let there = try #require(try await objects(harness)["HorizontalPodAutoscaler/shop/web"], "\(name) \(version)")
                 #expect(there["apiVersion"]?.text == "autoscaling/\(version)" && there["metadata"]?["labels"]?[Addon.label]?.text == name)
-                #expect(!harness.world.changes.all.contains("api delete HorizontalPodAutoscaler/web"))
+                #expect(!harness.simulator.changes.all.contains("api delete HorizontalPodAutoscaler/web"))
             }
             #expect(try await status(harness)["shop"] == nil)
             #expect(try await harness.validate() == [:])
             // Once its label is removed, the object no longer belongs to Slipway.
-            harness.world.network(try await harness.uid) { network in
+            harness.simulator.network(try await harness.uid) { network in
                 network.objects["HorizontalPodAutoscaler/shop/web"] = [
                     "kind": "HorizontalPodAutoscaler", "metadata": ["name": "web", "namespace": "shop"],
                 ]
@@ -339,7 +339,7 @@ import Testing
             var earlier = try #require(try await addonRecord(harness))
             earlier.digest = "earlier"
             earlier.objects.append(AddonRecord.Reference(old))
-            harness.world.network(identity.uid) { network in
+            harness.simulator.network(identity.uid) { network in
                 network.objects["ConfigMap/kube-system/coredns-old"] = old
                 network.objects["ConfigMap/kube-system/slipway-addon-dns"] = earlier.object(cluster: identity)
             }
@@ -356,7 +356,7 @@ import Testing
     func addonWithoutPodsFailsValidation(replicas: Int, cause: String) async throws {
         try await Harness.with { harness in
             try await harness.create(Self.named)
-            harness.world.network(try await harness.uid) { network in
+            harness.simulator.network(try await harness.uid) { network in
                 var deployment = network.objects["Deployment/kube-system/coredns"]?.members ?? [:]
                 deployment["spec"] = ["replicas": .int(replicas)]
                 deployment["status"] = ["conditions": [["type": "ReplicaFailure", "status": "True", "message": "exceeded quota"]]]
@@ -370,7 +370,7 @@ import Testing
         try await Harness.with { harness in
             try await harness.create(Self.named)
             let uid = try await harness.uid
-            harness.world.network(uid) { $0.objects["Deployment/kube-system/coredns"] = nil }
+            harness.simulator.network(uid) { $0.objects["Deployment/kube-system/coredns"] = nil }
             #expect(
                 try await harness.validate()["addons"] == ["addon/dns: objects were deleted: Deployment kube-system/coredns"])
             #expect(try await status(harness)["dns"] == "objects are missing")
@@ -397,7 +397,7 @@ import Testing
             cluster.spec.manifests = [shop(1)]
             try await harness.update(cluster)
             let theirs: JSONValue = ["release": "theirs"]
-            harness.world.network(try await harness.uid) { network in
+            harness.simulator.network(try await harness.uid) { network in
                 var members = network.objects["ConfigMap/shop/web"]?.members ?? [:]
                 members["data"] = theirs
                 network.objects["ConfigMap/shop/web"] = .object(members)
@@ -411,11 +411,11 @@ import Testing
                     "shop: Job shop/migrate cannot be changed: it is deleted and re-created",
                 ])
             #expect(try await objects(harness)["ConfigMap/shop/web"]?["data"] == theirs, "a preview changes nothing")
-            harness.world.changes.clear()
+            harness.simulator.changes.clear()
             try await harness.update(cluster)
             #expect(try await objects(harness)["ConfigMap/shop/web"]?["data"]?["release"] == 2)
             #expect(try await objects(harness)["Job/shop/migrate"]?["spec"]?["template"] == 2)
-            #expect(harness.world.changes.all.contains("api delete Job/migrate"))
+            #expect(harness.simulator.changes.all.contains("api delete Job/migrate"))
         }
     }
 
@@ -423,7 +423,7 @@ import Testing
 
     @Test func defaultAddonsRequireAvailableImages() async throws {
         for hasImages in [true, false] {
-            try await Harness.with(world: SimulatedWorld(isIsolated: !hasImages)) { harness in
+            try await Harness.with(simulator: Simulator(isIsolated: !hasImages)) { harness in
                 try await harness.create()
                 #expect(try await harness.state().desired.spec.addons?.map(\.name) == (hasImages ? ["dns", "metrics", "storage"] : nil))
                 let said = harness.events.all.compactMap(\.message)
@@ -436,13 +436,13 @@ import Testing
 
     /// The enforcer is skipped with a message where it can't work, and silently where something else may enforce the policies.
     @Test func networkPolicyEnforcerIsInstalledByDefault() async throws {
-        func hasThem(_ change: (inout ClusterSpec, SimulatedWorld) -> Void = { _, _ in }) async throws -> (Bool, Bool) {
-            let world = SimulatedWorld(versions: [SupportedVersions.example])
+        func hasThem(_ change: (inout ClusterSpec, Simulator) -> Void = { _, _ in }) async throws -> (Bool, Bool) {
+            let simulator = Simulator(versions: [SupportedVersions.example])
             var cluster = Fixtures.cluster()
             cluster.spec.kubernetesVersion = SupportedVersions.example
-            change(&cluster.spec, world)
+            change(&cluster.spec, simulator)
             let wanted = cluster
-            return try await Harness.with(world: world) { harness in
+            return try await Harness.with(simulator: simulator) { harness in
                 try await harness.create(wanted, yes: false)
                 let names = try await harness.state().desired.spec.addons?.map(\.name) ?? []
                 #expect(names.contains(AddonSpec.dns))
@@ -452,7 +452,7 @@ import Testing
         }
         #expect(try await hasThem() == (true, false))
         #expect(try await hasThem { spec, _ in spec.kubernetesVersion = Fixtures.version } == (false, true))
-        let lacksModule = try await hasThem { _, world in world.obstruct(AddonSpec.networkPolicies, cause: "no nft_queue") }
+        let lacksModule = try await hasThem { _, simulator in simulator.obstruct(AddonSpec.networkPolicies, cause: "no nft_queue") }
         #expect(lacksModule == (false, true))
         #expect(try await hasThem { spec, _ in spec.network.provider = .other } == (false, false))
         let own = "{apiVersion: apps/v1, kind: DaemonSet, metadata: {name: kube-network-policies, namespace: kube-system}}"
@@ -464,7 +464,7 @@ import Testing
         try await Harness.withCluster { harness in
             let before = try await harness.update().plan
             #expect(before.isEmpty)
-            harness.world.obstruct(AddonSpec.networkPolicies, cause: "no nft_queue")
+            harness.simulator.obstruct(AddonSpec.networkPolicies, cause: "no nft_queue")
             var cluster = Self.named
             let unasked = try await harness.update(cluster, yes: false).plan
             #expect(unasked.warnings == [])
@@ -476,7 +476,7 @@ import Testing
 
     /// Reapplying a spec that omits add-ons and egress must not reset them.
     @Test func defaultsChosenAtCreateSurviveUpdate() async throws {
-        try await Harness.with(world: SimulatedWorld()) { harness in
+        try await Harness.with(simulator: Simulator()) { harness in
             try await harness.create(Fixtures.cluster())
             let spec = try await harness.state().desired.spec
             #expect(spec.addons?.map(\.name) == ["dns", "metrics", "storage"] && spec.network.egress == true)

@@ -21,7 +21,7 @@ import Testing
         try await Harness.withCluster { harness in
             let file = try await ApplyPlan(harness.context).plan("demo", spec: Self.larger)
             let count = Mutex(0)
-            harness.world.fail { _, isAfter in
+            harness.simulator.fail { _, isAfter in
                 let number = count.withLock { count in
                     if !isAfter { count += 1 }
                     return count
@@ -29,7 +29,7 @@ import Testing
                 return number >= stop ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil
             }
             await #expect(throws: RunFailure.self) { _ = try await ApplyPlan(harness.context)(file, yes: true) { _ in } }
-            harness.world.fail(nil)
+            harness.simulator.fail(nil)
             #expect(try await !ApplyPlan(harness.context)(file, yes: true) { _ in }.plan.isEmpty)
             #expect(try await harness.validate() == [:])
             #expect(try await harness.state().machines.count == 4)
@@ -43,7 +43,7 @@ import Testing
             let file = try await ApplyPlan(harness.context).plan("demo", spec: Self.larger)
             _ = try await ApplyPlan(harness.context)(file, yes: true) { _ in }
             // Stop a machine that the plan doesn't cover.
-            harness.world.machine(Harness.worker) { $0.record.status = .stopped }
+            harness.simulator.machine(Harness.worker) { $0.record.status = .stopped }
             let error = try await expectError(.refused) { _ = try await ApplyPlan(harness.context)(file, yes: true) { _ in } }
             #expect(error.hint?.hasSuffix("slipway update cluster demo --yes") == true)
             _ = try await harness.update()

@@ -32,10 +32,10 @@ import Testing
     private func context(_ harness: Harness, lacking: KubernetesBinary, _ code: SlipwayError.Code) -> OperationContext {
         var context = harness.context
         let error = SlipwayError(code, doing: "getting \(lacking.rawValue)", cause: "the file is missing or damaged")
-        context.infrastructure = { [world = harness.world] _ in
+        context.infrastructure = { [simulator = harness.simulator] _ in
             Infrastructure(
-                cloud: world, hosts: world, assets: { _, _ in MissingBinarySource(good: world.assets, bad: lacking, error: error) },
-                connect: { world.connect($0) })
+                cloud: simulator, hosts: simulator, assets: { _, _ in MissingBinarySource(good: simulator.assets, bad: lacking, error: error) },
+                connect: { simulator.connect($0) })
         }
         return context
     }
@@ -47,7 +47,7 @@ import Testing
             let context = context(harness, lacking: binary, code)
             let error = try await expectError(code) { _ = try await CreateCluster(context)(Fixtures.cluster(), yes: true) { _ in } }
             #expect(error.doing.contains(binary.rawValue))
-            #expect(harness.world.isEmpty && harness.world.changes.all.isEmpty)
+            #expect(harness.simulator.isEmpty && harness.simulator.changes.all.isEmpty)
             #expect(try await harness.store.readSecrets("demo") == nil)
             try await harness.expectUnlocked()
             _ = try await harness.create()
@@ -75,12 +75,12 @@ import Testing
     @Test(.timeLimit(.minutes(30))) func interruptCancelsDownload() async throws {
         try await Harness.with { harness in
             var context = harness.context
-            context.infrastructure = { [world = harness.world, interrupt = harness.interrupt] _ in
+            context.infrastructure = { [simulator = harness.simulator, interrupt = harness.interrupt] _ in
                 Infrastructure(
-                    cloud: world, hosts: world, assets: { _, _ in HangingSource { interrupt.request() } }, connect: { world.connect($0) })
+                    cloud: simulator, hosts: simulator, assets: { _, _ in HangingSource { interrupt.request() } }, connect: { simulator.connect($0) })
             }
             await #expect(throws: CancellationError.self) { _ = try await CreateCluster(context)(Fixtures.cluster(), yes: true) { _ in } }
-            #expect(harness.world.isEmpty && harness.world.changes.all.isEmpty)
+            #expect(harness.simulator.isEmpty && harness.simulator.changes.all.isEmpty)
             try await harness.expectUnlocked()
         }
     }
@@ -88,7 +88,7 @@ import Testing
     @Test func updateWithoutNewMachinesNeedsNoBinaries() async throws {
         try await Harness.withCluster { harness in
             let context = context(harness, lacking: .kubelet, .unreachable)
-            harness.world.machine(Harness.worker) { $0.services[.proxy] = "inactive" }
+            harness.simulator.machine(Harness.worker) { $0.services[.proxy] = "inactive" }
             _ = try await UpdateCluster(context)("demo", yes: true) { _ in }
             #expect(try await harness.validate() == [:])
         }
@@ -96,7 +96,7 @@ import Testing
 
     @Test func previewWarnsAboutUploadsFromThisHost() async throws {
         func uploads(_ provider: CloudProvider, _ source: String) async throws -> [String] {
-            try await Harness.with(world: SimulatedWorld(provider: provider, isIsolated: true)) { harness in
+            try await Harness.with(simulator: Simulator(provider: provider, isIsolated: true)) { harness in
                 var cluster = Fixtures.cluster()
                 if provider == .aws { cluster.spec.cloud = CloudSpec(provider: .aws, aws: AWSCloudSpec(region: "eu-central-1")) }
                 cluster.spec.assets.source = source
@@ -116,13 +116,13 @@ import Testing
     private func chosen(_ mirrors: [String]) async throws -> (release: KubernetesVersion?, source: String) {
         let known = Dictionary(
             uniqueKeysWithValues: mirrors.compactMap { text in KubernetesVersion(text).map { ($0, "/mirrors/\(text)") } })
-        return try await Harness.with(world: SimulatedWorld(isIsolated: true, versions: Array(known.keys))) { harness in
+        return try await Harness.with(simulator: Simulator(isIsolated: true, versions: Array(known.keys))) { harness in
             var context = harness.context
-            context.infrastructure = { [world = harness.world] _ in
+            context.infrastructure = { [simulator = harness.simulator] _ in
                 Infrastructure(
-                    cloud: world, hosts: world,
-                    assets: { name, _ in name == AssetsSpec.official ? SimulatedAssets(versions: []) : world.assets },
-                    connect: { world.connect($0) }, mirrors: { known })
+                    cloud: simulator, hosts: simulator,
+                    assets: { name, _ in name == AssetsSpec.official ? SimulatedAssets(versions: []) : simulator.assets },
+                    connect: { simulator.connect($0) }, mirrors: { known })
             }
             var cluster = Fixtures.cluster()
             cluster.spec.kubernetesVersion = nil

@@ -22,7 +22,7 @@ import Testing
     }
 
     private func lose(_ machines: [String], _ harness: Harness) {
-        harness.world.with { contents in for machine in machines { contents.machines[machine] = nil } }
+        harness.simulator.with { contents in for machine in machines { contents.machines[machine] = nil } }
     }
 
     // MARK: Creating
@@ -58,7 +58,7 @@ import Testing
 
     @Test func backupFailsWhenControlPlaneIsUnreachable() async throws {
         try await Harness.withCluster { harness in
-            harness.world.machine(Harness.controlPlaneNode) { $0.hangs = true }
+            harness.simulator.machine(Harness.controlPlaneNode) { $0.hangs = true }
             let error = try await expectError(.unreachable) { _ = try await BackupCluster(harness.context)("demo") }
             #expect(error.hint?.contains("slipway get backups demo") == true)
         }
@@ -72,10 +72,10 @@ import Testing
             lose([Harness.controlPlaneNode], harness)
             let refused = try await expectError(.refused) { _ = try await harness.update() }
             #expect(refused.hint?.contains("slipway restore cluster demo") == true)
-            harness.world.changes.clear()
+            harness.simulator.changes.clear()
             let preview = try await restore(harness, yes: false)
             #expect(preview.count == 1 && preview[0].plan.steps.contains { $0.action.name == .restoreEtcd && $0.action.isIrreversible })
-            #expect(harness.world.changes.all.isEmpty)
+            #expect(harness.simulator.changes.all.isEmpty)
             _ = try await restore(harness)
             #expect(try await harness.validate() == [:])
             #expect(try await harness.state().machines.keys.sorted() == ["demo-control-plane-a-2", Harness.worker])
@@ -91,7 +91,7 @@ import Testing
             let results = try await restore(harness, copy.id)
             #expect(results.first?.plan.newMachines.isEmpty == true, "the data is restored on the surviving node first")
             #expect(try await harness.validate() == [:])
-            let members = harness.world.with { $0.networks.values.first?.etcd.voters.count }
+            let members = harness.simulator.with { $0.networks.values.first?.etcd.voters.count }
             #expect(members == 3)
         }
     }
@@ -131,7 +131,7 @@ import Testing
             try await harness.delete()
             #expect(try await Inspect(harness.context).backups("demo").count == 1, "it outlives its cluster")
             let error = try await expectError(.refused) { _ = try await restore(harness, yes: false) }
-            #expect(error.cause.contains("1 control plane") && harness.world.isEmpty)
+            #expect(error.cause.contains("1 control plane") && harness.simulator.isEmpty)
             _ = try await restore(harness)
             #expect(try await harness.uid == uid)
             #expect(try await harness.validate() == [:])
@@ -179,7 +179,7 @@ import Testing
 
     /// Otherwise the name would point to two clusters.
     @Test func copyDoesNotTakeOriginalsDNSName() async throws {
-        try await Harness.with(world: SimulatedWorld(provider: .aws, isIsolated: true)) { harness in
+        try await Harness.with(simulator: Simulator(provider: .aws, isIsolated: true)) { harness in
             var cluster = Fixtures.cluster(zones: ["eu-central-1a"])
             cluster.spec.controlPlane.zones = ["eu-central-1a"]
             cluster.spec.cloud = CloudSpec(
@@ -199,21 +199,21 @@ import Testing
     /// With a shared key, the copy's administrator could sign tokens for the original.
     @Test func copyGetsOwnSigningAndEncryptionKeys() async throws {
         let version = KubernetesVersion(major: 1, minor: 36, patch: 3)
-        try await Harness.with(world: SimulatedWorld(isIsolated: true, versions: [version])) { harness in
+        try await Harness.with(simulator: Simulator(isIsolated: true, versions: [version])) { harness in
             var cluster = Fixtures.cluster()
             cluster.spec.kubernetesVersion = version
             _ = try await harness.create(cluster)
             let login: JSONValue = ["kind": "Secret", "metadata": ["name": "login", "namespace": "default"]]
-            harness.world.network(try await harness.uid) { $0.objects["Secret/default/login"] = login }
+            harness.simulator.network(try await harness.uid) { $0.objects["Secret/default/login"] = login }
             _ = try await BackupCluster(harness.context)("demo")
-            harness.world.changes.clear()
+            harness.simulator.changes.clear()
             _ = try await RestoreCluster(harness.context)("copy", from: "demo", yes: true) { _ in }
             let secrets = try await [harness.store.readSecrets("demo"), harness.store.readSecrets("copy")].map {
                 try ClusterSecrets(decoding: try #require($0))
             }
             #expect(secrets[0].serviceAccountKey != secrets[1].serviceAccountKey)
             #expect(secrets[0].encryptionKey != secrets[1].encryptionKey)
-            #expect(harness.world.changes.all.last == "api rewrite /api/v1/namespaces/default/secrets/login")
+            #expect(harness.simulator.changes.all.last == "api rewrite /api/v1/namespaces/default/secrets/login")
             #expect(try await harness.validate("copy") == [:])
         }
     }
@@ -241,17 +241,17 @@ import Testing
     @Test func damagedBackupFailsBeforeAnyChange() async throws {
         try await Harness.withCluster { harness in
             let made = try await BackupCluster(harness.context)("demo")
-            harness.world.machine(Harness.controlPlaneNode) { machine in
+            harness.simulator.machine(Harness.controlPlaneNode) { machine in
                 machine.files = machine.files.filter { !$0.key.contains("etcd-backups") }
             }
             let part = try #require(try await harness.store.backups.list("demo").first { $0.hasSuffix(".part") })
             var bytes = try #require(try await harness.store.backups.read(part))
             bytes[bytes.count / 2] ^= 1
             try await harness.store.backups.write(part, bytes)
-            harness.world.changes.clear()
+            harness.simulator.changes.clear()
             let error = try await expectError(.failed) { _ = try await restore(harness, made.id) }
             #expect(error.cause.contains("cannot be decrypted"))
-            #expect(harness.world.changes.all.isEmpty)
+            #expect(harness.simulator.changes.all.isEmpty)
             #expect(try await harness.validate() == [:])
         }
     }
@@ -270,11 +270,11 @@ import Testing
         try await Self.three.copy { harness in
             _ = try await BackupCluster(harness.context)("demo")
             let silent = try #require(try await harness.state().machines.keys.sorted().first { $0.contains("control-plane") })
-            harness.world.machine(silent) { $0.hangs = true }
+            harness.simulator.machine(silent) { $0.hangs = true }
             let error = try await expectError(.unreachable) { _ = try await restore(harness) }
             #expect(error.address == Address(.machine, silent))
             // Once stopped through the cloud, the node serves nothing, and the restore starts it.
-            harness.world.machine(silent) { machine in
+            harness.simulator.machine(silent) { machine in
                 (machine.hangs, machine.record.status) = (false, .stopped)
                 for service in machine.services.keys { machine.services[service] = "inactive" }
             }

@@ -36,9 +36,9 @@ import Testing
     @Test func loginsUseBastionAndSecondUpdateIsEmpty() async throws {
         try await withCluster { harness in
             #expect(try await harness.validate() == [:])
-            harness.world.changes.clear()
+            harness.simulator.changes.clear()
             #expect(try await harness.update().plan.isEmpty)
-            #expect(harness.world.changes.all == [])
+            #expect(harness.simulator.changes.all == [])
             let state = try await harness.state()
             #expect(state.machines.values.filter { $0.accessAddress != nil }.map(\.name) == [Self.bastion])
             let way = try await AdminAccess(harness.context).login("demo", machine: Harness.worker)
@@ -54,8 +54,8 @@ import Testing
 
     @Test func lostBastionIsReplacedBeforeOtherChangesArePlanned() async throws {
         try await withCluster { harness in
-            try await harness.world.deleteMachine(try await harness.state().identity, name: Self.bastion)
-            harness.world.machine(Harness.worker) { $0.services[.kubelet] = "inactive" }
+            try await harness.simulator.deleteMachine(try await harness.state().identity, name: Self.bastion)
+            harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = "inactive" }
             let shown = PlanLog()
             _ = try await UpdateCluster(harness.context)("demo", yes: false) { shown.add($0) }
             #expect(shown.plans.count == 1, "the second plan can't be known yet")
@@ -73,8 +73,8 @@ import Testing
 
     @Test func reconcileReplacesBastionAndRepairsWorker() async throws {
         try await withCluster { harness in
-            try await harness.world.deleteMachine(try await harness.state().identity, name: Self.bastion)
-            harness.world.machine(Harness.worker) { $0.services[.kubelet] = "inactive" }
+            try await harness.simulator.deleteMachine(try await harness.state().identity, name: Self.bastion)
+            harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = "inactive" }
             _ = try await ReconcileCluster(harness.context)("demo", yes: true) { _ in }
             #expect(try await harness.validate() == [:])
         }
@@ -85,11 +85,11 @@ import Testing
             var cluster = Self.spec()
             cluster.spec.cloud.aws?.bastionType = "t3.small"
             cluster.spec.pools[0].instanceType = "t3.large"
-            harness.world.changes.clear()
+            harness.simulator.changes.clear()
             let result = try await RollCluster(harness.context)("demo", spec: cluster, yes: true) { _ in }
             let removal = try #require(result.plan.steps.first { $0.id == Step.id(Address(.machine, Self.bastion), .deleteMachine) })
             #expect(result.plan.steps.last?.id == removal.id)
-            let made = harness.world.changes.all.filter { $0.hasPrefix("createMachine") || $0.hasPrefix("deleteMachine") }
+            let made = harness.simulator.changes.all.filter { $0.hasPrefix("createMachine") || $0.hasPrefix("deleteMachine") }
             #expect(made.last == "deleteMachine \(Self.bastion)", "\(made)")
             #expect(try await harness.validate() == [:])
             #expect(try await RollCluster(harness.context)("demo", yes: true) { _ in }.plan.isEmpty)
@@ -110,7 +110,7 @@ import Testing
 
     @Test func hungBastionCanBeReplacedByName() async throws {
         try await withCluster { harness in
-            harness.world.machine(Self.bastion) { $0.hangs = true }
+            harness.simulator.machine(Self.bastion) { $0.hangs = true }
             let one = RollCluster.Options(selection: .machine(Self.bastion))
             _ = try await RollCluster(harness.context)("demo", options: one, yes: true) { _ in }
             #expect(try await harness.state().machines.keys.filter { $0.contains("bastion") } == ["demo-bastion-a-2"])
@@ -123,13 +123,13 @@ import Testing
     @Test func olderOfTwoBastionsIsDeletedLast() async throws {
         try await withCluster { harness in
             let options = RollCluster.Options(selection: .machine(Self.bastion))
-            harness.world.fail { what, _ in
+            harness.simulator.fail { what, _ in
                 what == "deleteMachine \(Self.bastion)" ? SlipwayError(.failed, doing: "deleting", cause: "not today") : nil
             }
             _ = try? await RollCluster(harness.context)("demo", options: options, yes: true) { _ in }
-            harness.world.fail(nil)
+            harness.simulator.fail(nil)
             #expect(try await harness.state().machines.keys.filter { $0.contains("bastion") }.count == 2)
-            harness.world.machine(Harness.worker) { $0.services[.kubelet] = "inactive" }
+            harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = "inactive" }
             let plan = try await harness.update().plan
             #expect(plan.steps.last?.id == Step.id(Address(.machine, Self.bastion), .deleteMachine))
             #expect(try await harness.validate() == [:])
@@ -138,9 +138,9 @@ import Testing
 
     @Test func bastionIsStoppedLastAndStartedFirst() async throws {
         try await withCluster { harness in
-            harness.world.changes.clear()
+            harness.simulator.changes.clear()
             _ = try await StopCluster(harness.context)("demo", yes: true) { _ in }
-            let stopped = harness.world.changes.all.filter { $0.hasPrefix("stopMachine") }
+            let stopped = harness.simulator.changes.all.filter { $0.hasPrefix("stopMachine") }
             #expect(stopped.last == "stopMachine \(Self.bastion)" && stopped.count == 3)
             _ = try await StartCluster(harness.context)("demo", yes: true) { _ in }
             #expect(try await harness.validate() == [:])
@@ -200,7 +200,7 @@ import Testing
     @Test func bastionAuthorizesSameKeysAsNodes() async throws {
         try await withCluster { harness in
             func keys() -> Set<String> {
-                Set(harness.world.with { $0.machines.values.map { $0.files["/root/.ssh/authorized_keys"]?.text ?? "" } })
+                Set(harness.simulator.with { $0.machines.values.map { $0.files["/root/.ssh/authorized_keys"]?.text ?? "" } })
             }
             let before = keys()
             var cluster = Self.spec()
@@ -217,13 +217,13 @@ import Testing
     @Test func deleteRemovesBastion() async throws {
         try await withCluster { harness in
             _ = try await harness.delete()
-            #expect(harness.world.with { $0.machines.isEmpty && $0.networks.isEmpty })
+            #expect(harness.simulator.with { $0.machines.isEmpty && $0.networks.isEmpty })
         }
     }
 
     @Test func upgradeFindsRemovedAPIClientsThroughBastion() async throws {
         try await withCluster { harness in
-            harness.world.network(try await harness.uid) {
+            harness.simulator.network(try await harness.uid) {
                 $0.metrics = #"apiserver_requested_deprecated_apis{group="",removed_release="1.20",resource="flows",version="v1"} 1"#
             }
             let options = UpgradeCluster.Options(version: KubernetesVersion(major: 1, minor: 20, patch: 3))

@@ -17,14 +17,14 @@ import Testing
 
     /// Simulated machines that also report their time, and whether their API server's certificate is valid at that time.
     private struct MachinesWithClocks: HostAccess {
-        let world: SimulatedWorld
+        let simulator: Simulator
         let clock: TestClock
 
         func run(_ script: String, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
-            let result = try await world.run(script, on: host, input: input, timeout: timeout)
+            let result = try await simulator.run(script, on: host, input: input, timeout: timeout)
             guard script == ObservationScript.text else { return result }
             var fields = "{\"time\":\(Int(clock.now.timeIntervalSince1970)),"
-            let pem = world.with { $0.machines[host.machine]?.files["/etc/kubernetes/pki/apiserver.crt"]?.text }
+            let pem = simulator.with { $0.machines[host.machine]?.files["/etc/kubernetes/pki/apiserver.crt"]?.text }
             if let start = try pem.map({ try CertificateDates.notBefore(pem: $0) }), start > clock.now {
                 fields += "\"certificatesFrom\":\(Int(start.timeIntervalSince1970)),"
             }
@@ -32,7 +32,7 @@ import Testing
         }
 
         func upload(_ content: HostFileContent, to path: String, mode: UInt16, on host: HostEndpoint, timeout: Duration) async throws {
-            try await world.upload(content, to: path, mode: mode, on: host, timeout: timeout)
+            try await simulator.upload(content, to: path, mode: mode, on: host, timeout: timeout)
         }
 
         func close() async {}
@@ -41,7 +41,7 @@ import Testing
     private func context(_ harness: Harness, isAhead: Bool = false) -> OperationContext {
         var context = harness.context
         let (base, clock) = (context.infrastructure, harness.clock)
-        let hosts = MachinesWithClocks(world: harness.world, clock: clock)
+        let hosts = MachinesWithClocks(simulator: harness.simulator, clock: clock)
         context.infrastructure = { place in
             var infrastructure = try base(place)
             infrastructure.hosts = hosts
@@ -59,7 +59,7 @@ import Testing
     }
 
     private func withHarness(_ body: (Harness) async throws -> Void) async throws {
-        try await Harness.with(world: SimulatedWorld(isIsolated: true, versions: [Self.version]), body)
+        try await Harness.with(simulator: Simulator(isIsolated: true, versions: [Self.version]), body)
     }
 
     private func secrets(_ harness: Harness) async throws -> ClusterSecrets {
@@ -67,7 +67,7 @@ import Testing
     }
 
     private func futureCertificates(_ harness: Harness) throws -> [String] {
-        try harness.world.with { $0.machines }.flatMap { name, machine in
+        try harness.simulator.with { $0.machines }.flatMap { name, machine in
             try machine.files.filter { _, file in
                 try file.text.contains("-----BEGIN CERTIFICATE-----") && CertificateDates.notBefore(pem: file.text) > harness.clock.now
             }.map { "\(name) \($0.key)" }
@@ -143,7 +143,7 @@ import Testing
             try await harness.create(cluster())
             let request = CertificateRequest(name: "early", authority: .kubernetes, commonName: "early", usages: [.client])
             let early = try await secrets(harness).issue(request, now: harness.clock.now.addingTimeInterval(Self.lead))
-            harness.world.machine(Harness.controlPlaneNode) {
+            harness.simulator.machine(Harness.controlPlaneNode) {
                 $0.files["/etc/kubernetes/pki/apiserver.crt"] = SimulatedFile(early.certificatePEM)
             }
             #expect(try await remedies(harness) == ["run: slipway update cluster demo --yes"])

@@ -28,7 +28,7 @@ import Testing
 
     private func endpoint(_ harness: Harness) async throws -> [String]? {
         let uid = try await harness.uid
-        return harness.world.with { $0.networks[uid]?.endpointMachines }
+        return harness.simulator.with { $0.networks[uid]?.endpointMachines }
     }
 
     private static let controlPlane = ["demo-control-plane-a-1", "demo-control-plane-a-2", "demo-control-plane-a-3"]
@@ -37,16 +37,16 @@ import Testing
         try await withCluster { harness in
             #expect(try await endpoint(harness) == Self.controlPlane)
             #expect(try await harness.validate() == [:])
-            harness.world.changes.clear()
+            harness.simulator.changes.clear()
             #expect(try await harness.update().plan.isEmpty)
-            #expect(harness.world.changes.all == [])
+            #expect(harness.simulator.changes.all == [])
             let secrets = try #require(try await harness.store.readSecrets("demo"))
             for (name, entry) in try await harness.state().machines {
                 let key = try #require(entry.hostKey)
                 #expect(entry.hostKeyFingerprint == HostKeyRenewal.fingerprint(of: key), "it is pinned")
                 #expect(entry.hostKeyFingerprint != (try ClusterSecrets(decoding: secrets).hostKey(for: name).fingerprint))
-                #expect(harness.world.with { $0.machines[name]?.record.tags[Tag.hostKey] } == entry.hostKeyFingerprint)
-                #expect(entry.accessAddress != nil && entry.accessAddress == harness.world.with { $0.machines[name]?.record.accessAddress })
+                #expect(harness.simulator.with { $0.machines[name]?.record.tags[Tag.hostKey] } == entry.hostKeyFingerprint)
+                #expect(entry.accessAddress != nil && entry.accessAddress == harness.simulator.with { $0.machines[name]?.record.accessAddress })
                 let login = try await AdminAccess(harness.context).login("demo", machine: name)
                 #expect(login.last?.line == "\(try #require(entry.accessAddress)) \(key)")
             }
@@ -89,8 +89,8 @@ import Testing
             let identity = try await harness.state().identity
             for name in [Harness.worker, Harness.controlPlaneNode] {
                 let before = try #require(try await harness.state().machines[name]?.accessAddress)
-                try await harness.world.stopMachine(identity, name: name)
-                let now = try #require(try await harness.world.startMachine(identity, name: name).accessAddress)
+                try await harness.simulator.stopMachine(identity, name: name)
+                let now = try #require(try await harness.simulator.startMachine(identity, name: name).accessAddress)
                 #expect(now != before)
                 #expect(try await harness.validate() == [:])
                 #expect(try await harness.update().plan.isEmpty, "a new address alone needs no change")
@@ -99,7 +99,7 @@ import Testing
                 #expect(try await AdminAccess(harness.context).login("demo", machine: name).last?.endpoint.address == now)
                 #expect(try await harness.state().machines[name]?.accessAddress == before, "nothing was done, and nothing is written")
                 // The next run that has work to do records and uses the new address.
-                harness.world.machine(name) { $0.services[.kubelet] = "inactive" }
+                harness.simulator.machine(name) { $0.services[.kubelet] = "inactive" }
                 #expect(!(try await harness.update().plan.isEmpty))
                 #expect(try await harness.state().machines[name]?.accessAddress == now)
                 #expect(try await harness.validate() == [:])
@@ -110,9 +110,9 @@ import Testing
     @Test func stopAndStartChangeOnlyExternalAddresses() async throws {
         try await withCluster { harness in
             let before = try await harness.state()
-            harness.world.changes.clear()
+            harness.simulator.changes.clear()
             _ = try await StopCluster(harness.context)("demo", yes: true) { _ in }
-            #expect(harness.world.changes.all("leaveEndpoint").isEmpty, "no node takes over, and deregistering takes minutes")
+            #expect(harness.simulator.changes.all("leaveEndpoint").isEmpty, "no node takes over, and deregistering takes minutes")
             _ = try await StartCluster(harness.context)("demo", yes: true) { _ in }
             #expect(try await endpoint(harness) == Self.controlPlane)
             #expect(try await harness.validate() == [:])
@@ -131,11 +131,11 @@ import Testing
         try await withCluster { harness in
             var spec = Self.spec(controlPlane: 1)
             _ = try await harness.update(spec)
-            harness.world.changes.clear()
+            harness.simulator.changes.clear()
             spec.spec.controlPlane.instanceType = "local.medium"
             spec.spec.controlPlane.update = ControlPlaneUpdateSpec(strategy: .inPlace)
             _ = try await RollCluster(harness.context)("demo", spec: spec, yes: true) { _ in }
-            #expect(harness.world.changes.all("resizeMachine").count == 1 && harness.world.changes.all("leaveEndpoint").isEmpty)
+            #expect(harness.simulator.changes.all("resizeMachine").count == 1 && harness.simulator.changes.all("leaveEndpoint").isEmpty)
             #expect(try await harness.validate() == [:])
         }
     }
@@ -143,20 +143,20 @@ import Testing
     @Test func deregisteredControlPlaneNodesRejoinEndpoint() async throws {
         try await withCluster { harness in
             let uid = try await harness.uid
-            harness.world.network(uid) { $0.endpointMachines = [Self.controlPlane[0]] }
+            harness.simulator.network(uid) { $0.endpointMachines = [Self.controlPlane[0]] }
             let problems = try await harness.validate()
             #expect(
                 problems["services"]
                     == Self.controlPlane.dropFirst().map {
                         "service/\($0)/slipway-api-address: the API endpoint does not route to it"
                     })
-            harness.world.changes.clear()
+            harness.simulator.changes.clear()
             let plan = try await harness.update().plan
             #expect(
                 plan.steps.filter { $0.action.name == .startServices }.map(\.action) == [
                     .machine(.startServices(services: [.apiAddress])), .machine(.startServices(services: [.apiAddress])),
                 ])
-            #expect(Set(harness.world.changes.all("joinEndpoint")) == Set(Self.controlPlane.dropFirst().map { "joinEndpoint \($0)" }))
+            #expect(Set(harness.simulator.changes.all("joinEndpoint")) == Set(Self.controlPlane.dropFirst().map { "joinEndpoint \($0)" }))
             #expect(try await endpoint(harness) == Self.controlPlane)
             #expect(try await harness.validate() == [:])
         }
@@ -164,7 +164,7 @@ import Testing
 
     @Test func emptyEndpointMakesAPIUnreachable() async throws {
         try await withCluster { harness in
-            harness.world.network(try await harness.uid) { $0.endpointMachines = [] }
+            harness.simulator.network(try await harness.uid) { $0.endpointMachines = [] }
             #expect(try await harness.validate()["api"]?.first?.contains("the API is not reachable") == true)
             _ = try await harness.update()
             #expect(try await harness.validate() == [:])
@@ -173,11 +173,11 @@ import Testing
 
     @Test func controlPlaneNodeLeavesEndpointBeforeDeletion() async throws {
         try await withCluster { harness in
-            harness.world.changes.clear()
+            harness.simulator.changes.clear()
             _ = try await harness.update(Self.spec(controlPlane: 1))
             #expect(try await endpoint(harness)?.count == 1)
             for name in Self.controlPlane where try await harness.state().machines[name] == nil {
-                let changes = harness.world.changes.all
+                let changes = harness.simulator.changes.all
                 let left = try #require(changes.firstIndex(of: "leaveEndpoint \(name)"))
                 #expect(left < (try #require(changes.firstIndex(of: "deleteMachine \(name)"))))
             }
@@ -196,7 +196,7 @@ import Testing
 
     /// Returns the endpoint leaves, service restarts and endpoint joins in the order they happened.
     private func turns(_ harness: Harness) -> [String] {
-        harness.world.changes.all.compactMap { change -> String? in
+        harness.simulator.changes.all.compactMap { change -> String? in
             if change.contains("try-restart") { return String(change.prefix { $0 != ":" }) }
             return change.hasPrefix("leaveEndpoint") || change.hasPrefix("joinEndpoint") ? change : nil
         }
@@ -204,7 +204,7 @@ import Testing
 
     @Test func eachAPIServerRestartsOutsideOfTheEndpoint() async throws {
         try await withCluster { harness in
-            harness.world.changes.clear()
+            harness.simulator.changes.clear()
             try await harness.update(Self.restarting())
             let expected: [String] = Self.controlPlane.flatMap { ["leaveEndpoint \($0)", "run on \($0)", "joinEndpoint \($0)"] }
             #expect(turns(harness) == expected)
@@ -214,7 +214,7 @@ import Testing
     @Test func onlyAPIServerRestartsInsideEndpoint() async throws {
         try await withCluster { harness in
             try await harness.update(Self.spec(controlPlane: 1))
-            harness.world.changes.clear()
+            harness.simulator.changes.clear()
             try await harness.update(Self.restarting(controlPlane: 1))
             let seen = turns(harness)
             #expect(seen.count == 1 && seen.first?.hasPrefix("run on") == true, "\(seen)")
@@ -225,14 +225,14 @@ import Testing
     @Test(arguments: [["try-restart"], ["try-restart", "joinEndpoint"], ["joinEndpoint"]])
     func nextUpdateFinishesInterruptedRestart(_ failing: [String]) async throws {
         try await withCluster { harness in
-            harness.world.fail { change, _ in
+            harness.simulator.fail { change, _ in
                 guard failing.contains(where: { change.contains($0) }) else { return nil }
                 return SlipwayError(.failed, doing: "testing", cause: "interrupted")
             }
             await #expect(throws: RunFailure.self) { try await harness.update(Self.restarting()) }
             let left: [String] = failing.contains("joinEndpoint") ? Array(Self.controlPlane.dropFirst()) : Self.controlPlane
             #expect(try await endpoint(harness) == left)
-            harness.world.fail(nil)
+            harness.simulator.fail(nil)
             try await harness.update(Self.restarting())
             #expect(try await endpoint(harness) == Self.controlPlane)
             #expect(try await harness.update().plan.isEmpty)
@@ -241,7 +241,7 @@ import Testing
 
     @Test func failedRejoinKeepsOtherAPIServersInEndpoint() async throws {
         try await withCluster { harness in
-            harness.world.fail { change, _ in
+            harness.simulator.fail { change, _ in
                 guard change.contains("try-restart") || change.hasPrefix("joinEndpoint") else { return nil }
                 return SlipwayError(.failed, doing: "testing", cause: "the connection is down", retry: .transient)
             }
@@ -288,7 +288,7 @@ import Testing
             let make = MachineTemplate(image: "136693071363/debian-12-amd64-*", volumeSize: 40)
             for (name, entry) in after {
                 #expect(entry.make == make)
-                #expect(harness.world.with { $0.machines[name]?.record.tags }?.filter { make.tags[$0.key] != nil } == make.tags)
+                #expect(harness.simulator.with { $0.machines[name]?.record.tags }?.filter { make.tags[$0.key] != nil } == make.tags)
             }
             #expect(try await harness.validate() == [:])
         }
@@ -304,7 +304,7 @@ import Testing
 
     @Test func lostSecretsAreRecoveredFromNodesWithOwnHostKeys() async throws {
         let key = SSHKeyPair()
-        try await Harness.with(world: SimulatedWorld(provider: .aws, isIsolated: true)) { harness in
+        try await Harness.with(simulator: Simulator(provider: .aws, isIsolated: true)) { harness in
             var cluster = Self.spec(controlPlane: 1)
             cluster.spec.access.sshPublicKeys = [key.authorizedKey(comment: "ann")]
             _ = try await harness.create(cluster)

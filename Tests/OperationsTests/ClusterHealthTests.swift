@@ -16,17 +16,17 @@ import Testing
     private static let webhookDown = #"Internal error occurred: failed calling webhook "policy.example.com": connection refused"#
 
     @Test(arguments: [
-        (SimulatedWorld.HiddenFault.frozenScheduler, Harness.controlPlaneNode, "controllers"), (.unreachablePods, Harness.worker, "traffic"),
+        (Simulator.HiddenFault.frozenScheduler, Harness.controlPlaneNode, "controllers"), (.unreachablePods, Harness.worker, "traffic"),
         (.noServiceRules, Harness.worker, "traffic"), (.closedKubeletPort, Harness.worker, "traffic"),
     ])
-    func hiddenFaultIsFoundWithoutChangingAnything(fault: SimulatedWorld.HiddenFault, machine: String, condition: String) async throws {
+    func hiddenFaultIsFoundWithoutChangingAnything(fault: Simulator.HiddenFault, machine: String, condition: String) async throws {
         try await Harness.withCluster { harness in
-            harness.world.machine(machine) { $0.faults = [fault] }
-            harness.world.changes.clear()
+            harness.simulator.machine(machine) { $0.faults = [fault] }
+            harness.simulator.changes.clear()
             let failed = try await harness.validate()
             #expect(Array(failed.keys) == [condition] && failed[condition]?.count == 1, "\(failed)")
             #expect(failed[condition]?.first?.contains(machine) == true)
-            #expect(harness.world.changes.all.isEmpty)
+            #expect(harness.simulator.changes.all.isEmpty)
         }
     }
 
@@ -38,7 +38,7 @@ import Testing
                     "clientConfig": ["service": ["namespace": "default", "name": name]],
                 ]
             }
-            harness.world.network(try await harness.uid) { network in
+            harness.simulator.network(try await harness.uid) { network in
                 network.objects["Service/default/alive"] = [:]
                 network.objects["MutatingWebhookConfiguration/mesh"] = [
                     "metadata": ["name": "mesh"],
@@ -94,7 +94,7 @@ import Testing
 
     @Test func blockingBudgetWarningNamesAffectedMachine() async throws {
         try await Harness.withCluster { harness in
-            harness.world.network(try await harness.uid) { network in
+            harness.simulator.network(try await harness.uid) { network in
                 network.deploy("database", replicas: 1, minAvailable: 1)
                 network.deploy("web", replicas: 2, minAvailable: 1)
             }
@@ -107,7 +107,7 @@ import Testing
 
     @Test func admissionPolicyAndPendingLoadBalancerAreWarnings() async throws {
         try await Harness.withCluster { harness in
-            harness.world.network(try await harness.uid) { network in
+            harness.simulator.network(try await harness.uid) { network in
                 network.podRefusal = #"admission webhook "labels" denied the request: team is missing"#
                 network.objects["Service/shop/web"] = ["metadata": ["namespace": "shop", "name": "web"], "spec": ["type": "LoadBalancer"]]
             }
@@ -133,7 +133,7 @@ import Testing
 
     @Test func remedyIsToWaitWhileCommandRuns() async throws {
         try await Harness.withCluster { harness in
-            harness.world.network(try await harness.uid) { $0.nodes[1].unschedulable = true }
+            harness.simulator.network(try await harness.uid) { $0.nodes[1].unschedulable = true }
             let report = try await harness.context.locked("demo", "rolling-update") { _ in try await ValidateCluster(harness.context)("demo") }
             #expect(report.warnings.first?.cause.hasPrefix("'rolling-update cluster demo' is running") == true)
             #expect(report.conditions.flatMap(\.problems).map(\.remedy).map { $0.hasSuffix("--wait 10m") } == [true])
@@ -149,11 +149,11 @@ import Testing
                 "demo", timeout: .seconds(600), count: 3,
                 passed: { round in
                     log.add("\(round)")
-                    if log.all.count == 2 { harness.world.machine(Harness.worker) { $0.faults = [.noServiceRules] } }
+                    if log.all.count == 2 { harness.simulator.machine(Harness.worker) { $0.faults = [.noServiceRules] } }
                 },
                 changed: { _ in
                     log.add("failed")
-                    harness.world.machine(Harness.worker) { $0.faults = nil }
+                    harness.simulator.machine(Harness.worker) { $0.faults = nil }
                 })
             #expect(report.isHealthy && log.all == ["1", "2", "failed", "1", "2"])
         }
@@ -162,20 +162,20 @@ import Testing
     // MARK: Deep check
 
     private func testObjects(_ harness: Harness) -> [String] {
-        harness.world.with { $0.networks.values.flatMap(\.objects.keys) }.filter { $0.contains("slipway-validate") }
+        harness.simulator.with { $0.networks.values.flatMap(\.objects.keys) }.filter { $0.contains("slipway-validate") }
     }
 
     @Test(arguments: [("Delete", true), ("Retain", false)])
     func deepCheckDeletesItsObjectsAndLeavesNoVolume(policy: String, claims: Bool) async throws {
         try await Harness.withCluster { harness in
-            harness.world.network(try await harness.uid) {
+            harness.simulator.network(try await harness.uid) {
                 $0.objects["StorageClass/fast"] = [
                     "metadata": ["annotations": ["storageclass.kubernetes.io/is-default-class": "true"]], "reclaimPolicy": .string(policy),
                 ]
             }
             let report = try await ValidateCluster(harness.context, isDeep: true)("demo")
             #expect(report.isHealthy && report.conditions.last?.name == "deep", "\(report)")
-            #expect(harness.world.changes.all("api apply PersistentVolumeClaim").isEmpty != claims)
+            #expect(harness.simulator.changes.all("api apply PersistentVolumeClaim").isEmpty != claims)
             #expect(testObjects(harness) == [])
         }
     }
@@ -183,7 +183,7 @@ import Testing
     @Test func deepCheckFindsPoolThatStartsNoPod() async throws {
         try await Harness.withCluster { harness in
             let state = try await harness.state()
-            harness.world.network(state.uid) { $0.nodes[1].unschedulable = true }
+            harness.simulator.network(state.uid) { $0.nodes[1].unschedulable = true }
             let clients = ClusterClients(
                 try harness.context.infrastructure(state.place), secrets: try await harness.store.readSecrets("demo"), run: harness.clock.context)
             let check = DeepCheck(clients: clients, access: try await clients.api.access(state), state: state, run: harness.clock.context)
@@ -203,16 +203,16 @@ import Testing
     private func expectStop(_ harness: Harness, workers: Int = 1, keeping machine: String, because cause: String) async throws {
         let error = await #expect(throws: (any Error).self) { try await roll(harness, workers: workers) }
         #expect(String(describing: error).contains(cause), "\(String(describing: error))")
-        let pods = harness.world.with { $0.networks.values.flatMap(\.pods) }
+        let pods = harness.simulator.with { $0.networks.values.flatMap(\.pods) }
         #expect(pods.contains { $0.node == machine && $0.isReady })
     }
 
     @Test(arguments: [true, false]) func rollEvictsNoPodThatCannotBeRescheduled(isSchedulerFrozen: Bool) async throws {
         try await Harness.withCluster { harness in
             if isSchedulerFrozen {
-                harness.world.machine(Harness.controlPlaneNode) { $0.faults = [.frozenScheduler] }
+                harness.simulator.machine(Harness.controlPlaneNode) { $0.faults = [.frozenScheduler] }
             } else {
-                harness.world.network(try await harness.uid) { $0.podRefusal = Self.webhookDown }
+                harness.simulator.network(try await harness.uid) { $0.podRefusal = Self.webhookDown }
             }
             try await expectStop(harness, keeping: Harness.worker, because: isSchedulerFrozen ? "kube-scheduler" : "no pod can be created")
             var forced = DrainOverrides()
@@ -224,7 +224,7 @@ import Testing
 
     @Test func schedulerWithoutPermissionsFailsValidationAndStopsARoll() async throws {
         try await Harness.withCluster { harness in
-            harness.world.network(try await harness.uid) { $0.unauthorizedUsers = ["system:kube-scheduler"] }
+            harness.simulator.network(try await harness.uid) { $0.unauthorizedUsers = ["system:kube-scheduler"] }
             let cause = "kube-scheduler has lost its permissions, so no pod gets a node: system:kube-scheduler may not watch pods"
             #expect(try await harness.validate() == ["controllers": ["cluster/demo: \(cause)"]])
             try await expectStop(harness, keeping: Harness.worker, because: cause)
@@ -234,11 +234,11 @@ import Testing
     private static let two = CreatedCluster(Fixtures.cluster(workers: 2))
 
     /// The plan validates only the first replacement, so the fault goes on the second one.
-    @Test(arguments: [SimulatedWorld.HiddenFault.unreachablePods, .noServiceRules, .closedKubeletPort])
-    func rollKeepsMachineWhoseReplacementIsBroken(fault: SimulatedWorld.HiddenFault) async throws {
+    @Test(arguments: [Simulator.HiddenFault.unreachablePods, .noServiceRules, .closedKubeletPort])
+    func rollKeepsMachineWhoseReplacementIsBroken(fault: Simulator.HiddenFault) async throws {
         try await Self.two.copy { harness in
             let successor = "demo-nodes-a-4"
-            harness.events.watch { _ in harness.world.with { $0.machines[successor]?.faults = [fault] } }
+            harness.events.watch { _ in harness.simulator.with { $0.machines[successor]?.faults = [fault] } }
             try await expectStop(harness, workers: 2, keeping: "demo-nodes-a-2", because: "node/\(successor)")
         }
     }
@@ -250,7 +250,7 @@ import Testing
                     namespace: "ingress", name: "proxy-\(node)", uid: node, node: node, phase: "Running", isReady: isReady, podIP: nil,
                     labels: [:], controller: .init(kind: "DaemonSet", name: "proxy"))
             }
-            harness.world.network(try await harness.uid) {
+            harness.simulator.network(try await harness.uid) {
                 $0.pods += [pod(on: Harness.worker, isReady: true), pod(on: "demo-nodes-a-2", isReady: false)]
             }
             try await expectStop(harness, keeping: Harness.worker, because: "this DaemonSet pod isn't ready on demo-nodes-a-2")

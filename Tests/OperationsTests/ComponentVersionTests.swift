@@ -40,7 +40,7 @@ import Testing
     }
 
     private func versionFile(_ harness: Harness, of machine: String = Harness.controlPlaneNode) -> String {
-        harness.world.with { $0.machines[machine]?.files["/opt/slipway/bin/.version"]?.text ?? "" }
+        harness.simulator.with { $0.machines[machine]?.files["/opt/slipway/bin/.version"]?.text ?? "" }
     }
 
     private func upgrade(_ harness: Harness, to version: KubernetesVersion? = nil) async throws -> [OperationResult] {
@@ -65,16 +65,16 @@ import Testing
 
     @Test(arguments: ["3.5.35", "3.8.0", "4.0.0"]) func etcdDowngradeAndMinorSkipAreRefused(version: String) async throws {
         try await withCluster { harness in
-            harness.world.changes.clear()
+            harness.simulator.changes.clear()
             let error = try await expectError(.refused) { try await harness.update(pinning(etcd: version)) }
-            #expect(error.hint?.contains("components.etcd.version=") == true && harness.world.changes.all.isEmpty)
+            #expect(error.hint?.contains("components.etcd.version=") == true && harness.simulator.changes.all.isEmpty)
         }
     }
 
     /// The planner can't see the version on a stopped machine.
     @Test func stoppedMachineKeepsItsNewerEtcd() async throws {
         try await withCluster { harness in
-            try await harness.world.stopMachine(try await harness.state().identity, name: Harness.controlPlaneNode)
+            try await harness.simulator.stopMachine(try await harness.state().identity, name: Harness.controlPlaneNode)
             await #expect(throws: RunFailure.self) { try await harness.update(pinning(etcd: "3.5.35")) }
             #expect(versionFile(harness).contains("etcd 3.6."))
         }
@@ -93,18 +93,18 @@ import Testing
         try await withCluster { harness in
             var listed = MirrorVersions(images: ["registry.k8s.io/coredns/coredns": "v1.8.4"])
             listed.containerd = ComponentVersion("2.1.9")
-            harness.world.with { $0.mirrorVersions = listed }
+            harness.simulator.with { $0.mirrorVersions = listed }
             let spec = Self.cluster { $0.assets.source = "/mirror" }
             try await harness.update(spec)
             #expect(versionFile(harness).contains("containerd 2.1.9\n") && !versionFile(harness).contains("crictl"))
-            #expect(harness.world.with { $0.machines[Harness.worker]?.images }?.contains("registry.k8s.io/coredns/coredns:v1.8.4") == true)
+            #expect(harness.simulator.with { $0.machines[Harness.worker]?.images }?.contains("registry.k8s.io/coredns/coredns:v1.8.4") == true)
             try await expectSettled(harness)
 
-            let world = harness.world
+            let simulator = harness.simulator
             var context = harness.context
             context.infrastructure = { _ in
                 Infrastructure(
-                    cloud: world, hosts: world, assets: { _, _ in SimulatedAssets(versions: []) }, connect: { world.connect($0) })
+                    cloud: simulator, hosts: simulator, assets: { _, _ in SimulatedAssets(versions: []) }, connect: { simulator.connect($0) })
             }
             #expect(try await UpdateCluster(context)("demo", spec: spec, yes: true) { _ in }.plan.isEmpty)
         }
@@ -114,7 +114,7 @@ import Testing
         try await withCluster { harness in
             var listed = MirrorVersions()
             listed.runc = ComponentVersion("1.0.0")
-            harness.world.with { $0.mirrorVersions = listed }
+            harness.simulator.with { $0.mirrorVersions = listed }
             let error = try await expectError(.failed) { try await harness.update(Self.cluster { $0.assets.source = "/mirror" }) }
             #expect(error.cause == "runc 1.0.0 is too old")
         }
@@ -125,11 +125,11 @@ import Testing
         try await withCluster { harness in
             var pinned = pinning(etcd: "3.6.99")
             pinned.spec.assets.source = "/mirror"
-            harness.world.with { $0.mirrorVersions = MirrorVersions() }
+            harness.simulator.with { $0.mirrorVersions = MirrorVersions() }
             try await harness.update(pinned)
             var listed = MirrorVersions()
             listed.etcd = ComponentVersion("3.6.99")
-            harness.world.with { $0.mirrorVersions = listed }
+            harness.simulator.with { $0.mirrorVersions = listed }
             var unpinned = try await harness.state().desired
             unpinned.spec.components = nil
             _ = try await ReplaceSpec(harness.context)(unpinned)
@@ -142,11 +142,11 @@ import Testing
     // MARK: Newer releases
 
     @Test func defaultIsNewestTestedRelease() async throws {
-        try await Harness.with(world: SimulatedWorld(isIsolated: true, versions: [Self.tested, Self.checked, Self.unknown])) { harness in
+        try await Harness.with(simulator: Simulator(isIsolated: true, versions: [Self.tested, Self.checked, Self.unknown])) { harness in
             try await harness.create(Self.cluster { $0.kubernetesVersion = nil }, yes: false)
             #expect(try await harness.state().desired.spec.kubernetesVersion == Self.tested)
         }
-        try await Harness.with(world: SimulatedWorld(isIsolated: true, versions: [Self.unknown])) { harness in
+        try await Harness.with(simulator: Simulator(isIsolated: true, versions: [Self.unknown])) { harness in
             let error = try await expectError(.invalidSpec) { try await harness.create(Self.cluster { $0.kubernetesVersion = nil }) }
             #expect("\(error.cause) \(error.hint ?? "")".contains("spec.allowUntestedVersion"))
         }
@@ -173,13 +173,13 @@ import Testing
     @Test(arguments: providers, ["kube-apiserver", "kubelet"])
     func rejectedFlagStopsNoServiceAndHintRevertsVersion(provider: CloudProvider, binary: String) async throws {
         try await withCluster(on: provider) { harness in
-            let before = harness.world.with { $0.machines.mapValues(\.services) }
-            harness.world.with { $0.incompatibleBinaries = ["\(Self.checked)/\(binary)"] }
+            let before = harness.simulator.with { $0.machines.mapValues(\.services) }
+            harness.simulator.with { $0.incompatibleBinaries = ["\(Self.checked)/\(binary)"] }
             let failure = await #expect(throws: RunFailure.self) { _ = try await upgrade(harness, to: Self.checked) }
             let error = try #require(failure?.report.errors.first)
             #expect(error.code == .refused && error.cause.hasPrefix("\(binary) 1.37.0") && error.cause.contains("unknown flag"))
             #expect(error.hint?.hasSuffix("kubernetesVersion=\(Self.tested)") == true)
-            #expect(harness.world.with { $0.machines.mapValues(\.services) } == before)
+            #expect(harness.simulator.with { $0.machines.mapValues(\.services) } == before)
 
             try await harness.update(Self.cluster(provider))
             try await expectSettled(harness)

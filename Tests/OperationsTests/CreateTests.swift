@@ -17,7 +17,7 @@ import Testing
             let shown = Mutex<Plan?>(nil)
             let result = try await CreateCluster(harness.context)(spec, yes: false) { plan in shown.withLock { $0 = plan } }
             #expect(result.report == nil && shown.withLock { $0 } == result.plan && !result.plan.isEmpty)
-            #expect(harness.world.isEmpty && harness.world.changes.all.isEmpty && harness.world.scripts.all.isEmpty)
+            #expect(harness.simulator.isEmpty && harness.simulator.changes.all.isEmpty && harness.simulator.scripts.all.isEmpty)
             let state = try await harness.state()
             #expect(state.desired.spec.kubernetesVersion == Fixtures.version, "the version is resolved once and stored")
             #expect(state.machines.isEmpty && state.network == nil && state.etcd == .none)
@@ -36,8 +36,8 @@ import Testing
             let cloud = FakeCloud { answers in
                 answers.preflight = { _ in throw SlipwayError(.refused, doing: "checking the host", cause: "permission denied") }
             }
-            context.infrastructure = { [world = harness.world] _ in
-                Infrastructure(cloud: cloud, hosts: world, assets: { _, _ in world.assets }, connect: { world.connect($0) })
+            context.infrastructure = { [simulator = harness.simulator] _ in
+                Infrastructure(cloud: cloud, hosts: simulator, assets: { _, _ in simulator.assets }, connect: { simulator.connect($0) })
             }
             do {
                 _ = try await CreateCluster(context)(Fixtures.cluster(), yes: true) { _ in }
@@ -57,8 +57,8 @@ import Testing
                 answers.observe = { _ in CloudObservation() }
                 answers.warnings = { ["\($0.name) is large"] }
             }
-            context.infrastructure = { [world = harness.world] _ in
-                Infrastructure(cloud: cloud, hosts: world, assets: { _, _ in world.assets }, connect: { world.connect($0) })
+            context.infrastructure = { [simulator = harness.simulator] _ in
+                Infrastructure(cloud: cloud, hosts: simulator, assets: { _, _ in simulator.assets }, connect: { simulator.connect($0) })
             }
             let result = try await CreateCluster(context)(Fixtures.cluster(), yes: false) { _ in }
             #expect(result.plan.warnings.contains("demo is large"))
@@ -75,11 +75,11 @@ import Testing
             #expect(Set(state.machines.keys) == [Harness.controlPlaneNode, Harness.worker])
             #expect(try await harness.validate() == [:])
 
-            harness.world.changes.clear()
+            harness.simulator.changes.clear()
             let again = try await harness.create()
             #expect(again.plan.isEmpty && again.report == nil)
             #expect(try await harness.update().plan.isEmpty)
-            #expect(harness.world.changes.all.isEmpty, "and nothing is touched")
+            #expect(harness.simulator.changes.all.isEmpty, "and nothing is touched")
         }
     }
 
@@ -145,7 +145,7 @@ import Testing
     }
 
     @Test func sourceWithoutVersionsLeavesNoState() async throws {
-        try await Harness.with(world: SimulatedWorld(isIsolated: true, versions: [])) { harness in
+        try await Harness.with(simulator: Simulator(isIsolated: true, versions: [])) { harness in
             var spec = Fixtures.cluster()
             spec.spec.kubernetesVersion = nil
             try await expectError(.unreachable) { _ = try await harness.create(spec, yes: false) }
@@ -175,7 +175,7 @@ import Testing
             let coder = JSONEncoder()
             let state = try coder.encode(try await harness.state())
             let places = [
-                String(decoding: try coder.encode(result.plan), as: UTF8.self), harness.world.scripts.all.joined(separator: "\n"),
+                String(decoding: try coder.encode(result.plan), as: UTF8.self), harness.simulator.scripts.all.joined(separator: "\n"),
                 String(decoding: try coder.encode(log), as: UTF8.self), String(decoding: try coder.encode(harness.events.all), as: UTF8.self),
                 String(decoding: state, as: UTF8.self),
             ]

@@ -5,7 +5,7 @@ import TestSupport
 
 /// A cluster that is created once, on first use, and copied for each test.
 struct CreatedCluster: Sendable {
-    private let made: Task<(world: SimulatedWorld, files: FolderCopy), any Error>
+    private let made: Task<(simulator: Simulator, files: FolderCopy), any Error>
 
     /// - Parameters:
     ///   - versions: The releases that the asset source offers.
@@ -15,27 +15,27 @@ struct CreatedCluster: Sendable {
         then change: @escaping @Sendable (Harness) async throws -> Void = { _ in }
     ) {
         made = Task {
-            try await Harness.with(world: SimulatedWorld(provider: provider, isIsolated: true, versions: versions)) { harness in
+            try await Harness.with(simulator: Simulator(provider: provider, isIsolated: true, versions: versions)) { harness in
                 _ = try await harness.create(cluster)
-                harness.world.network(try await harness.uid) { $0.deploy("shop", replicas: 2) }
+                harness.simulator.network(try await harness.uid) { $0.deploy("shop", replicas: 2) }
                 try await change(harness)
-                return (world: SimulatedWorld(copying: harness.world), files: try FolderCopy(of: harness.folder))
+                return (simulator: Simulator(copying: harness.simulator), files: try FolderCopy(of: harness.folder))
             }
         }
     }
 
     /// The simulator as it was right after the cluster was created.
-    var world: SimulatedWorld {
-        get async throws { try await made.value.world }
+    var simulator: Simulator {
+        get async throws { try await made.value.simulator }
     }
 
     /// Runs `body` on a copy of the cluster.
     /// - Parameter movesTags: Whether to point the network's store tag at the copy's own store.
     func copy<Result>(movesTags: Bool = false, _ body: (Harness) async throws -> Result) async throws -> Result {
         let made = try await made.value
-        return try await Harness.with(world: SimulatedWorld(copying: made.world)) { harness in
+        return try await Harness.with(simulator: Simulator(copying: made.simulator)) { harness in
             try made.files.write(to: harness.folder)
-            if movesTags { harness.world.network(try await harness.uid) { $0.tags[Tag.store] = harness.store.location } }
+            if movesTags { harness.simulator.network(try await harness.uid) { $0.tags[Tag.store] = harness.store.location } }
             return try await body(harness)
         }
     }

@@ -12,10 +12,10 @@ import Testing
     @Test func deleteRemovesEverythingAndSecondDeleteFindsNothing() async throws {
         try await Harness.withCluster { harness in
             let preview = try await harness.delete(yes: false)
-            #expect(preview.report == nil && !harness.world.isEmpty)
+            #expect(preview.report == nil && !harness.simulator.isEmpty)
             #expect(try await !harness.state().deleting)
             _ = try await harness.delete()
-            #expect(harness.world.isEmpty)
+            #expect(harness.simulator.isEmpty)
             #expect(try await harness.store.clusters().isEmpty)
             #expect(try await harness.store.readSecrets("demo") == nil)
             let error = try await expectError(.notFound) { _ = try await harness.delete() }
@@ -39,15 +39,15 @@ import Testing
                 cluster: ClusterIdentity(name: "demo", uid: uid),
                 design: Fixtures.design(name: "demo-nodes-a-9", zone: "local-a", role: .worker, instanceType: "local.small"), token: "t",
                 tags: [Tag.clusterUID: uid], hostKey: Secret(""), authorizedKeys: [], toolsCheck: "")
-            _ = try await harness.world.createMachine(stray)
+            _ = try await harness.simulator.createMachine(stray)
             _ = try await harness.delete()
-            #expect(harness.world.isEmpty)
+            #expect(harness.simulator.isEmpty)
         }
     }
 
     @Test func foreignMachineIsLeftAlone() async throws {
         try await Harness.withCluster { harness in
-            harness.world.machine(Harness.worker) { $0.record.tags[Tag.clusterUID] = "someone" }
+            harness.simulator.machine(Harness.worker) { $0.record.tags[Tag.clusterUID] = "someone" }
             do {
                 _ = try await harness.delete()
                 Issue.record("it was deleted")
@@ -55,7 +55,7 @@ import Testing
                 #expect(failure.report.errors.map(\.code) == [.refused])
                 #expect(failure.report.errors[0].address == Address(.machine, Harness.worker))
             }
-            #expect(harness.world.with { Set($0.machines.keys) } == [Harness.worker])
+            #expect(harness.simulator.with { Set($0.machines.keys) } == [Harness.worker])
             #expect(try await harness.state().deleting, "the state is kept while resources remain")
         }
     }
@@ -72,7 +72,7 @@ import Testing
             try loseState(harness)
             let result = try await harness.deleteLost()
             #expect(result.plan.steps.allSatisfy { $0.action.kind == .cloud })
-            #expect(harness.world.isEmpty)
+            #expect(harness.simulator.isEmpty)
             try await expectError(.notFound) { _ = try await harness.delete() }
         }
     }
@@ -84,33 +84,33 @@ import Testing
             _ = try await harness.create()
             let ours = try await harness.uid
             // The simulator identifies machines by name, so the other cluster gets only a network.
-            _ = try await harness.world.ensureNetwork(
+            _ = try await harness.simulator.ensureNetwork(
                 NetworkRequest(
                     cluster: ClusterIdentity(name: "demo", uid: "ffff0000"), cidr: nil, podCIDR: Fixtures.podCIDR,
                     serviceCIDR: Fixtures.serviceCIDR, tags: [Tag.store: other.store.location, Tag.clusterUID: "ffff0000"]))
             try loseState(harness)
             let result = try await harness.deleteLost()
             #expect(result.plan.cluster.uid == ours)
-            #expect(harness.world.with { Array($0.networks.keys) } == ["ffff0000"])
+            #expect(harness.simulator.with { Array($0.networks.keys) } == ["ffff0000"])
 
             let error = try await expectError(.notFound) { _ = try await harness.delete() }
             #expect(error.hint?.contains(other.store.location) == true, "the hint names the other store")
             _ = try await other.deleteLost()
-            #expect(harness.world.isEmpty)
+            #expect(harness.simulator.isEmpty)
         }
     }
 
     @Test func ambiguousClustersAreBothKept() async throws {
         try await Harness.with { harness in
             for uid in ["aaaa0000", "bbbb0000"] {
-                _ = try await harness.world.ensureNetwork(
+                _ = try await harness.simulator.ensureNetwork(
                     NetworkRequest(
                         cluster: ClusterIdentity(name: "demo", uid: uid), cidr: nil, podCIDR: Fixtures.podCIDR,
                         serviceCIDR: Fixtures.serviceCIDR, tags: [Tag.store: harness.store.location, Tag.clusterUID: uid]))
             }
             let error = try await expectError(.refused) { _ = try await harness.delete() }
             #expect(error.cause.contains("aaaa0000, bbbb0000"))
-            #expect(harness.world.with { $0.networks.count } == 2)
+            #expect(harness.simulator.with { $0.networks.count } == 2)
         }
     }
 
@@ -118,11 +118,11 @@ import Testing
         try await Harness.with { harness in
             _ = try await harness.create()
             try loseState(harness)
-            harness.world.fail { what, _ in what.hasPrefix("deleteNetwork") ? SlipwayError(.failed, doing: "deleting", cause: "busy") : nil }
+            harness.simulator.fail { what, _ in what.hasPrefix("deleteNetwork") ? SlipwayError(.failed, doing: "deleting", cause: "busy") : nil }
             await #expect(throws: RunFailure.self) { _ = try await harness.deleteLost() }
-            harness.world.fail(nil)
+            harness.simulator.fail(nil)
             _ = try await harness.deleteLost()
-            #expect(harness.world.isEmpty)
+            #expect(harness.simulator.isEmpty)
         }
     }
 
@@ -141,7 +141,7 @@ import Testing
             let error = try await expectError(.refused) { _ = try await hers.create() }
             #expect(error.cause.contains("(\(uid)) was created from this store, which has lost its state"), "\(error)")
             _ = try await hers.deleteLost()
-            #expect(harness.world.isEmpty)
+            #expect(harness.simulator.isEmpty)
         }
     }
 
@@ -151,16 +151,16 @@ import Testing
             spec.spec.deletionProtection = true
             _ = try await harness.update(spec)
             let uid = try await harness.uid
-            harness.world.network(uid) { $0.tags[Tag.store] = harness.store.location }
+            harness.simulator.network(uid) { $0.tags[Tag.store] = harness.store.location }
             try loseState(harness)
             func delete() async throws {
                 _ = try await DeleteCluster(harness.context)("demo", lostAt: CloudLocation(.local), uid: uid, yes: true) { _ in }
             }
             let error = try await expectError(.refused) { try await delete() }
-            #expect(error.cause.contains(Tag.deletionProtection) && !harness.world.isEmpty, "\(error)")
-            harness.world.network(uid) { $0.tags[Tag.deletionProtection] = "false" }
+            #expect(error.cause.contains(Tag.deletionProtection) && !harness.simulator.isEmpty, "\(error)")
+            harness.simulator.network(uid) { $0.tags[Tag.deletionProtection] = "false" }
             try await delete()
-            #expect(harness.world.isEmpty)
+            #expect(harness.simulator.isEmpty)
         }
     }
 }

@@ -26,21 +26,21 @@ import Testing
     private static let made = CreatedCluster(cluster(ecr: nil), provider: .aws, versions: [SupportedVersions.example])
 
     private func workerHas(_ path: String, _ harness: Harness) -> Bool {
-        harness.world.with { $0.machines[Harness.worker]?.files[path] != nil }
+        harness.simulator.with { $0.machines[Harness.worker]?.files[path] != nil }
     }
 
     @Test func kubeletIsConfiguredOnlyAfterProviderIsInstalled() async throws {
         try await Self.made.copy(movesTags: true) { (harness: Harness) async throws -> Void in
             #expect(!workerHas(Self.program, harness))
             let upload = "upload to \(Harness.worker): \(Self.program)"
-            harness.world.fail { (what: String, _: Bool) -> (any Error)? in
+            harness.simulator.fail { (what: String, _: Bool) -> (any Error)? in
                 what == upload ? SlipwayError(.failed, doing: "uploading", cause: "the disk is full") : nil
             }
             _ = try? await harness.update(Self.cluster(ecr: true))
             #expect(!workerHas(Self.program, harness))
             #expect(!workerHas(Self.configuration, harness))
 
-            harness.world.fail(nil)
+            harness.simulator.fail(nil)
             try await harness.update(Self.cluster(ecr: true))
             #expect(workerHas(Self.program, harness))
             #expect(workerHas(Self.configuration, harness))
@@ -71,19 +71,19 @@ import Testing
 
     @Test func mirrorWithoutProviderFailsBeforeAnyChange() async throws {
         try await Self.made.copy(movesTags: true) { (harness: Harness) async throws -> Void in
-            let world = harness.world
-            let source = WithoutECR(base: world.assets)
+            let simulator = harness.simulator
+            let source = WithoutECR(base: simulator.assets)
             var context = harness.context
             context.infrastructure = { _ in
-                Infrastructure(cloud: world, hosts: world, assets: { _, _ in source }, connect: { world.connect($0) })
+                Infrastructure(cloud: simulator, hosts: simulator, assets: { _, _ in source }, connect: { simulator.connect($0) })
             }
-            world.changes.clear()
+            simulator.changes.clear()
             // A step that fails would throw a `RunFailure`.
             let error = try await expectError(.failed) { [context] in
                 _ = try await UpdateCluster(context)("demo", spec: Self.cluster(ecr: true), yes: true) { _ in }
             }
             #expect(error.cause == "no such file")
-            #expect(world.changes.all.isEmpty)
+            #expect(simulator.changes.all.isEmpty)
         }
     }
 

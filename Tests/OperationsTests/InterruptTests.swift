@@ -19,9 +19,9 @@ import Testing
         var provider = CloudProvider.local
         var addons: [AddonSpec]?
         /// Called after each change, to cause the wait.
-        var damage: @Sendable (SimulatedWorld, _ change: String) -> Void
+        var damage: @Sendable (Simulator, _ change: String) -> Void
         /// Undoes the damage, as the passing of time would.
-        var fix: @Sendable (SimulatedWorld) -> Void = { _ in }
+        var fix: @Sendable (Simulator) -> Void = { _ in }
     }
 
     private static let node = Harness.controlPlaneNode
@@ -29,39 +29,39 @@ import Testing
     private static let waits = [
         Wait(
             testDescription: "a machine that boots", action: .connect, says: "no answer from",
-            damage: { world, change in
-                if change == "createMachine \(Harness.worker)" { world.machine(Harness.worker) { $0.hangs = true } }
+            damage: { simulator, change in
+                if change == "createMachine \(Harness.worker)" { simulator.machine(Harness.worker) { $0.hangs = true } }
             }, fix: { $0.machine(Harness.worker) { $0.hangs = false } }),
         Wait(
             testDescription: "a service that is not healthy", action: .startServices, says: "waiting for kube-apiserver",
-            damage: { world, change in
+            damage: { simulator, change in
                 if change.contains("start --no-block"), change.contains("kube-apiserver") {
-                    world.machine(node) { $0.healthyAt[.apiserver] = .distantFuture }
+                    simulator.machine(node) { $0.healthyAt[.apiserver] = .distantFuture }
                 }
             }, fix: { $0.machine(node) { $0.healthyAt = [:] } }),
         Wait(
             testDescription: "a route", action: .admitNode, says: "does not reach its pods yet",
-            damage: { world, change in
+            damage: { simulator, change in
                 guard change == "setRoute \(Harness.worker)" else { return }
-                world.with { contents in
+                simulator.with { contents in
                     for uid in contents.networks.keys { contents.networks[uid]?.routes = [:] }
                 }
             }),
         Wait(
             testDescription: "a load balancer", action: .startServices, says: "waiting for the API endpoint to route to the machine",
             provider: .aws,
-            damage: { world, change in
+            damage: { simulator, change in
                 guard change == "joinEndpoint \(node)" else { return }
-                world.with { contents in
+                simulator.with { contents in
                     for uid in contents.networks.keys { contents.networks[uid]?.endpointMachines = [] }
                 }
             }),
         Wait(
             testDescription: "the pods of an add-on", action: .applyAddon, says: "0 of 2 pods are ready",
             addons: [AddonSpec(name: AddonSpec.dns)],
-            damage: { world, change in
+            damage: { simulator, change in
                 guard change == "api apply Deployment/coredns" else { return }
-                world.with { contents in
+                simulator.with { contents in
                     for uid in contents.networks.keys {
                         guard var object = contents.networks[uid]?.objects["Deployment/kube-system/coredns"]?.members else { continue }
                         object["status"] = ["updatedReplicas": 2, "availableReplicas": 0]
@@ -72,12 +72,12 @@ import Testing
     ]
 
     @Test(arguments: waits) func interruptStopsWaitAndSameCommandResumes(_ wait: Wait) async throws {
-        try await Harness.with(world: SimulatedWorld(provider: wait.provider, isIsolated: true)) { harness in
+        try await Harness.with(simulator: Simulator(provider: wait.provider, isIsolated: true)) { harness in
             var cluster = Fixtures.cluster()
             if wait.provider == .aws { cluster.spec.cloud = CloudSpec(provider: .aws, aws: AWSCloudSpec(region: "eu-central-1")) }
             cluster.spec.addons = wait.addons
-            harness.world.fail { [world = harness.world] change, isCreated in
-                if isCreated { wait.damage(world, change) }
+            harness.simulator.fail { [simulator = harness.simulator] change, isCreated in
+                if isCreated { wait.damage(simulator, change) }
                 return nil
             }
             harness.events.watch { [interrupt = harness.interrupt] event in
@@ -89,8 +89,8 @@ import Testing
             #expect(events.contains { $0.kind == .stepSkipped && $0.action == wait.action })
             #expect(!events.contains { $0.kind == .stepFailed }, "\(events.filter { $0.kind == .stepFailed })")
             try await harness.expectUnlocked()
-            harness.world.fail(nil)
-            wait.fix(harness.world)
+            harness.simulator.fail(nil)
+            wait.fix(harness.simulator)
             _ = try await CreateCluster(harness.uninterrupted)(cluster, yes: true) { _ in }
             #expect(try await harness.validate() == [:])
             #expect(try await UpdateCluster(harness.uninterrupted)("demo", yes: false) { _ in }.plan.isEmpty)
@@ -135,9 +135,9 @@ import Testing
     @Test func interruptCancelsObservationOfHungMachines() async throws {
         try await Harness.withCluster { harness in
             var context = harness.context
-            context.infrastructure = { [world = harness.world, interrupt = harness.interrupt] _ in
+            context.infrastructure = { [simulator = harness.simulator, interrupt = harness.interrupt] _ in
                 Infrastructure(
-                    cloud: world, hosts: HangingHosts { interrupt.request() }, assets: { _, _ in world.assets }, connect: { world.connect($0) })
+                    cloud: simulator, hosts: HangingHosts { interrupt.request() }, assets: { _, _ in simulator.assets }, connect: { simulator.connect($0) })
             }
             await #expect(throws: CancellationError.self) {
                 try await Interrupt.$current.withValue(harness.interrupt) { [context] in
@@ -154,7 +154,7 @@ import Testing
 
     @Test(arguments: ["create", "preview", "delete", "get"]) func interruptCancelsCallsToHungCloud(verb: String) async throws {
         try await Harness.withCluster { harness in
-            let (world, interrupt) = (harness.world, harness.interrupt)
+            let (simulator, interrupt) = (harness.simulator, harness.interrupt)
             let cloud = FakeCloud { answers in
                 answers.provider = .hosts
                 answers.preflight = { _ in try await Self.hang(requesting: interrupt) }
@@ -164,13 +164,13 @@ import Testing
                 }
                 answers.observe = { identity in
                     try await Self.hang(requesting: interrupt)
-                    return try await world.observe(identity)
+                    return try await simulator.observe(identity)
                 }
             }
             let context = OperationContext(
                 run: harness.clock.context, store: harness.store,
                 infrastructure: { _ in
-                    Infrastructure(cloud: cloud, hosts: world, assets: { _, _ in world.assets }, connect: { world.connect($0) })
+                    Infrastructure(cloud: cloud, hosts: simulator, assets: { _, _ in simulator.assets }, connect: { simulator.connect($0) })
                 }, interrupt: interrupt)
             await #expect(throws: CancellationError.self) {
                 try await Interrupt.$current.withValue(interrupt) { try await Self.perform(verb, in: context) }

@@ -23,8 +23,8 @@ import Testing
     }
 
     /// Returns the values of a flag, in order, for each API server.
-    private static func values(of flag: String, in world: SimulatedWorld) -> [[String]] {
-        let units: [String] = world.with { contents in
+    private static func values(of flag: String, in simulator: Simulator) -> [[String]] {
+        let units: [String] = simulator.with { contents in
             contents.machines.values.compactMap { $0.files["/etc/systemd/system/kube-apiserver.service"]?.text }
         }
         return units.map { unit -> [String] in
@@ -32,7 +32,7 @@ import Testing
         }
     }
 
-    private static func issuers(in world: SimulatedWorld) -> [[String]] { values(of: "service-account-issuer", in: world) }
+    private static func issuers(in simulator: Simulator) -> [[String]] { values(of: "service-account-issuer", in: simulator) }
 
     /// Returns whether every server accepts the tokens that any of them signs, and those of the original issuer.
     private static func agree(_ servers: [[String]]) -> Bool {
@@ -44,22 +44,22 @@ import Testing
         try await Self.made.copy { harness in
             let uid = try await harness.uid
             let (own, one, two) = (TokenIssuer.inCluster, "https://one.example.com/\(uid)", "https://two.example.com/\(uid)")
-            #expect(Self.values(of: "api-audiences", in: harness.world) == [[], [], []])
-            let world = harness.world
+            #expect(Self.values(of: "api-audiences", in: harness.simulator) == [[], [], []])
+            let simulator = harness.simulator
             // The hook runs outside the test's task, so it reports a failure through a network tag.
             harness.events.watch { event in
-                guard event.kind == .stepDone, !Self.agree(Self.issuers(in: world)) else { return }
-                world.network(uid) { $0.tags["disagreed"] = "true" }
+                guard event.kind == .stepDone, !Self.agree(Self.issuers(in: simulator)) else { return }
+                simulator.network(uid) { $0.tags["disagreed"] = "true" }
             }
             let stages: [(url: String?, issuers: [String])] = [
                 ("https://one.example.com", [one, own]), ("https://two.example.com", [two, one, own]), (nil, [own, two, one]),
             ]
             for stage in stages {
                 try await harness.update(Self.cluster(stage.url))
-                #expect(Self.issuers(in: world) == [stage.issuers, stage.issuers, stage.issuers])
-                #expect(Self.values(of: "api-audiences", in: world) == [[own], [own], [own]])
+                #expect(Self.issuers(in: simulator) == [stage.issuers, stage.issuers, stage.issuers])
+                #expect(Self.values(of: "api-audiences", in: simulator) == [[own], [own], [own]])
             }
-            let tags = try await world.tags(try await harness.state().identity, machine: nil)
+            let tags = try await simulator.tags(try await harness.state().identity, machine: nil)
             #expect(tags != nil && tags?["disagreed"] == nil)
             #expect(try await harness.update().plan.isEmpty)
         }
@@ -70,14 +70,14 @@ import Testing
             let copy = try FolderCopy(of: harness.store.root)
             try await harness.update(Self.cluster("https://one.example.com"))
             try await harness.update(Self.cluster("https://two.example.com"))
-            let before: [[String]] = Self.issuers(in: harness.world)
+            let before: [[String]] = Self.issuers(in: harness.simulator)
             try harness.putBack(copy)
             let error = try await expectError(.refused) { try await harness.update() }
             #expect(error.cause.contains("got the issuer https://two.example.com/"))
             var context = harness.context
             context.recovery = RecoveryRequest()
             _ = try await UpdateCluster(context)("demo", yes: true) { _ in }
-            #expect(Self.issuers(in: harness.world) == before)
+            #expect(Self.issuers(in: harness.simulator) == before)
             let providers: [String] = try await harness.state().issuerRecord.providers
             let uid = try await harness.uid
             #expect(providers == ["https://one.example.com/\(uid)", "https://two.example.com/\(uid)"])
@@ -86,15 +86,15 @@ import Testing
 
     /// Enables the issuer in a run that the failpoints may kill, and returns a harness for the next run.
     private func switchOn(_ harness: Harness, through failpoints: Failpoints) async throws -> Harness {
-        let world = SimulatedWorld(copying: harness.world, failpoints: failpoints)
-        var context = Harness(folder: harness.folder, world: world, store: "state", clock: harness.clock).context
+        let simulator = Simulator(copying: harness.simulator, failpoints: failpoints)
+        var context = Harness(folder: harness.folder, simulator: simulator, store: "state", clock: harness.clock).context
         context.store = FailpointStore(harness.store, failpoints: failpoints)
         do {
             _ = try await UpdateCluster(context)("demo", spec: Self.cluster("https://one.example.com"), yes: true) { _ in }
         } catch {
             guard failpoints.isDead else { throw error }
         }
-        return Harness(folder: harness.folder, world: SimulatedWorld(copying: world), store: "state", clock: harness.clock)
+        return Harness(folder: harness.folder, simulator: Simulator(copying: simulator), store: "state", clock: harness.clock)
     }
 
     @Test func killedSwitchCanBeResumedOrReverted() async throws {
@@ -104,12 +104,12 @@ import Testing
         for part in 1..<parts {
             try await Self.made.copy { harness in
                 let next = try await switchOn(harness, through: Failpoints(last: max(1, part * all.names.count / parts)))
-                #expect(Self.agree(Self.issuers(in: next.world)), "\(part)")
+                #expect(Self.agree(Self.issuers(in: next.simulator)), "\(part)")
                 let goesOn = part % 2 == 1
                 try await next.update(Self.cluster(goesOn ? "https://one.example.com" : nil))
                 let uid = try await next.uid
                 let signer = goesOn ? "https://one.example.com/\(uid)" : TokenIssuer.inCluster
-                #expect(Self.issuers(in: next.world).compactMap(\.first) == [signer, signer, signer], "\(part)")
+                #expect(Self.issuers(in: next.simulator).compactMap(\.first) == [signer, signer, signer], "\(part)")
             }
         }
     }

@@ -28,13 +28,13 @@ import Testing
             #expect(try await Inspect(harness.context).cluster("demo").keeper == nil)
             harness.remove(Harness.worker)
             #expect(try await harness.turn(keeper) == .waiting)
-            #expect(harness.world.changes.all.isEmpty)
+            #expect(harness.simulator.changes.all.isEmpty)
             #expect(try await harness.turn(keeper) == .watching, "\(keeper.status.detail)")
             #expect(try await harness.workers == ["demo-nodes-a-2", "demo-nodes-a-3", Self.successor])
             #expect(try await harness.validate() == [:])
             #expect(try await Inspect(harness.context).cluster("demo").keeper?.phase == "watching")
             let uid = try await harness.uid
-            let objects: [JSONValue] = harness.world.with { $0.networks[uid].map { Array($0.objects.values) } ?? [] }
+            let objects: [JSONValue] = harness.simulator.with { $0.networks[uid].map { Array($0.objects.values) } ?? [] }
             let told = objects.filter { $0["kind"]?.text == "Event" }.compactMap { $0["involvedObject"]?["name"]?.text }
             #expect(told.sorted() == [Harness.worker, Self.successor])
         }
@@ -46,7 +46,7 @@ import Testing
             harness.remove(Harness.worker)
             #expect(try await harness.turn(keeper, times: 2) == .wouldRepair)
             #expect(keeper.status.detail == "replace \(Harness.worker) (gone)")
-            #expect(harness.world.changes.all.isEmpty)
+            #expect(harness.simulator.changes.all.isEmpty)
             #expect(try await harness.store.keepers.list("demo") == ["demo/notes.json"])
         }
     }
@@ -56,7 +56,7 @@ import Testing
             let keeper = harness.keeper()
             try await harness.halt(Harness.worker)
             #expect(try await harness.turn(keeper, times: 2) == .watching, "\(keeper.status.detail)")
-            #expect(harness.world.changes.all("startMachine") == ["startMachine \(Harness.worker)"])
+            #expect(harness.simulator.changes.all("startMachine") == ["startMachine \(Harness.worker)"])
             #expect(try await harness.validate() == [:])
         }
     }
@@ -67,7 +67,7 @@ import Testing
             harness.freeze(Harness.worker)
             try await harness.turn(keeper)
             #expect(try await harness.turn(keeper, after: 570) == .waiting)
-            #expect(harness.world.changes.all.isEmpty)
+            #expect(harness.simulator.changes.all.isEmpty)
             #expect(try await harness.turn(keeper, after: 30) == .watching, "\(keeper.status.detail)")
             #expect(try await harness.workers == ["demo-nodes-a-2", "demo-nodes-a-3", Self.successor])
             #expect(try await harness.validate() == [:])
@@ -78,11 +78,11 @@ import Testing
         try await withCluster { harness throws in
             let keeper = harness.keeper()
             harness.freeze(Harness.worker)
-            harness.world.fail { what, _ in what.hasPrefix("createMachine") ? SlipwayError(.failed, doing: what, cause: "no room") : nil }
+            harness.simulator.fail { what, _ in what.hasPrefix("createMachine") ? SlipwayError(.failed, doing: what, cause: "no room") : nil }
             #expect(try await harness.turn(keeper, times: 2, after: 600) == .waiting, "\(keeper.status.detail)")
             #expect(try await harness.workers.contains(Self.successor))
-            harness.world.fail(nil)
-            harness.world.machine(Harness.worker) { thawed in
+            harness.simulator.fail(nil)
+            harness.simulator.machine(Harness.worker) { thawed in
                 thawed.hangs = false
                 thawed.services[.kubelet] = "active"
             }
@@ -95,16 +95,16 @@ import Testing
     @Test func hungWorkerThatRecoversDuringRepairIsDrained() async throws {
         try await withCluster { harness throws in
             let keeper = harness.keeper()
-            harness.world.network(try await harness.uid) { $0.deploy("web", replicas: 1) }
-            let pods = harness.world.with { $0.networks.values.flatMap(\.pods) }.count { $0.node == Harness.worker }
+            harness.simulator.network(try await harness.uid) { $0.deploy("web", replicas: 1) }
+            let pods = harness.simulator.with { $0.networks.values.flatMap(\.pods) }.count { $0.node == Harness.worker }
             harness.freeze(Harness.worker)
-            harness.world.fail { [world = harness.world] what, _ in
+            harness.simulator.fail { [simulator = harness.simulator] what, _ in
                 guard what.hasPrefix("createMachine") else { return nil }
-                world.machine(Harness.worker) { ($0.hangs, $0.services[.kubelet]) = (false, "active") }
+                simulator.machine(Harness.worker) { ($0.hangs, $0.services[.kubelet]) = (false, "active") }
                 return nil
             }
             #expect(try await harness.turn(keeper, times: 2, after: 600) == .watching, "\(keeper.status.detail)")
-            #expect(pods > 0 && harness.world.changes.all("api evict").count == pods)
+            #expect(pods > 0 && harness.simulator.changes.all("api evict").count == pods)
             #expect(try await harness.validate() == [:])
         }
     }
@@ -112,7 +112,7 @@ import Testing
     /// A full update would log in to the other machine and rewrite its damaged file.
     @Test func repairTouchesNoOtherMachine() async throws {
         try await withCluster { harness throws in
-            harness.world.machine("demo-nodes-a-2") { $0.damagedFiles = ["/etc/kubernetes/kubelet.yaml"] }
+            harness.simulator.machine("demo-nodes-a-2") { $0.damagedFiles = ["/etc/kubernetes/kubelet.yaml"] }
             harness.remove(Harness.worker)
             let keeper = harness.keeper()
             #expect(try await harness.turn(keeper, times: 2) == .watching, "\(keeper.status.detail)")
@@ -147,18 +147,18 @@ import Testing
                 harness.freeze("demo-nodes-a-2")
                 wanted = .held
             case .noAPI:
-                harness.world.machine(Harness.controlPlaneNode) { $0.services[.apiserver] = "failed" }
+                harness.simulator.machine(Harness.controlPlaneNode) { $0.services[.apiserver] = "failed" }
                 wanted = .held
             case .noLogin:
-                harness.world.machine(Harness.controlPlaneNode) { $0.hangs = true }
+                harness.simulator.machine(Harness.controlPlaneNode) { $0.hangs = true }
                 wanted = .held
             case .stopped:
                 _ = try await StopCluster(harness.context)("demo", yes: true) { _ in }
                 wanted = .stopped
             case .stopInterrupted:
-                harness.world.fail { what, _ in what.hasPrefix("stopMachine") ? SlipwayError(.failed, doing: what, cause: "killed") : nil }
+                harness.simulator.fail { what, _ in what.hasPrefix("stopMachine") ? SlipwayError(.failed, doing: what, cause: "killed") : nil }
                 _ = try? await StopCluster(harness.context)("demo", yes: true) { _ in }
-                harness.world.fail(nil)
+                harness.simulator.fail(nil)
                 wanted = .stopped
             case .paused:
                 _ = try await PauseKeeper(harness.context)("demo", for: Seconds(7200))
@@ -175,31 +175,31 @@ import Testing
             try await harness.halt(Harness.worker)
             let keeper = harness.keeper()
             #expect(try await harness.turn(keeper, times: 2, after: 700) == wanted, "\(keeper.status.detail)")
-            #expect(harness.world.changes.all.isEmpty && !keeper.status.detail.isEmpty)
+            #expect(harness.simulator.changes.all.isEmpty && !keeper.status.detail.isEmpty)
         }
     }
 
     @Test func filesFromNewerSlipwayBlockRepair() async throws {
         try await withCluster { harness throws in
-            harness.world.machine(Harness.controlPlaneNode) { $0.release = "9.1.0" }
+            harness.simulator.machine(Harness.controlPlaneNode) { $0.release = "9.1.0" }
             let keeper = harness.keeper()
             harness.remove(Harness.worker)
             let phase = try await harness.turn(keeper, times: 3)
             #expect(phase == .needsPerson && keeper.status.detail.contains("Slipway 9.1.0"), "\(keeper.status.detail)")
-            #expect(harness.world.changes.all.isEmpty)
+            #expect(harness.simulator.changes.all.isEmpty)
         }
     }
 
     /// This happens after a package update that renders different files.
     @Test func filesFromOlderSlipwayDoNotBlockRepair() async throws {
         try await withCluster { harness throws in
-            harness.world.machine(Harness.controlPlaneNode) { $0.specDigest = "0123abcd" }
+            harness.simulator.machine(Harness.controlPlaneNode) { $0.specDigest = "0123abcd" }
             let keeper = harness.keeper()
             harness.remove(Harness.worker)
             let phase = try await harness.turn(keeper, times: 2)
             #expect(phase == .watching, "\(keeper.status.detail)")
-            #expect(harness.world.changes.all("createMachine").count == 1)
-            #expect(harness.world.with { $0.machines[Harness.controlPlaneNode]?.specDigest } == "0123abcd")
+            #expect(harness.simulator.changes.all("createMachine").count == 1)
+            #expect(harness.simulator.with { $0.machines[Harness.controlPlaneNode]?.specDigest } == "0123abcd")
         }
     }
 
@@ -232,16 +232,16 @@ import Testing
             #expect(try await harness.turn(second, times: 2) == .held)
             #expect(try await harness.validate()["keeper"]?.first?.contains("after 3 starts") == true)
             #expect(try await harness.turn(first) == .standingBy)
-            #expect(harness.world.changes.all.isEmpty)
+            #expect(harness.simulator.changes.all.isEmpty)
         }
     }
 
     @Test func keeperYieldsLockToOperatorAndRepairResumes() async throws {
         try await withCluster { harness throws in
             let (made, signal) = AsyncStream<Void>.makeStream()
-            harness.world.fail { [world = harness.world] what, isAfter in
+            harness.simulator.fail { [simulator = harness.simulator] what, isAfter in
                 guard isAfter, what == "createMachine \(Self.successor)" else { return nil }
-                world.machine(Self.successor) { $0.hangs = true }
+                simulator.machine(Self.successor) { $0.hangs = true }
                 signal.yield()
                 return nil
             }
@@ -263,8 +263,8 @@ import Testing
             _ = try await ReplaceSpec(harness.context)(try await harness.state().desired)
             let interrupted = try await phase
             #expect(interrupted == .waiting && keeper.status.detail.hasPrefix("interrupted"), "\(keeper.status.detail)")
-            harness.world.fail(nil)
-            harness.world.machine(Self.successor) { $0.hangs = false }
+            harness.simulator.fail(nil)
+            harness.simulator.machine(Self.successor) { $0.hangs = false }
             let next = harness.keeper()
             #expect(try await harness.turn(next, after: 200) == .watching, "\(next.status.detail)")
             #expect(try await harness.validate() == [:])
@@ -300,7 +300,7 @@ import Testing
             let keeper = harness.keeper()
             harness.remove(Harness.worker)
             let phase = try await harness.context.locked("demo", "update") { _ in try await harness.turn(keeper, times: 2) }
-            #expect(phase == .waiting && harness.world.changes.all.isEmpty)
+            #expect(phase == .waiting && harness.simulator.changes.all.isEmpty)
         }
     }
 
@@ -311,17 +311,17 @@ import Testing
             let failpoints = Failpoints(last: point)
             try await withCluster { harness throws in
                 if hangs { harness.freeze(Harness.worker) } else { harness.remove(Harness.worker) }
-                let world = SimulatedWorld(copying: harness.world, failpoints: failpoints)
-                let dying = Harness(folder: harness.folder, world: world, store: "state", clock: harness.clock)
+                let simulator = Simulator(copying: harness.simulator, failpoints: failpoints)
+                let dying = Harness(folder: harness.folder, simulator: simulator, store: "state", clock: harness.clock)
                 try await dying.turn(dying.keeper(store: FailpointStore(harness.store, failpoints: failpoints)), times: 2, after: 600)
-                let next = Harness(folder: harness.folder, world: SimulatedWorld(copying: world), store: "state", clock: harness.clock)
+                let next = Harness(folder: harness.folder, simulator: Simulator(copying: simulator), store: "state", clock: harness.clock)
                 let keeper = next.keeper()
                 for _ in 1...5 {
                     if try await next.turn(keeper, after: 600) == .watching, keeper.status.detail.isEmpty { break }
                 }
                 #expect(try await next.validate() == [:], "killed at \(failpoints.names.last ?? ""): \(keeper.status.detail)")
                 #expect(try await next.workers == ["demo-nodes-a-2", "demo-nodes-a-3", Self.successor])
-                let count: Int = next.world.with { $0.machines.count }
+                let count: Int = next.simulator.with { $0.machines.count }
                 #expect(count == 4)
             }
             #expect(failpoints.isDead || point > 14, "nothing was killed")
@@ -376,7 +376,7 @@ import Testing
             for round in 1...10000 {
                 if round % 1000 == 500 { try await harness.halt(Harness.worker) }
                 try await harness.turn(keeper)
-                harness.world.reads.clear()
+                harness.simulator.reads.clear()
             }
             #expect(census.count == 0 && keeper.status.phase == .watching)
             #expect(try await harness.store.keepers.sizes("demo").values.reduce(0, +) < 2000)
@@ -446,15 +446,15 @@ extension Harness {
         get async throws { try await state().machines.values.filter { $0.role == .worker }.map { $0.name }.sorted() }
     }
 
-    fileprivate func remove(_ machine: String) { world.with { $0.machines[machine] = nil } }
+    fileprivate func remove(_ machine: String) { simulator.with { $0.machines[machine] = nil } }
 
     fileprivate func halt(_ machine: String) async throws {
-        try await world.stopMachine(try await state().identity, name: machine)
-        world.changes.clear()
+        try await simulator.stopMachine(try await state().identity, name: machine)
+        simulator.changes.clear()
     }
 
     fileprivate func freeze(_ machine: String) {
-        world.machine(machine) { frozen in
+        simulator.machine(machine) { frozen in
             frozen.hangs = true
             frozen.services[.kubelet] = "failed"
         }

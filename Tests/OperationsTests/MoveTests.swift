@@ -9,21 +9,21 @@ import Testing
 
 /// Moving a cluster's state to another store, which also updates its tags.
 @Suite struct MoveTests {
-    private func move(_ harness: Harness, to other: Harness, _ failpoints: Failpoints? = nil, world: SimulatedWorld? = nil) async throws {
+    private func move(_ harness: Harness, to other: Harness, _ failpoints: Failpoints? = nil, simulator: Simulator? = nil) async throws {
         func behind(_ store: FileStateStore) -> any StateStore { failpoints.map { FailpointStore(store, failpoints: $0) } ?? store }
         var context = harness.context
         context.store = behind(harness.store)
-        if let world {
+        if let simulator {
             context.infrastructure = { _ in
-                Infrastructure(cloud: world, hosts: world, assets: { _, _ in world.assets }, connect: { world.connect($0) })
+                Infrastructure(cloud: simulator, hosts: simulator, assets: { _, _ in simulator.assets }, connect: { simulator.connect($0) })
             }
         }
         _ = try await MoveState(context, to: behind(other.store))("demo")
     }
 
     /// Returns the stores named in the tags of the network and of all machines.
-    private func stores(_ world: SimulatedWorld) -> Set<String?> {
-        world.with { contents in
+    private func stores(_ simulator: Simulator) -> Set<String?> {
+        simulator.with { contents in
             Set(contents.networks.values.map { $0.tags[Tag.store] } + contents.machines.values.map { $0.record.tags[Tag.store] })
         }
     }
@@ -34,9 +34,9 @@ import Testing
         try await Harness.with { harness in
             let other = harness.other(store: "elsewhere")
             try await harness.create()
-            #expect(stores(harness.world) == [harness.store.location])
+            #expect(stores(harness.simulator) == [harness.store.location])
             try await move(harness, to: other)
-            #expect(stores(harness.world) == [other.store.location])
+            #expect(stores(harness.simulator) == [other.store.location])
             let plan = try await other.update().plan
             #expect(plan.isEmpty, "the move needs no update: \(plan.steps.map(\.id))")
 
@@ -45,7 +45,7 @@ import Testing
             let error = try await expectError(.notFound) { _ = try await harness.delete() }
             #expect(error.hint?.contains(other.store.location) == true, "\(error)")
             try await other.deleteLost()
-            #expect(harness.world.isEmpty)
+            #expect(harness.simulator.isEmpty)
         }
     }
 
@@ -57,7 +57,7 @@ import Testing
             let other = harness.other(store: "elsewhere")
             try await move(harness, to: other)
             #expect(try await harness.store.backups.list("demo") == ["demo/20260101T000000Z-1/0000.part"])
-            harness.world.with { $0.machines[Harness.controlPlaneNode] = nil }
+            harness.simulator.with { $0.machines[Harness.controlPlaneNode] = nil }
             _ = try await RestoreCluster(other.context)("demo", backup: made.id, yes: true) { _ in }
             #expect(try await other.validate() == [:])
         }
@@ -87,10 +87,10 @@ import Testing
         try await Harness.with { harness in
             let other = harness.other(store: "elsewhere")
             try await harness.create()
-            let lagging = SimulatedWorld(copying: harness.world, run: harness.clock.context, conditions: Conditions(lag: 600))
-            try await move(harness, to: other, world: lagging)
+            let lagging = Simulator(copying: harness.simulator, run: harness.clock.context, conditions: Conditions(lag: 600))
+            try await move(harness, to: other, simulator: lagging)
             #expect(stores(lagging) == [other.store.location])
-            try await move(other, to: harness, world: lagging)
+            try await move(other, to: harness, simulator: lagging)
             #expect(stores(lagging) == [harness.store.location])
         }
     }
@@ -99,38 +99,38 @@ import Testing
     @Test func killedMoveResumesFromEveryFailpoint() async throws {
         let created = try await Harness.with { harness in
             try await harness.create()
-            return (world: SimulatedWorld(copying: harness.world), files: try FolderCopy(of: harness.folder))
+            return (simulator: Simulator(copying: harness.simulator), files: try FolderCopy(of: harness.folder))
         }
         var tried = 0
         while true {
             let last = tried + 1
-            let isOver = try await Harness.with(world: SimulatedWorld(copying: created.world)) { harness in
+            let isOver = try await Harness.with(simulator: Simulator(copying: created.simulator)) { harness in
                 try created.files.write(to: harness.folder)
                 let other = harness.other(store: "elsewhere")
                 // The tags still name the folder that was copied.
-                harness.world.with { contents in
+                harness.simulator.with { contents in
                     for uid in contents.networks.keys { contents.networks[uid]?.tags[Tag.store] = harness.store.location }
                     for name in contents.machines.keys { contents.machines[name]?.record.tags[Tag.store] = harness.store.location }
                 }
                 let secrets = try await harness.store.readSecrets("demo")
                 let failpoints = Failpoints(last: last)
-                let dying = SimulatedWorld(copying: harness.world, failpoints: failpoints)
+                let dying = Simulator(copying: harness.simulator, failpoints: failpoints)
                 do {
-                    try await move(harness, to: other, failpoints, world: dying)
+                    try await move(harness, to: other, failpoints, simulator: dying)
                 } catch is Killed {}
                 guard failpoints.isDead else { return true }
-                let world = SimulatedWorld(copying: dying)
+                let simulator = Simulator(copying: dying)
                 let place = "killed at \(last), \(failpoints.names.last ?? "")"
                 // A store that is named in a tag must have the state at all times.
-                for named in [harness.store, other.store] where stores(world).contains(named.location) {
+                for named in [harness.store, other.store] where stores(simulator).contains(named.location) {
                     #expect(try await named.readState("demo") != nil, "\(place)")
                 }
                 do {
-                    try await move(harness, to: other, world: world)
+                    try await move(harness, to: other, simulator: simulator)
                 } catch let error as SlipwayError where error.code == .notFound {
                     // The move had already finished.
                 }
-                #expect(stores(world) == [other.store.location], "\(place)")
+                #expect(stores(simulator) == [other.store.location], "\(place)")
                 #expect(try await harness.store.readState("demo") == nil, "\(place)")
                 #expect(try await other.store.readState("demo")?.movingTo == nil, "\(place)")
                 #expect(try await other.store.readSecrets("demo") == secrets, "\(place)")
@@ -147,16 +147,16 @@ import Testing
         try await Harness.with { harness in
             let other = harness.other(store: "elsewhere")
             try await harness.create()
-            harness.world.fail { what, _ in
+            harness.simulator.fail { what, _ in
                 what.hasPrefix("tagNetwork") ? SlipwayError(.unreachable, doing: "tagging", cause: "no answer", retry: .transient) : nil
             }
             let error = try await expectError(.unreachable) { try await move(harness, to: other) }
             #expect(error.hint?.contains("run the same command again where the cloud can be reached") == true, "\(error)")
             #expect(try await harness.state().movingTo == other.store.location)
             #expect(try await other.store.readSecrets("demo") != nil)
-            harness.world.fail(nil)
+            harness.simulator.fail(nil)
             try await move(harness, to: other)
-            #expect(stores(harness.world) == [other.store.location])
+            #expect(stores(harness.simulator) == [other.store.location])
         }
     }
 
@@ -165,7 +165,7 @@ import Testing
         try await Harness.with { harness in
             let other = harness.other(store: "elsewhere")
             try await harness.create()
-            try await move(harness, to: other, world: SimulatedWorld(isIsolated: true))
+            try await move(harness, to: other, simulator: Simulator(isIsolated: true))
             #expect(harness.events.all.contains { $0.message.contains("cluster demo was not found in the cloud from here") })
             #expect(try await other.state().movingTo == nil)
         }

@@ -24,7 +24,7 @@ import Testing
 
     private func routes(_ harness: Harness) async throws -> [String: String] {
         let uid = try await harness.uid
-        return try #require(harness.world.with { $0.networks[uid]?.routes })
+        return try #require(harness.simulator.with { $0.networks[uid]?.routes })
     }
 
     private func secrets(_ harness: Harness) async throws -> ClusterSecrets {
@@ -35,7 +35,7 @@ import Testing
     private func expectRefusedAndTakenIn(
         _ harness: Harness, _ cause: String, sourceLocation: SourceLocation = #_sourceLocation
     ) async throws {
-        harness.world.changes.clear()
+        harness.simulator.changes.clear()
         let commands: [(OperationContext) async throws -> Void] = [
             { _ = try await UpdateCluster($0)("demo", yes: true) { _ in } },
             { _ = try await RollCluster($0)("demo", yes: true) { _ in } },
@@ -50,13 +50,13 @@ import Testing
         let report = try await ValidateCluster(harness.context)("demo")
         #expect(report.conditions.first?.name == "store" && !report.isHealthy, sourceLocation: sourceLocation)
         #expect(report.conditions.flatMap(\.problems).allSatisfy { $0.remedy.hasSuffix("--recover") }, sourceLocation: sourceLocation)
-        #expect(harness.world.changes.all.isEmpty, sourceLocation: sourceLocation)
+        #expect(harness.simulator.changes.all.isEmpty, sourceLocation: sourceLocation)
 
         var context = harness.context
         context.recovery = RecoveryRequest()
         let plan = try await UpdateCluster(context)("demo", yes: false) { _ in }.plan
         #expect(plan.isEmpty, "\(plan.steps.map(\.id))", sourceLocation: sourceLocation)
-        #expect(harness.world.changes.all.isEmpty, sourceLocation: sourceLocation)
+        #expect(harness.simulator.changes.all.isEmpty, sourceLocation: sourceLocation)
         #expect(try await harness.validate() == [:], sourceLocation: sourceLocation)
     }
 
@@ -85,7 +85,7 @@ import Testing
             var file = Fixtures.cluster()
             file.spec.cloud.provider = .simulated
             let there = harness.context
-            let elsewhere = Harness(folder: harness.folder, world: SimulatedWorld(provider: .simulated), store: "state").context
+            let elsewhere = Harness(folder: harness.folder, simulator: Simulator(provider: .simulated), store: "state").context
             var context = there
             context.infrastructure = { place in try (place.provider == .local ? there : elsewhere).infrastructure(place) }
             try await RecoverCluster(context, RecoveryRequest())("demo", spec: file)
@@ -103,7 +103,7 @@ import Testing
             _ = try await RollCluster(harness.context)("demo", spec: larger, yes: true) { _ in }
             try harness.putBack(copy)
             try await harness.forgetAppliedSerial()
-            if isStopped { harness.world.reboot() }
+            if isStopped { harness.simulator.reboot() }
             let plan = try await harness.update().plan
             #expect(plan.warnings.contains { $0.contains("rolling-update") }, "\(plan.warnings)")
             #expect(try await harness.state().machines[Harness.worker]?.instanceType == "local.medium")
@@ -119,18 +119,18 @@ import Testing
             let copy = try FolderCopy(of: harness.store.root)
             _ = try await harness.update(Fixtures.cluster(workers: 2))
             try harness.putBack(copy)
-            harness.world.fail { what, _ in what.hasPrefix("deleteMachine") ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil }
+            harness.simulator.fail { what, _ in what.hasPrefix("deleteMachine") ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil }
             let uid = try await harness.uid
             let refusal = try await expectError(.refused) { _ = try await harness.delete() }
             #expect(refusal.hint?.hasSuffix("slipway delete cluster demo --uid \(uid) --yes") == true)
             await #expect(throws: RunFailure.self) {
                 _ = try await DeleteCluster(harness.context)("demo", lostAt: CloudLocation(.local), uid: uid, yes: true) { _ in }
             }
-            harness.world.fail(nil)
+            harness.simulator.fail(nil)
             let error = try await expectError(.refused) { _ = try await harness.update() }
             #expect(error.hint == "finish it with: slipway delete cluster demo --yes", "\(error)")
             _ = try await harness.delete()
-            #expect(harness.world.isEmpty)
+            #expect(harness.simulator.isEmpty)
         }
     }
 
@@ -203,7 +203,7 @@ import Testing
             _ = try await RotateCluster(harness.context)("demo", [.loginKey], yes: true) { _ in }
             let latest = try await secrets(harness)
             try harness.putBack(copy)
-            harness.world.changes.clear()
+            harness.simulator.changes.clear()
             var context = harness.context
             for recovery in [nil, RecoveryRequest()] {
                 context.recovery = recovery
@@ -212,7 +212,7 @@ import Testing
             }
             context.recovery = RecoveryRequest(sshKey: Self.operatorKey.privateKeyFile)
             #expect(try await UpdateCluster(context)("demo", yes: false) { _ in }.plan.isEmpty)
-            #expect(harness.world.changes.all.isEmpty)
+            #expect(harness.simulator.changes.all.isEmpty)
             #expect(try await secrets(harness).versionID == latest.versionID)
             #expect(try await harness.validate() == [:])
         }
@@ -222,16 +222,16 @@ import Testing
     @Test func interruptedRotationResumesAfterRecovery() async throws {
         try await Self.three.copy { harness in
             let copy = try FolderCopy(of: harness.store.root)
-            harness.world.network(try await harness.uid) {
+            harness.simulator.network(try await harness.uid) {
                 $0.objects["Secret/default/login"] = ["kind": "Secret", "metadata": ["name": "login", "namespace": "default"]]
             }
-            harness.world.fail { what, _ in
+            harness.simulator.fail { what, _ in
                 what.hasPrefix("api rewrite") ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil
             }
             await #expect(throws: (any Error).self) {
                 _ = try await RotateCluster(harness.context)("demo", [.encryptionKey], yes: true) { _ in }
             }
-            harness.world.fail(nil)
+            harness.simulator.fail(nil)
             let begun = try await secrets(harness)
             #expect(begun.rotation?.stage == .keysUsed)
             try harness.putBack(copy)
@@ -248,17 +248,17 @@ import Testing
         try await Self.three.copy { harness in
             let copy = try FolderCopy(of: harness.store.root)
             _ = try await RotateCluster(harness.context)("demo", [.encryptionKey], yes: true) { _ in }
-            let bundles = harness.world.with { $0.machines.mapValues(\.recoveryKit) }
+            let bundles = harness.simulator.with { $0.machines.mapValues(\.recoveryKit) }
             try harness.putBack(copy)
             // Earlier releases of Slipway don't set this tag.
-            harness.world.network(try await harness.uid) { $0.tags[Tag.secrets] = nil }
+            harness.simulator.network(try await harness.uid) { $0.tags[Tag.secrets] = nil }
             try await harness.forgetAppliedSerial()
-            harness.world.reboot()
-            harness.world.changes.clear()
+            harness.simulator.reboot()
+            harness.simulator.changes.clear()
             let failure = try await #require(throws: RunFailure.self) { _ = try await harness.update() }
             #expect(failure.report.errors.contains { $0.code == .refused && $0.cause.contains("they were rotated since") })
-            #expect(harness.world.with { $0.machines.mapValues(\.recoveryKit) } == bundles)
-            #expect(harness.world.changes.all.allSatisfy { !$0.contains("deliver") && !$0.contains("recovery kit") })
+            #expect(harness.simulator.with { $0.machines.mapValues(\.recoveryKit) } == bundles)
+            #expect(harness.simulator.changes.all.allSatisfy { !$0.contains("deliver") && !$0.contains("recovery kit") })
             var context = harness.context
             context.recovery = RecoveryRequest()
             _ = try await UpdateCluster(context)("demo", yes: true) { _ in }
@@ -274,7 +274,7 @@ import Testing
             _ = try await RotateCluster(harness.context)("demo", [.encryptionKey], yes: true) { _ in }
             try harness.putBack(copy)
             for name in try await harness.state().machines.keys where name.contains("control-plane") {
-                harness.world.with { $0.machines[name] = nil }
+                harness.simulator.with { $0.machines[name] = nil }
             }
             try await expectError(.refused) { _ = try await RestoreCluster(harness.context)("demo", backup: made.id, yes: true) { _ in } }
             var context = harness.context
@@ -289,16 +289,16 @@ import Testing
 
     @Test func olderSlipwayDoesNotOverwriteNewerFiles() async throws {
         try await Harness.withCluster { harness in
-            harness.world.machine(Harness.worker) { $0.release = "9.1.0" }
+            harness.simulator.machine(Harness.worker) { $0.release = "9.1.0" }
             #expect(try await harness.update().plan.isEmpty, "an empty plan overwrites nothing")
-            harness.world.changes.clear()
+            harness.simulator.changes.clear()
             let error = try await expectError(.refused) { _ = try await harness.update(Fixtures.cluster(workers: 2)) }
             #expect(error.cause.contains("the machine has files from Slipway 9.1.0, and this is Slipway \(SlipwayVersion.text)"))
             #expect(error.hint == "install Slipway 9.1.0 or a later release")
-            #expect(harness.world.changes.all.isEmpty)
+            #expect(harness.simulator.changes.all.isEmpty)
             // A custom build doesn't count as a later release.
             for own in ["\(SlipwayVersion.text)-12-gabcdef0", "mine"] {
-                harness.world.machine(Harness.worker) { $0.release = own }
+                harness.simulator.machine(Harness.worker) { $0.release = own }
                 _ = try await harness.update(Fixtures.cluster(workers: 2))
             }
             #expect(try await harness.validate() == [:])

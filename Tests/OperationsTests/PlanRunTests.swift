@@ -12,7 +12,7 @@ import Testing
 @Suite struct PlanRunTests {
     /// Three workers, each running pods whose data a drain would lose.
     private static let busy = CreatedCluster(Fixtures.cluster(workers: 3)) { harness in
-        harness.world.network(try await harness.uid) { $0.deploy("cache", replicas: 9, usesEmptyDir: true) }
+        harness.simulator.network(try await harness.uid) { $0.deploy("cache", replicas: 9, usesEmptyDir: true) }
     }
 
     enum Verb: CaseIterable { case create, update, rollingUpdate, reconcile, apply }
@@ -32,7 +32,7 @@ import Testing
         try await Self.busy.copy { harness in
             let spec = Fixtures.cluster(workers: 2)
             _ = try await ReplaceSpec(harness.context)(spec)
-            harness.world.changes.clear()
+            harness.simulator.changes.clear()
             let error = try await expectError(.refused) { try await execute(verb, spec, on: harness) }
             #expect(error.cause.contains("default/cache-"), "\(error)")
             let hint = try #require(error.hint)
@@ -42,7 +42,7 @@ import Testing
             case .apply: #expect(hint.contains("slipway plan cluster demo --out FILE"), "the flag belongs in the saved plan")
             case .update, .rollingUpdate, .reconcile: #expect(!hint.contains("slipway"))
             }
-            #expect(harness.world.changes.all.isEmpty)
+            #expect(harness.simulator.changes.all.isEmpty)
         }
     }
 
@@ -67,13 +67,13 @@ import Testing
 
     /// Runs `body` on a cluster that is stored with `access` but not created yet.
     private func withPlanned(_ access: [String], _ body: (Harness) async throws -> Void) async throws {
-        try await Harness.with(world: SimulatedWorld(provider: .aws, isIsolated: true)) { harness in
+        try await Harness.with(simulator: Simulator(provider: .aws, isIsolated: true)) { harness in
             _ = try await harness.create(Self.cloudSpec(access), yes: false)
             try await body(harness)
         }
     }
 
-    /// Every command that takes a spec. The `Bool` stands for `--open-to-world`.
+    /// Every command that takes a spec. The `Bool` stands for `--open-to-simulator`.
     private static let takers: [(String, @Sendable (OperationContext, Cluster, Bool) async throws -> Void)] = [
         ("update", { _ = try await UpdateCluster($0)("demo", spec: $1, opensToWorld: $2, yes: false) { _ in } }),
         ("rolling-update", { _ = try await RollCluster($0)("demo", spec: $1, opensToWorld: $2, yes: false) { _ in } }),

@@ -12,10 +12,10 @@ import Testing
 @Suite struct PowerTests {
     @Test func previewStopsNothing() async throws {
         try await Harness.withCluster { harness in
-            harness.world.changes.clear()
+            harness.simulator.changes.clear()
             let preview = try await StopCluster(harness.context)("demo", yes: false) { _ in }
             #expect(preview.report == nil && preview.plan.intent == .stop && !preview.plan.isEmpty)
-            #expect(harness.world.changes.all.isEmpty)
+            #expect(harness.simulator.changes.all.isEmpty)
         }
     }
 
@@ -42,7 +42,7 @@ import Testing
 
     @Test func unreachableControlPlaneNodeIsStillStopped() async throws {
         try await Harness.withCluster { harness in
-            harness.world.machine(Harness.controlPlaneNode) { $0.hangs = true }
+            harness.simulator.machine(Harness.controlPlaneNode) { $0.hangs = true }
             let result = try await StopCluster(harness.context)("demo", yes: true) { _ in }
             #expect(result.plan.steps.map(\.action.name) == [.stopMachine, .stopMachine])
         }
@@ -76,7 +76,7 @@ import Testing
             _ = try await StartCluster(harness.context)("demo", yes: true) { _ in }
             #expect(try await harness.state().machines == before)
             let uid = try await harness.uid
-            let node = try #require(harness.world.with { $0.networks[uid]?.nodes.first { $0.name == Harness.worker } })
+            let node = try #require(harness.simulator.with { $0.networks[uid]?.nodes.first { $0.name == Harness.worker } })
             #expect(node.labels["slipway.dev/pool"] == "nodes")
             _ = try await harness.update()
             #expect(try await harness.state().machines.keys.sorted() == [Harness.controlPlaneNode, "demo-workers-a-1"])
@@ -89,9 +89,9 @@ import Testing
         try await Harness.withCluster { harness in
             _ = try await harness.update(Fixtures.cluster(workers: 2))
             _ = try await StopCluster(harness.context)("demo", yes: true) { _ in }
-            harness.world.changes.clear()
+            harness.simulator.changes.clear()
             _ = try await harness.update(Fixtures.cluster(workers: 1))
-            let changes = harness.world.changes.all
+            let changes = harness.simulator.changes.all
             let start = try #require(changes.firstIndex { $0 == "startMachine demo-nodes-a-2" })
             let delete = try #require(changes.firstIndex { $0 == "deleteMachine demo-nodes-a-2" })
             #expect(start < delete && changes[start..<delete].contains { $0.hasPrefix("api patch node demo-nodes-a-2") })

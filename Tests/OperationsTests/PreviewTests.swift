@@ -10,8 +10,8 @@ import Testing
 @Suite struct PreviewTests {
     private func context(_ harness: Harness, on cloud: FakeCloud) -> OperationContext {
         var context = harness.context
-        context.infrastructure = { [world = harness.world] _ in
-            Infrastructure(cloud: cloud, hosts: world, assets: { _, _ in world.assets }, connect: { world.connect($0) })
+        context.infrastructure = { [simulator = harness.simulator] _ in
+            Infrastructure(cloud: cloud, hosts: simulator, assets: { _, _ in simulator.assets }, connect: { simulator.connect($0) })
         }
         return context
     }
@@ -33,21 +33,21 @@ import Testing
     }
 
     @Test func permissionsAreCheckedForCreateButNotUpdate() async throws {
-        func cloud(_ world: SimulatedWorld) -> FakeCloud {
+        func cloud(_ simulator: Simulator) -> FakeCloud {
             FakeCloud { answers in
-                answers.observe = { try await world.observe($0) }
-                answers.instanceTypes = { try await world.instanceTypes() }
+                answers.observe = { try await simulator.observe($0) }
+                answers.instanceTypes = { try await simulator.instanceTypes() }
                 answers.warnings = { _ in [] }
                 answers.checkPermissions = { _ in throw SlipwayError(.refused, doing: "checking permissions", cause: "access denied") }
             }
         }
         try await Harness.with { harness in
-            let create = CreateCluster(context(harness, on: cloud(harness.world)))
+            let create = CreateCluster(context(harness, on: cloud(harness.simulator)))
             let error = try await expectError(.refused) { _ = try await create(Fixtures.cluster(), yes: false) { _ in } }
             #expect(error.cause == "access denied")
         }
         try await Harness.withCluster { harness in
-            _ = try await UpdateCluster(context(harness, on: cloud(harness.world)))("demo", yes: false) { _ in }
+            _ = try await UpdateCluster(context(harness, on: cloud(harness.simulator)))("demo", yes: false) { _ in }
         }
     }
 
@@ -61,9 +61,9 @@ import Testing
 
     @Test func deletePreviewShowsCloudWarnings() async throws {
         try await Harness.withCluster { harness in
-            let world = harness.world
+            let simulator = harness.simulator
             let cloud = FakeCloud { answers in
-                answers.observe = { try await world.observe($0) }
+                answers.observe = { try await simulator.observe($0) }
                 answers.deleteWarnings = ["a load balancer will be deleted"]
             }
             let result = try await DeleteCluster(context(harness, on: cloud))("demo", lostAt: CloudLocation(.local), yes: false) { _ in }

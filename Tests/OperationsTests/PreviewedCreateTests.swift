@@ -8,11 +8,11 @@ import Testing
 @Suite struct PreviewedCreateTests {
     /// A later update builds what the preview stores.
     @Test func unreachableAssetSourceDropsNoAddOn() async throws {
-        try await Harness.with(world: SimulatedWorld()) { harness in
+        try await Harness.with(simulator: Simulator()) { harness in
             let context = OperationContext(
                 run: harness.clock.context, store: harness.store,
-                infrastructure: { [world = harness.world] _ in
-                    Infrastructure(cloud: world, hosts: world, assets: { _, _ in UnreachableSource() }, connect: { world.connect($0) })
+                infrastructure: { [simulator = harness.simulator] _ in
+                    Infrastructure(cloud: simulator, hosts: simulator, assets: { _, _ in UnreachableSource() }, connect: { simulator.connect($0) })
                 })
             _ = try await CreateCluster(context)(Fixtures.cluster(), yes: false) { _ in }
             #expect(try await harness.update().plan.targets(of: .applyAddon).contains(AddonSpec.dns))

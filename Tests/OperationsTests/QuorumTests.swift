@@ -23,15 +23,15 @@ import Testing
             var larger = Self.spec
             larger.spec.controlPlane.instanceType = "local.medium"
             larger.spec.controlPlane.update = ControlPlaneUpdateSpec(strategy: .inPlace)
-            harness.world.fail { [world = harness.world] call, _ in
-                if call == "api patch node \(Harness.controlPlaneNode)" { world.with { $0.machines["demo-control-plane-a-3"] = nil } }
+            harness.simulator.fail { [simulator = harness.simulator] call, _ in
+                if call == "api patch node \(Harness.controlPlaneNode)" { simulator.with { $0.machines["demo-control-plane-a-3"] = nil } }
                 return nil
             }
             let run = await #expect(throws: RunFailure.self) {
                 try await RollCluster(harness.context)("demo", spec: larger, yes: true) { _ in }
             }
             #expect(run?.report.errors.first?.cause.contains("would lose its quorum") == true)
-            #expect(harness.world.changes.all("stopMachine").isEmpty)
+            #expect(harness.simulator.changes.all("stopMachine").isEmpty)
         }
     }
 
@@ -47,9 +47,9 @@ import Testing
             var larger = Self.spec
             larger.spec.controlPlane.instanceType = "local.medium"
             larger.spec.controlPlane.update = ControlPlaneUpdateSpec(strategy: .inPlace)
-            harness.world.machine(Harness.controlPlaneNode) { $0.hangs = true }
-            harness.world.fail { [world = harness.world] call, _ in
-                if call == "startMachine \(Harness.controlPlaneNode)" { world.machine(Harness.controlPlaneNode) { $0.hangs = false } }
+            harness.simulator.machine(Harness.controlPlaneNode) { $0.hangs = true }
+            harness.simulator.fail { [simulator = harness.simulator] call, _ in
+                if call == "startMachine \(Harness.controlPlaneNode)" { simulator.machine(Harness.controlPlaneNode) { $0.hangs = false } }
                 return nil
             }
             _ = try await RollCluster(harness.context)("demo", spec: larger, yes: true) { _ in }
@@ -59,7 +59,7 @@ import Testing
 
     @Test func nodeWithoutSSHIsReplaced() async throws {
         try await Self.three.copy { harness in
-            harness.world.machine(Harness.controlPlaneNode) { $0.hangs = true }
+            harness.simulator.machine(Harness.controlPlaneNode) { $0.hangs = true }
             let options = RollCluster.Options(selection: .machine(Harness.controlPlaneNode))
             _ = try await RollCluster(harness.context)("demo", options: options, yes: true) { _ in }
             #expect(try await harness.state().machines[Harness.controlPlaneNode] == nil)
@@ -69,7 +69,7 @@ import Testing
 
     @Test func unreachableMemberDoesNotBlockWorkerRoll() async throws {
         try await Self.three.copy { harness in
-            harness.world.machine(Harness.controlPlaneNode) { $0.hangs = true }
+            harness.simulator.machine(Harness.controlPlaneNode) { $0.hangs = true }
             var larger = Self.spec
             larger.spec.pools[0].instanceType = "local.medium"
             // The run still fails, on the login to the unreachable node.
@@ -83,8 +83,8 @@ import Testing
 
     @Test func unreachableMemberHidesNoOtherEtcdProblem() async throws {
         try await Self.three.copy { harness in
-            harness.world.machine(Harness.controlPlaneNode) { $0.hangs = true }
-            harness.world.network(try await harness.uid) { _ = $0.etcd.adopt("stranger", url: "https://192.0.2.1:2380") }
+            harness.simulator.machine(Harness.controlPlaneNode) { $0.hangs = true }
+            harness.simulator.network(try await harness.uid) { _ = $0.etcd.adopt("stranger", url: "https://192.0.2.1:2380") }
             let problems = try await harness.validate()["etcd"] ?? []
             #expect(problems.contains { $0.contains("the member stranger") }, "\(problems)")
         }

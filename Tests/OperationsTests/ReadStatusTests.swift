@@ -14,7 +14,7 @@ import Testing
             try await Interrupt.$current.withValue(harness.interrupt) {
                 try await ReadStatus(harness.context).watch("demo", every: .seconds(5)) { status in
                     seen.append(status)
-                    harness.world.machine(Harness.worker) { $0.record.status = .stopped }
+                    harness.simulator.machine(Harness.worker) { $0.record.status = .stopped }
                     if seen.count == 2 { harness.interrupt.request() }
                     return seen.count < 5
                 }

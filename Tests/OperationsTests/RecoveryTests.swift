@@ -62,12 +62,12 @@ import Testing
         #expect(after == before, sourceLocation: sourceLocation)
         #expect(try await harness.update(yes: false).plan.isEmpty, "there is nothing to do", sourceLocation: sourceLocation)
         #expect(try await harness.validate() == [:], sourceLocation: sourceLocation)
-        harness.world.changes.clear()
+        harness.simulator.changes.clear()
         _ = try await harness.update(Self.spec(workers: 3))
-        #expect(harness.world.changes.all.filter { $0.hasPrefix("createMachine") } == ["createMachine demo-nodes-a-3"])
+        #expect(harness.simulator.changes.all.filter { $0.hasPrefix("createMachine") } == ["createMachine demo-nodes-a-3"])
         #expect(try await harness.validate() == [:], sourceLocation: sourceLocation)
         _ = try await harness.delete()
-        #expect(harness.world.isEmpty, sourceLocation: sourceLocation)
+        #expect(harness.simulator.isEmpty, sourceLocation: sourceLocation)
         #expect(try await harness.store.clusters().isEmpty, sourceLocation: sourceLocation)
     }
 
@@ -80,10 +80,10 @@ import Testing
             try lose(harness, "state.json", "journal.jsonl")
             let without = try await expectError(.notFound) { _ = try await harness.update() }
             #expect(without.hint?.contains("--recover") == true)
-            harness.world.changes.clear()
+            harness.simulator.changes.clear()
             let result = try await recover(harness)
             #expect(result.plan.isEmpty)
-            #expect(harness.world.changes.all.isEmpty, "nothing but the store was touched")
+            #expect(harness.simulator.changes.all.isEmpty, "nothing but the store was touched")
             #expect(try await harness.store.readSecrets("demo") == secrets)
             #expect(
                 harness.events.all.contains {
@@ -122,8 +122,8 @@ import Testing
 
     @Test func lostMachinesAreFoundThroughNodesAndEtcdMembers() async throws {
         try await withCluster { harness in
-            harness.world.with { $0.machines["demo-nodes-a-2"] = nil }
-            harness.world.with { $0.machines["demo-control-plane-a-2"] = nil }
+            harness.simulator.with { $0.machines["demo-nodes-a-2"] = nil }
+            harness.simulator.with { $0.machines["demo-control-plane-a-2"] = nil }
             let before = try await harness.state()
             try lose(harness, "state.json")
             let plan = try await recover(harness).plan
@@ -140,8 +140,8 @@ import Testing
     @Test func recoveryWithoutBundlesRequiresSpec() async throws {
         try await withCluster { harness in
             let before = try await harness.state()
-            harness.world.with { contents in for name in contents.machines.keys { contents.machines[name]?.recoveryKit.value = nil } }
-            for name in before.machines.keys { harness.world.machine(name) { $0.recoveryDigest = nil } }
+            harness.simulator.with { contents in for name in contents.machines.keys { contents.machines[name]?.recoveryKit.value = nil } }
+            for name in before.machines.keys { harness.simulator.machine(name) { $0.recoveryDigest = nil } }
             try lose(harness, "state.json")
             let error = try await expectError(.refused) { try await recover(harness) }
             #expect(error.hint == "give the spec with -f FILE: the secrets are here, and the rest is in tags")
@@ -157,11 +157,11 @@ import Testing
 
     @Test func interruptedCreateResumesWithoutState() async throws {
         try await Harness.with { harness in
-            harness.world.fail { what, _ in
+            harness.simulator.fail { what, _ in
                 what.hasPrefix("run on demo-control-plane-a-1") ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil
             }
             await #expect(throws: RunFailure.self) { _ = try await harness.create(Self.spec(controlPlane: 1)) }
-            harness.world.fail(nil)
+            harness.simulator.fail(nil)
             let uid = try await harness.uid
             try lose(harness, "state.json")
             _ = try await CreateCluster(recovering(harness))(Self.spec(controlPlane: 1), yes: true) { _ in }
@@ -196,13 +196,13 @@ import Testing
     /// The newest of the cluster's own bundles wins.
     @Test func oldAndForeignBundlesAreIgnored() async throws {
         try await withCluster { harness in
-            let old = harness.world.with { $0.machines["demo-control-plane-a-1"]?.recoveryKit }
-            harness.world.machine("demo-control-plane-a-2") { $0.hangs = true }
+            let old = harness.simulator.with { $0.machines["demo-control-plane-a-1"]?.recoveryKit }
+            harness.simulator.machine("demo-control-plane-a-2") { $0.hangs = true }
             var other = Self.spec()
             other.spec.pools[0].labels["tier"] = "new"
             _ = try? await harness.update(other)
             let before = try await harness.state()
-            harness.world.machine("demo-control-plane-a-2") { machine in
+            harness.simulator.machine("demo-control-plane-a-2") { machine in
                 machine.hangs = false
                 machine.recoveryKit = old ?? machine.recoveryKit
             }
@@ -210,7 +210,7 @@ import Testing
             let foreign = try ClusterSecrets.generate(clusterName: "demo", now: harness.clock.now)
             let bundle = RecoveryBundle(
                 cluster: before.identity, lineage: before.lineage, serial: 9999, desired: Fixtures.cluster(), secrets: foreign.encoded())
-            harness.world.machine("demo-control-plane-a-3") { $0.recoveryKit.value = bundle.bytes }
+            harness.simulator.machine("demo-control-plane-a-3") { $0.recoveryKit.value = bundle.bytes }
             try loseStore(harness)
             _ = try await recover(harness, key: Self.operatorKey)
             #expect(try await harness.state().desired == other)
@@ -221,7 +221,7 @@ import Testing
         try await withCluster { harness in
             // Without the tag, Slipway can't tell these machines from an impostor at their addresses.
             let names = ["demo-control-plane-a-1", "demo-control-plane-a-2", "demo-control-plane-a-3"]
-            for name in names { harness.world.machine(name) { $0.record.tags[Tag.hostKey] = nil } }
+            for name in names { harness.simulator.machine(name) { $0.record.tags[Tag.hostKey] = nil } }
             try loseStore(harness)
             let error = try await expectError(.refused) { try await recover(harness, key: Self.operatorKey) }
             #expect(error.cause.contains("no tag has its host key"))
@@ -263,7 +263,7 @@ import Testing
             #expect(error.hint?.contains("--ssh-key FILE") == true && error.hint?.contains("slipway delete cluster demo --yes") == true)
             #expect(try await harness.store.clusters().isEmpty, "nothing was written")
             _ = try await harness.deleteLost()
-            #expect(harness.world.isEmpty)
+            #expect(harness.simulator.isEmpty)
             try await expectError(.notFound) { try await recover(harness, key: Self.operatorKey) }
         }
     }
@@ -273,7 +273,7 @@ import Testing
         try await withCluster { harness in
             try lose(harness, "state.json")
             _ = try await harness.deleteLost()
-            #expect(harness.world.isEmpty)
+            #expect(harness.simulator.isEmpty)
             #expect(try await harness.store.clusters().isEmpty)
             _ = try await harness.create()
             #expect(try await harness.validate() == [:])
@@ -285,21 +285,21 @@ import Testing
     @Test func unreachableClusterIsNeverReinitialised() async throws {
         for key in [nil, Self.operatorKey] {
             try await withCluster { harness in
-                for number in 1...3 { harness.world.machine("demo-control-plane-a-\(number)") { $0.hangs = true } }
+                for number in 1...3 { harness.simulator.machine("demo-control-plane-a-\(number)") { $0.hangs = true } }
                 if key == nil { try lose(harness, "state.json") } else { try loseStore(harness) }
-                harness.world.changes.clear()
+                harness.simulator.changes.clear()
                 for spec in [nil, Self.spec()] {
                     let error = try await expectError(.refused) { try await recover(harness, key: key, spec: spec, yes: true) }
                     #expect(error.cause.contains("no control plane machine is reachable"))
                     #expect(error.cause.contains("it was initialised once, and is never initialised again"))
                 }
-                #expect(harness.world.changes.all.isEmpty)
+                #expect(harness.simulator.changes.all.isEmpty)
                 // A create is refused too.
                 let create = try await expectError(.refused) { _ = try await harness.create(Self.spec()) }
                 #expect(
                     create.cause.contains(
                         key == nil ? "was created from this store, which has lost its state" : "created from a store at this path"))
-                #expect(harness.world.changes.all.isEmpty)
+                #expect(harness.simulator.changes.all.isEmpty)
             }
         }
     }
@@ -307,7 +307,7 @@ import Testing
     /// The control plane is lost with its data, and tags alone aren't enough to recover.
     @Test func clusterWithoutControlPlaneNodesIsRefused() async throws {
         try await withCluster { harness in
-            harness.world.with { contents in for number in 1...3 { contents.machines["demo-control-plane-a-\(number)"] = nil } }
+            harness.simulator.with { contents in for number in 1...3 { contents.machines["demo-control-plane-a-\(number)"] = nil } }
             try loseStore(harness)
             let error = try await expectError(.refused) { try await recover(harness, key: Self.operatorKey) }
             #expect(error.cause.contains("is reachable: it has none"))
@@ -319,11 +319,11 @@ import Testing
         try await withCluster { harness in
             let before = try await harness.state()
             try loseStore(harness)
-            harness.world.reboot()
-            harness.world.changes.clear()
+            harness.simulator.reboot()
+            harness.simulator.changes.clear()
             let error = try await expectError(.refused) { try await recover(harness, key: Self.operatorKey) }
             #expect(error.hint == "add --yes to bring up the network and start the control plane, so that it can be read")
-            #expect(harness.world.changes.all.isEmpty)
+            #expect(harness.simulator.changes.all.isEmpty)
             _ = try await recover(harness, key: Self.operatorKey, yes: true)
             try await expectWhole(harness, like: before)
         }
@@ -332,12 +332,12 @@ import Testing
     @Test func createRefusesNameOfLostCluster() async throws {
         try await withCluster { harness in
             try loseStore(harness)
-            harness.world.changes.clear()
+            harness.simulator.changes.clear()
             for yes in [false, true] {
                 let error = try await expectError(.refused) { _ = try await harness.create(Self.spec(), yes: yes) }
                 #expect(error.hint?.contains("slipway update cluster demo --recover") == true)
             }
-            #expect(harness.world.changes.all.isEmpty)
+            #expect(harness.simulator.changes.all.isEmpty)
             #expect(try await harness.store.clusters().isEmpty)
             // Another store may use the same name.
             let other = harness.other(store: "other")
@@ -353,16 +353,16 @@ import Testing
             let new = SSHKeyPair()
             var spec = Self.spec()
             spec.spec.access.sshPublicKeys = [new.authorizedKey(comment: "bob@example.com")]
-            harness.world.changes.clear()
+            harness.simulator.changes.clear()
             let result = try await harness.update(spec)
-            let changes = harness.world.changes.all
+            let changes = harness.simulator.changes.all
             let others = changes.filter { change in
                 !["deliver", "content", "recovery kit", "api ", Tag.appliedSerial].contains { change.contains($0) }
             }
             #expect(others == [], "machines and services are left alone")
             #expect(result.plan.steps.count { $0.action.name == .installContent } == 5)
             for name in try await harness.state().machines.keys {
-                let lines = harness.world.with { $0.machines[name]?.files["/root/.ssh/authorized_keys"]?.text } ?? ""
+                let lines = harness.simulator.with { $0.machines[name]?.files["/root/.ssh/authorized_keys"]?.text } ?? ""
                 #expect(lines.hasSuffix("\n\(new.authorizedKey(comment: "bob@example.com"))\n") && lines.split(separator: "\n").count == 2)
             }
             #expect(try await harness.validate() == [:])

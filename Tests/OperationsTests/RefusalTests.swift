@@ -36,7 +36,7 @@ import Testing
         try await Harness.withCluster { harness in
             var spec = Fixtures.cluster()
             change.make(&spec.spec)
-            harness.world.changes.clear()
+            harness.simulator.changes.clear()
             for yes in [false, true] {
                 let error = try await expectError(.refused) { _ = try await harness.update(spec, yes: yes) }
                 #expect(error.cause.contains(change.cause) && error.hint != nil, "\(error)")
@@ -44,7 +44,7 @@ import Testing
             let error = try await expectError(.refused) { _ = try await ReplaceSpec(harness.context)(spec) }
             #expect(error.cause.contains(change.cause))
             #expect(try await harness.state().desired == Fixtures.cluster())
-            #expect(harness.world.changes.all.isEmpty)
+            #expect(harness.simulator.changes.all.isEmpty)
             try await harness.expectUnlocked()
         }
     }
@@ -65,12 +65,12 @@ import Testing
     @Test func lostSecretsAreNotRegenerated() async throws {
         try await Harness.withCluster { harness in
             try FileManager.default.removeItem(atPath: "\(harness.store.root)/demo/secrets.enc")
-            harness.world.changes.clear()
+            harness.simulator.changes.clear()
             let error = try await expectError(.refused) { _ = try await harness.update() }
             #expect(error.cause.contains("secrets are missing"))
-            #expect(harness.world.changes.all.isEmpty)
+            #expect(harness.simulator.changes.all.isEmpty)
             _ = try await harness.delete()
-            #expect(harness.world.isEmpty, "it can still be deleted")
+            #expect(harness.simulator.isEmpty, "it can still be deleted")
         }
     }
 
@@ -81,7 +81,7 @@ import Testing
             #expect(error.cause.contains("\(harness.folder)/key"))
             #expect(!FileManager.default.fileExists(atPath: "\(harness.folder)/key"))
             _ = try await harness.delete()
-            #expect(harness.world.isEmpty, "it can still be deleted")
+            #expect(harness.simulator.isEmpty, "it can still be deleted")
         }
     }
 }

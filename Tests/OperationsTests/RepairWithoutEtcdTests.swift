@@ -11,7 +11,7 @@ import Testing
     @Test func apiServerRepairDoesNotBlockEtcdStart() async throws {
         try await Self.made.copy { harness in
             let unit = "/etc/systemd/system/kube-apiserver.service"
-            harness.world.machine(Harness.controlPlaneNode) { machine in
+            harness.simulator.machine(Harness.controlPlaneNode) { machine in
                 machine.services[.etcd] = "inactive"
                 machine.files[unit] = SimulatedFile("by hand")
                 machine.damagedFiles = [unit]

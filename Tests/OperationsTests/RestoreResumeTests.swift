@@ -37,19 +37,19 @@ import Testing
 
     /// Counts the etcd data folders that restores have set aside, by machine.
     private func putAside(_ harness: Harness) -> [String: Int] {
-        harness.world.with { contents in
+        harness.simulator.with { contents in
             contents.machines.mapValues { $0.files.keys.count { $0.hasPrefix("/var/lib/etcd/before-") } }.filter { $0.value > 0 }
         }
     }
 
     private func revision(_ harness: Harness) async throws -> Int {
         let uid = try await harness.uid
-        return harness.world.with { $0.networks[uid]?.etcd.revision ?? 0 }
+        return harness.simulator.with { $0.networks[uid]?.etcd.revision ?? 0 }
     }
 
     private func failOnce(_ harness: Harness, after fragment: String) {
         let hits = Harness.Events()
-        harness.world.fail { what, isDone in
+        harness.simulator.fail { what, isDone in
             guard isDone, what.contains(fragment), hits.all.isEmpty else { return nil }
             hits.add(RunEvent(time: Date(), elapsed: 0, kind: .message, message: what))
             return SlipwayError(.failed, doing: "testing", cause: "it was interrupted")
@@ -68,11 +68,11 @@ import Testing
             _ = try await BackupCluster(harness.context)("demo")
             failOnce(harness, after: place)
             await #expect(throws: (any Error).self) { try await restore(harness) }
-            harness.world.fail(nil)
+            harness.simulator.fail(nil)
             _ = try await restore(harness)
             #expect(try await harness.validate() == [:])
             #expect(putAside(harness) == Dictionary(uniqueKeysWithValues: Self.controlPlane.map { ($0, 1) }))
-            let copies = harness.world.changes.all.count { $0.contains("copy etcd's data") }
+            let copies = harness.simulator.changes.all.count { $0.contains("copy etcd's data") }
             #expect(copies == 1, "the restore resumes with its original backup")
             #expect(try await harness.state().restoring == nil)
         }
@@ -86,17 +86,17 @@ import Testing
             await #expect(throws: (any Error).self) { try await restore(harness, copy.id) }
             #expect(try await harness.state().restoring?.isInPlace == true)
             let uid = try await harness.uid
-            harness.world.network(uid) { $0.objects["ConfigMap/default/written-since"] = ["kind": "ConfigMap"] }
+            harness.simulator.network(uid) { $0.objects["ConfigMap/default/written-since"] = ["kind": "ConfigMap"] }
             let preview = try await restore(harness, copy.id, yes: false)
             #expect(taken(preview) == nil && preview.count == 1)
             _ = try await harness.update()
             #expect(try await harness.state().restoring == nil)
-            #expect(harness.world.with { $0.networks[uid]?.objects["ConfigMap/default/written-since"] } != nil)
+            #expect(harness.simulator.with { $0.networks[uid]?.objects["ConfigMap/default/written-since"] } != nil)
 
             // The first restore is complete, so this starts a new one.
             let before = try await revision(harness)
             #expect(taken(try await restore(harness, copy.id)) == copy.id)
-            #expect(harness.world.with { $0.networks[uid]?.objects["ConfigMap/default/written-since"] } == nil)
+            #expect(harness.simulator.with { $0.networks[uid]?.objects["ConfigMap/default/written-since"] } == nil)
             #expect(putAside(harness)[Self.controlPlane[0]] == 2)
             #expect(try await revision(harness) > before)
         }
@@ -107,7 +107,7 @@ import Testing
             let first = try await BackupCluster(harness.context)("demo")
             let uid = try await harness.uid
             var highest = 4_000_000_000_000
-            harness.world.network(uid) { $0.etcd.revision = highest }
+            harness.simulator.network(uid) { $0.etcd.revision = highest }
             let second = try await BackupCluster(harness.context)("demo")
             for id in [second.id, first.id, first.id, second.id] {
                 _ = try await restore(harness, id)
@@ -124,10 +124,10 @@ import Testing
         try await Self.old.copy { harness in
             let copy = try await BackupCluster(harness.context)("demo")
             let uid = try await harness.uid
-            harness.world.network(uid) { $0.etcd.revision += 500 }
-            harness.world.with { contents in for name in Self.controlPlane.prefix(2) { contents.machines[name] = nil } }
+            harness.simulator.network(uid) { $0.etcd.revision += 500 }
+            harness.simulator.with { contents in for name in Self.controlPlane.prefix(2) { contents.machines[name] = nil } }
             // Restarting etcd for the new content would hang without a quorum.
-            harness.world.machine(Self.controlPlane[2]) { machine in
+            harness.simulator.machine(Self.controlPlane[2]) { machine in
                 machine.specDigest = "00"
                 machine.files["/etc/systemd/system/etcd.service"] = SimulatedFile("of an earlier Slipway")
             }
@@ -146,9 +146,9 @@ import Testing
     @Test func memberWithHighestRevisionWins() async throws {
         try await Self.old.copy { harness in
             let uid = try await harness.uid
-            harness.world.network(uid) { $0.etcd.revision = 5000 }
+            harness.simulator.network(uid) { $0.etcd.revision = 5000 }
             for (name, lag) in zip(Self.controlPlane, [5, 0, 9]) {
-                harness.world.machine(name) { machine in
+                harness.simulator.machine(name) { machine in
                     machine.etcdLag = lag
                     machine.services[.etcd] = "inactive"
                 }
@@ -163,7 +163,7 @@ import Testing
     @Test func stoppedControlPlaneRequiresExplicitBackup() async throws {
         try await Self.old.copy { harness in
             let copy = try await BackupCluster(harness.context)("demo")
-            harness.world.with { contents in for name in Self.controlPlane { contents.machines[name]?.record.status = .stopped } }
+            harness.simulator.with { contents in for name in Self.controlPlane { contents.machines[name]?.record.status = .stopped } }
             let error = try await expectError(.refused) { _ = try await restore(harness) }
             #expect(error.hint?.contains("slipway start cluster demo --yes") == true)
             _ = try await restore(harness, copy.id)
@@ -177,12 +177,12 @@ import Testing
             let copy = try await BackupCluster(harness.context)("demo")
             var larger = try await harness.state().desired
             larger.spec.controlPlane.count = 3
-            harness.world.fail { what, isAfter in
+            harness.simulator.fail { what, isAfter in
                 isAfter && what.hasPrefix("createMachine") ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil
             }
             await #expect(throws: (any Error).self) { try await harness.update(larger) }
-            harness.world.fail(nil)
-            harness.world.with { contents in
+            harness.simulator.fail(nil)
+            harness.simulator.with { contents in
                 contents.machines["demo-control-plane-a-1"] = nil
                 for name in contents.machines.keys { contents.machines[name]?.record.status = .stopped }
             }
@@ -195,13 +195,13 @@ import Testing
     @Test func restoreRemovesDeletedNodesAndTheirPods() async throws {
         try await Harness.withCluster { harness in
             let uid = try await harness.uid
-            harness.world.network(uid) { $0.deploy("web", replicas: 2) }
+            harness.simulator.network(uid) { $0.deploy("web", replicas: 2) }
             _ = try await harness.validate()
             _ = try await BackupCluster(harness.context)("demo")
-            harness.world.with { $0.machines[Harness.worker] = nil }
+            harness.simulator.with { $0.machines[Harness.worker] = nil }
             _ = try await harness.update()
             _ = try await restore(harness)
-            let network = try #require(harness.world.with { $0.networks[uid] })
+            let network = try #require(harness.simulator.with { $0.networks[uid] })
             #expect(!network.nodes.contains { $0.name == Harness.worker } && !network.pods.contains { $0.node == Harness.worker })
             #expect(network.pods.count { $0.labels["app"] == "web" } == 2)
         }

@@ -15,8 +15,8 @@ import Testing
     /// Describes the final state, without the values that always differ between two clusters.
     private func outcome(_ harness: Harness) async throws -> [String] {
         let state = try await harness.state()
-        let network = harness.world.with { $0.networks[state.uid] }
-        let machines = harness.world.with { $0.machines.values.sorted { $0.record.name < $1.record.name } }
+        let network = harness.simulator.with { $0.networks[state.uid] }
+        let machines = harness.simulator.with { $0.machines.values.sorted { $0.record.name < $1.record.name } }
         var lines = machines.flatMap { machine in
             [
                 "\(machine.record.name) \(machine.record.status) \(machine.record.address) etcd data \(machine.hasEtcdData)",
@@ -37,7 +37,7 @@ import Testing
     private static let total = Task {
         try await Harness.with { harness in
             _ = try await harness.create()
-            return (changes: harness.world.changes.all.count, outcome: try await ResumeTests().outcome(harness))
+            return (changes: harness.simulator.changes.all.count, outcome: try await ResumeTests().outcome(harness))
         }
     }
 
@@ -50,7 +50,7 @@ import Testing
         for stop in stride(from: afterwards ? 4 : 1, through: whole.changes, by: 6) {
             try await Harness.with { harness in
                 let count = Mutex(0)
-                harness.world.fail { _, isAfter in
+                harness.simulator.fail { _, isAfter in
                     let number = count.withLock { count in
                         if !isAfter { count += 1 }
                         return count
@@ -62,7 +62,7 @@ import Testing
                     _ = try await harness.create()
                     Issue.record("create succeeded despite the failure at change \(stop)")
                 } catch is RunFailure {}
-                harness.world.fail(nil)
+                harness.simulator.fail(nil)
                 _ = try await harness.create()
                 #expect(try await outcome(harness) == whole.outcome, "stopped at change \(stop)")
                 #expect(try await harness.validate() == [:], "stopped at change \(stop)")
@@ -73,9 +73,9 @@ import Testing
     /// The secrets were stored, but the network was never created.
     @Test func keysCanBeRotatedBeforeNetworkExists() async throws {
         try await Harness.with { harness in
-            harness.world.fail { _, _ in SlipwayError(.failed, doing: "acting", cause: "killed") }
+            harness.simulator.fail { _, _ in SlipwayError(.failed, doing: "acting", cause: "killed") }
             await #expect(throws: RunFailure.self) { _ = try await harness.create() }
-            harness.world.fail(nil)
+            harness.simulator.fail(nil)
             _ = try await RotateCluster(harness.context)("demo", [.loginKey], yes: true) { _ in }
             #expect(try await harness.validate() == [:])
         }
@@ -85,7 +85,7 @@ import Testing
         for stop in 1...4 {
             try await Harness.withCluster { harness in
                 let count = Mutex(0)
-                harness.world.fail { _, isAfter in
+                harness.simulator.fail { _, isAfter in
                     let number = count.withLock { count in
                         if !isAfter { count += 1 }
                         return count
@@ -98,10 +98,10 @@ import Testing
                 } catch is RunFailure {
                     #expect(try await harness.state().deleting)
                     try await expectError(.refused) { _ = try await harness.update() }
-                    harness.world.fail(nil)
+                    harness.simulator.fail(nil)
                     _ = try await harness.delete()
                 }
-                #expect(harness.world.isEmpty)
+                #expect(harness.simulator.isEmpty)
                 #expect(try await harness.store.readState("demo") == nil)
             }
         }
@@ -127,13 +127,13 @@ import Testing
         try await Harness.with { harness in
             harness.interrupt.request()
             try await expectError(.tryAgain) { _ = try await harness.create() }
-            #expect(harness.world.isEmpty && harness.world.changes.all.isEmpty)
+            #expect(harness.simulator.isEmpty && harness.simulator.changes.all.isEmpty)
         }
     }
 
     @Test func failureReleasesLockAndIndependentStepsFinish() async throws {
         try await Harness.with { harness in
-            harness.world.fail { what, isAfter in
+            harness.simulator.fail { what, isAfter in
                 !isAfter && what.hasSuffix("createMachine \(Harness.worker)")
                     ? SlipwayError(.failed, doing: "creating it", cause: "no space") : nil
             }
@@ -146,9 +146,9 @@ import Testing
                 #expect(!failure.report.skipped.isEmpty)
             }
             try await harness.expectUnlocked()
-            let services = harness.world.with { $0.machines[Harness.controlPlaneNode]?.services }
+            let services = harness.simulator.with { $0.machines[Harness.controlPlaneNode]?.services }
             #expect(services?[.apiserver] == "active", "independent steps finish")
-            harness.world.fail(nil)
+            harness.simulator.fail(nil)
             _ = try await harness.create()
             #expect(try await harness.validate() == [:])
         }
@@ -158,7 +158,7 @@ import Testing
         try await Harness.with { harness in
             let failed = Mutex<Set<String>>([])
             // Every call fails once, except uploads: a step with many uploads would run out of retries.
-            harness.world.fail { what, isAfter in
+            harness.simulator.fail { what, isAfter in
                 guard !isAfter, !what.hasPrefix("upload") else { return nil }
                 let isFirst = failed.withLock { $0.insert(what).inserted }
                 return isFirst ? SlipwayError(.unreachable, doing: "acting", cause: "connection reset", retry: .transient) : nil
@@ -178,7 +178,7 @@ import Testing
                 let error = try await expectError(.tryAgain) { try await work() }
                 #expect(error.cause.contains("update cluster demo"), "the error names the lock holder: \(error.cause)")
             }
-            #expect(harness.world.changes.all.isEmpty)
+            #expect(harness.simulator.changes.all.isEmpty)
             await session.release()
             _ = try await harness.create()
         }

@@ -10,7 +10,7 @@ import Testing
 @Suite struct RollCallsTests {
     private static let ten = CreatedCluster(Fixtures.cluster(workers: 10)) { harness in
         // The number of calls that wait for pods depends on timing.
-        harness.world.network(try await harness.uid) { $0.pods = [] }
+        harness.simulator.network(try await harness.uid) { $0.pods = [] }
     }
 
     /// A replacing roll validates only the first machine. An in-place roll validates each one.
@@ -21,16 +21,16 @@ import Testing
             spec.spec.pools[0].instanceType = "local.medium"
             spec.spec.pools[0].update.strategy = strategy
             _ = try await RollCluster(harness.context)("demo", spec: spec, yes: true) { _ in }
-            let (scripts, reads) = (harness.world.scripts.all, harness.world.reads.all("api "))
+            let (scripts, reads) = (harness.simulator.scripts.all, harness.simulator.reads.all("api "))
             #expect(reads.count { $0 == "api pods" } == 1)
             #expect(reads.count { $0 == "api nodes" } == 2, "for the plan and for the first cordon")
             #expect(reads.count { $0 == "api node changes" } == 9)
             // A validation must pass twice, each time querying the control plane node and its own machine. A new machine is also queried
             // before its files are delivered.
-            let new = harness.world.changes.all("createMachine").count
+            let new = harness.simulator.changes.all("createMachine").count
             let (asked, needed) = (scripts.count { $0 == ObservationScript.text }, 11 + validated * 4 + new)
             #expect(asked == needed)
-            let calls = reads.count + harness.world.changes.all("api ").count
+            let calls = reads.count + harness.simulator.changes.all("api ").count
             #expect(scripts.count <= mostScripts && calls <= mostCalls)
         }
     }

@@ -20,7 +20,7 @@ import Testing
     }
 
     private static let made = CreatedCluster(spec()) { harness in
-        harness.world.network(try await harness.uid) { network in
+        harness.simulator.network(try await harness.uid) { network in
             network.pods = []
             network.deploy("web", replicas: 6, minAvailable: 5)
         }
@@ -49,9 +49,9 @@ import Testing
         }
     }
 
-    private func network(_ harness: Harness) async throws -> SimulatedWorld.Network {
+    private func network(_ harness: Harness) async throws -> Simulator.Network {
         let uid = try await harness.uid
-        return try #require(harness.world.with { $0.networks[uid] })
+        return try #require(harness.simulator.with { $0.networks[uid] })
     }
 
     /// Returns the pods after giving the last evicted ones, which no step waits for, time to become ready.
@@ -65,7 +65,7 @@ import Testing
         let network = try await network(harness)
         let pool = try await harness.state().machines.values.filter { $0.pool == "nodes" }
         #expect(pool.count == 3 && pool.allSatisfy { $0.instanceType == "local.medium" }, "\(pool.map(\.name))")
-        #expect(harness.world.with { $0.machines.count } == 5, "no surge machine is left")
+        #expect(harness.simulator.with { $0.machines.count } == 5, "no surge machine is left")
         #expect(network.nodes.count == 5 && network.routes.count == 5)
         #expect(!network.nodes.contains(where: isMarked))
         #expect(network.pods.count == 6 && network.pods.allSatisfy(\.isReady))
@@ -74,28 +74,28 @@ import Testing
 
     @Test func poolIsRolledAndSecondRunIsEmpty() async throws {
         try await withCluster { harness in
-            harness.world.changes.clear()
+            harness.simulator.changes.clear()
             let preview = try await roll(harness, yes: false)
             #expect(preview.report == nil && preview.plan.intent == .roll)
-            #expect(harness.world.changes.all.isEmpty)
+            #expect(harness.simulator.changes.all.isEmpty)
             try await roll(harness)
             try await expectRolled(harness)
             // Up-to-date machines are untouched.
-            #expect(!harness.world.changes.all.contains { $0.contains("demo-other-a-1") && !$0.contains("patch") })
+            #expect(!harness.simulator.changes.all.contains { $0.contains("demo-other-a-1") && !$0.contains("patch") })
             // The kubelet is stopped first, then the node, the route and the machine are deleted in that order.
-            let changes = harness.world.changes.all
+            let changes = harness.simulator.changes.all
             func place(_ part: String) throws -> Int { try #require(changes.firstIndex { $0.contains(part) }, "\(part)") }
             let old = "demo-nodes-a-1"
-            let before = try await RollTests.made.world
+            let before = try await RollTests.made.simulator
             let range = try #require(RollTests.podRange(of: old, in: before))
             let stages = [
                 "run on \(old): systemctl stop kubelet", "api delete node \(old)", "deleteRoute \(range)", "deleteMachine \(old)",
             ]
             for (first, second) in zip(stages, stages.dropFirst()) { #expect(try place(first) < place(second)) }
-            harness.world.changes.clear()
+            harness.simulator.changes.clear()
             #expect(try await roll(harness, nil).plan.isEmpty)
             #expect(try await harness.update().plan.isEmpty)
-            #expect(harness.world.changes.all.isEmpty)
+            #expect(harness.simulator.changes.all.isEmpty)
         }
     }
 
@@ -104,8 +104,8 @@ import Testing
             || node.taints.contains { [DesiredNode.leavingTaint, DesiredNode.startupTaint].contains($0) }
     }
 
-    private static func podRange(of machine: String, in world: SimulatedWorld) -> String? {
-        world.with { $0.networks.values.first?.routes.first { $0.value == machine }?.key }
+    private static func podRange(of machine: String, in simulator: Simulator) -> String? {
+        simulator.with { $0.networks.values.first?.routes.first { $0.value == machine }?.key }
     }
 
     @Test func updateStoresNewTypeAndSuggestsRoll() async throws {
@@ -121,7 +121,7 @@ import Testing
 
     @Test func blockingBudgetStopsRollAndUnmarksNodes() async throws {
         try await withCluster { harness in
-            harness.world.network(try await harness.uid) { $0.budgets[0].minAvailable = 6 }
+            harness.simulator.network(try await harness.uid) { $0.budgets[0].minAvailable = 6 }
             do {
                 try await roll(harness, RollTests.spec(type: "local.medium"), .init(drain: DrainOverrides(timeout: Seconds(30))))
                 Issue.record("the roll went through")
@@ -133,7 +133,7 @@ import Testing
             let nodes = try await network(harness).nodes
             #expect(nodes.count == 6, "the new machine is kept")
             #expect(!nodes.contains(where: isMarked))
-            harness.world.network(try await harness.uid) { $0.budgets[0].minAvailable = 5 }
+            harness.simulator.network(try await harness.uid) { $0.budgets[0].minAvailable = 5 }
             try await roll(harness)
             try await expectRolled(harness)
         }
@@ -141,14 +141,14 @@ import Testing
 
     @Test(.timeLimit(.minutes(20))) func interruptedDrainUncordonsNode() async throws {
         try await withCluster { harness in
-            harness.world.network(try await harness.uid) { $0.budgets[0].minAvailable = 6 }
+            harness.simulator.network(try await harness.uid) { $0.budgets[0].minAvailable = 6 }
             harness.events.watch { [interrupt = harness.interrupt] event in
                 if event.kind == .stepProgress, event.action == .drainNode { interrupt.request() }
             }
             try await expectError(.tryAgain) { try await roll(harness) }
             #expect(!harness.events.all.contains { $0.kind == .stepFailed })
             #expect(try await network(harness).nodes.contains { $0.unschedulable } == false)
-            harness.world.network(try await harness.uid) { $0.budgets[0].minAvailable = 5 }
+            harness.simulator.network(try await harness.uid) { $0.budgets[0].minAvailable = 5 }
             _ = try await RollCluster(harness.uninterrupted)("demo", spec: RollTests.spec(type: "local.medium"), yes: true) { _ in }
             try await expectRolled(harness)
         }
@@ -157,9 +157,9 @@ import Testing
     /// The interrupt arrives while the replacement is still unhealthy.
     @Test(.timeLimit(.minutes(20))) func interruptedWaitForNewMachineResumes() async throws {
         try await withCluster { harness in
-            harness.events.watch { [interrupt = harness.interrupt, world = harness.world] event in
+            harness.events.watch { [interrupt = harness.interrupt, simulator = harness.simulator] event in
                 guard event.action == .validateNode, let machine = event.address?.name else { return }
-                if event.kind == .stepStarted { world.machine(machine) { $0.services[.proxy] = "failed" } }
+                if event.kind == .stepStarted { simulator.machine(machine) { $0.services[.proxy] = "failed" } }
                 if event.kind == .stepProgress { interrupt.request() }
             }
             try await expectError(.tryAgain) { try await roll(harness) }
@@ -174,13 +174,13 @@ import Testing
     @Test func selectedMachineIsReplacedOnceDespiteBlockedDrains() async throws {
         try await withCluster { harness in
             let options = RollCluster.Options(selection: .machine("demo-nodes-a-1"), drain: DrainOverrides(timeout: Seconds(30)))
-            harness.world.network(try await harness.uid) { $0.budgets[0].minAvailable = 6 }
+            harness.simulator.network(try await harness.uid) { $0.budgets[0].minAvailable = 6 }
             for _ in 1...3 {
                 await #expect(throws: RunFailure.self) { try await roll(harness, nil, options) }
                 let names = try await harness.state().machines.values.filter { $0.pool == "nodes" }.map(\.name).sorted()
                 #expect(names == (1...4).map { "demo-nodes-a-\($0)" })
             }
-            harness.world.network(try await harness.uid) { $0.budgets[0].minAvailable = 5 }
+            harness.simulator.network(try await harness.uid) { $0.budgets[0].minAvailable = 5 }
             try await roll(harness, nil, options)
             let names = try await harness.state().machines.values.filter { $0.pool == "nodes" }.map(\.name).sorted()
             #expect(names == (2...4).map { "demo-nodes-a-\($0)" })
@@ -192,14 +192,14 @@ import Testing
     @Test func rollOfAllResumesWithOriginalMachines() async throws {
         try await withCluster { harness in
             let options = RollCluster.Options(selection: .all, drain: DrainOverrides(timeout: Seconds(30)))
-            harness.world.network(try await harness.uid) { $0.budgets[0].minAvailable = 6 }
+            harness.simulator.network(try await harness.uid) { $0.budgets[0].minAvailable = 6 }
             for _ in 1...2 { await #expect(throws: RunFailure.self) { try await roll(harness, nil, options) } }
-            let made = harness.world.with { $0.made.count }
-            harness.world.network(try await harness.uid) { $0.budgets[0].minAvailable = 5 }
+            let made = harness.simulator.with { $0.made.count }
+            harness.simulator.network(try await harness.uid) { $0.budgets[0].minAvailable = 5 }
             try await roll(harness, nil, options)
             let machines = try await harness.state().machines.values
             #expect(machines.filter { $0.role == .worker }.allSatisfy { $0.pool == "nodes" ? $0.ordinal > 3 : $0.ordinal > 1 })
-            #expect(harness.world.with { $0.made.count } - made < machines.count, "earlier replacements are kept")
+            #expect(harness.simulator.with { $0.made.count } - made < machines.count, "earlier replacements are kept")
             #expect(try await harness.state().rolling == nil)
             #expect(try await harness.validate() == [:])
             // Once it has finished, the same command starts a new roll.
@@ -211,15 +211,15 @@ import Testing
     @Test func manualNodeLabelsSurviveKill() async throws {
         try await withCluster { harness in
             let uid = try await harness.uid
-            harness.world.network(uid) { network in
+            harness.simulator.network(uid) { network in
                 for index in network.nodes.indices { network.nodes[index].labels["disk"] = "ssd" }
             }
-            harness.world.fail { what, _ in
+            harness.simulator.fail { what, _ in
                 what.hasPrefix("api patch node demo-nodes-a-4") ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil
             }
             await #expect(throws: RunFailure.self) { try await roll(harness) }
             #expect(try await harness.state().machines["demo-nodes-a-4"]?.replaces == "demo-nodes-a-1")
-            harness.world.fail(nil)
+            harness.simulator.fail(nil)
             try await roll(harness)
             let nodes = try await network(harness).nodes.filter { $0.name.contains("-nodes-") }
             #expect(nodes.count == 3 && nodes.allSatisfy { $0.labels["disk"] == "ssd" }, "\(nodes.map(\.labels))")
@@ -228,7 +228,7 @@ import Testing
 
     @Test func manualCordonIsLeftAlone() async throws {
         try await withCluster { harness in
-            harness.world.network(try await harness.uid) { network in
+            harness.simulator.network(try await harness.uid) { network in
                 network.budgets[0].minAvailable = 6
                 guard let index = network.nodes.firstIndex(where: { $0.name == "demo-other-a-1" }) else { return }
                 network.nodes[index].unschedulable = true
@@ -243,7 +243,7 @@ import Testing
     /// Many operators cordon the old nodes before replacing them.
     @Test func manuallyCordonedNodesDoNotBlockRoll() async throws {
         try await withCluster { harness in
-            harness.world.network(try await harness.uid) { network in
+            harness.simulator.network(try await harness.uid) { network in
                 for index in network.nodes.indices where !network.nodes[index].name.contains("-other-") {
                     network.nodes[index].unschedulable = true
                 }
@@ -260,7 +260,7 @@ import Testing
             var spec = RollTests.spec()
             spec.spec.pools[1].taints = [Taint(key: "dedicated", value: "a", effect: .noSchedule)]
             _ = try await harness.update(spec)
-            harness.world.network(try await harness.uid) { network in
+            harness.simulator.network(try await harness.uid) { network in
                 guard let index = network.nodes.firstIndex(where: { $0.name == "demo-other-a-1" }) else { return }
                 network.nodes[index].taints = [Taint(key: "dedicated", value: "c", effect: .noSchedule)]
             }
@@ -273,23 +273,23 @@ import Testing
     @Test func localVolumeRefusesRollBeforeAnyChange() async throws {
         try await withCluster { harness in
             let volume = BoundVolume(namespace: "default", claim: "data-db-0", nodes: ["demo-nodes-a-2"], isOfMachine: true)
-            harness.world.network(try await harness.uid) { $0.boundVolumes = [volume] }
-            harness.world.changes.clear()
+            harness.simulator.network(try await harness.uid) { $0.boundVolumes = [volume] }
+            harness.simulator.changes.clear()
             let error = try await expectError(.refused) { try await roll(harness) }
             #expect(error.cause.contains("default/data-db-0 is on the disk of demo-nodes-a-2"), "\(error)")
             #expect(error.hint?.contains("--delete-volumes") == true)
-            #expect(harness.world.changes.all.isEmpty)
+            #expect(harness.simulator.changes.all.isEmpty)
             // The drain also detects a volume that is created after planning.
-            harness.world.network(try await harness.uid) { $0.boundVolumes = nil }
-            harness.world.fail { [world = harness.world] what, isAfter in
+            harness.simulator.network(try await harness.uid) { $0.boundVolumes = nil }
+            harness.simulator.fail { [simulator = harness.simulator] what, isAfter in
                 if isAfter, what.hasPrefix("createMachine") {
-                    world.with { contents in for uid in contents.networks.keys { contents.networks[uid]?.boundVolumes = [volume] } }
+                    simulator.with { contents in for uid in contents.networks.keys { contents.networks[uid]?.boundVolumes = [volume] } }
                 }
                 return nil
             }
             await #expect(throws: RunFailure.self) { try await roll(harness) }
             #expect(try await harness.state().machines["demo-nodes-a-2"] != nil)
-            harness.world.fail(nil)
+            harness.simulator.fail(nil)
             try await roll(harness, RollTests.spec(type: "local.medium"), .init(drain: DrainOverrides(deletesVolumes: true)))
             #expect(try await harness.state().machines["demo-nodes-a-2"] == nil)
         }
@@ -297,11 +297,11 @@ import Testing
 
     @Test func emptyDirDataRefusesRollBeforeAnyChange() async throws {
         try await withCluster { harness in
-            harness.world.network(try await harness.uid) { $0.deploy("cache", replicas: 3, usesEmptyDir: true) }
-            harness.world.changes.clear()
+            harness.simulator.network(try await harness.uid) { $0.deploy("cache", replicas: 3, usesEmptyDir: true) }
+            harness.simulator.changes.clear()
             let error = try await expectError(.refused) { try await roll(harness) }
             #expect(error.cause.contains("default/cache-") && error.hint?.contains("--delete-emptydir-data") == true)
-            #expect(harness.world.changes.all.isEmpty)
+            #expect(harness.simulator.changes.all.isEmpty)
             #expect(try await harness.state().desired == RollTests.spec())
             try await roll(harness, RollTests.spec(type: "local.medium"), .init(drain: DrainOverrides(deletesEmptyDirData: true)))
             #expect(try await network(harness).pods.count == 9)
@@ -310,15 +310,15 @@ import Testing
 
     @Test func failedNewMachineIsRemovedOnRequest() async throws {
         try await withCluster { harness in
-            harness.world.fail { what, _ in
+            harness.simulator.fail { what, _ in
                 what.contains("run on demo-nodes-a-4") ? SlipwayError(.failed, doing: "acting", cause: "broken image") : nil
             }
             await #expect(throws: RunFailure.self) {
                 try await roll(harness, RollTests.spec(type: "local.medium"), .init(removesOnFailure: true))
             }
-            harness.world.fail(nil)
+            harness.simulator.fail(nil)
             #expect(try await harness.state().machines["demo-nodes-a-4"] == nil)
-            #expect(harness.world.with { $0.machines.count } == 5)
+            #expect(harness.simulator.with { $0.machines.count } == 5)
             try await roll(harness)
             try await expectRolled(harness)
         }
@@ -328,8 +328,8 @@ import Testing
     @Test(arguments: [false, true]) func unbootedMachineFromEarlierRunCanBeRemoved(_ isAskedFor: Bool) async throws {
         try await withCluster { harness in
             let new = "demo-nodes-a-4"
-            harness.world.fail { [world = harness.world] what, isAfter in
-                if isAfter, what == "createMachine \(new)" { world.machine(new) { $0.hangs = true } }
+            harness.simulator.fail { [simulator = harness.simulator] what, isAfter in
+                if isAfter, what == "createMachine \(new)" { simulator.machine(new) { $0.hangs = true } }
                 return nil
             }
             let wanted = RollTests.spec(type: "local.medium")
@@ -346,7 +346,7 @@ import Testing
             } else {
                 await #expect(throws: RunFailure.self) { try await roll(harness, wanted, .init(removesOnFailure: true)) }
             }
-            #expect(try await harness.state().machines[new] == nil && harness.world.with { $0.machines[new] } == nil)
+            #expect(try await harness.state().machines[new] == nil && harness.simulator.with { $0.machines[new] } == nil)
             try await roll(harness, wanted)
             try await expectRolled(harness)
         }
@@ -357,13 +357,13 @@ import Testing
         try await withCluster { harness in
             let plan = try await harness.update(RollTests.spec(2), yes: false).plan
             let going = try #require(plan.steps.first { $0.action.name == .deleteMachine }?.address.name)
-            harness.world.machine(going) { $0.hangs = true }
-            if isAPIAway { harness.world.machine(Harness.controlPlaneNode) { $0.services[.apiserver] = "failed" } }
-            harness.world.changes.clear()
+            harness.simulator.machine(going) { $0.hangs = true }
+            if isAPIAway { harness.simulator.machine(Harness.controlPlaneNode) { $0.services[.apiserver] = "failed" } }
+            harness.simulator.changes.clear()
             // Without the API, the removal can't be planned yet. The first run repairs the API and fails on the login.
             if isAPIAway { await #expect(throws: RunFailure.self) { try await harness.update(RollTests.spec(2)) } }
             _ = try await harness.update(RollTests.spec(2))
-            let changes = harness.world.changes.all
+            let changes = harness.simulator.changes.all
             let cordon = try #require(changes.firstIndex { $0.hasPrefix("api patch node \(going)") }, "\(changes)")
             let evict = try #require(changes.firstIndex { $0.hasPrefix("api evict") }, "\(changes)")
             let stop = try #require(changes.firstIndex(of: "stopMachine \(going)"), "\(changes)")
@@ -377,9 +377,9 @@ import Testing
     @Test(arguments: [false, true]) func newMachineThatStopsIsNoticedAndKeptOrRemoved(_ removes: Bool) async throws {
         try await withCluster { harness in
             let new = "demo-nodes-a-4"
-            harness.world.fail { [world = harness.world] what, isAfter in
+            harness.simulator.fail { [simulator = harness.simulator] what, isAfter in
                 if isAfter, ["createMachine \(new)", "startMachine \(new)"].contains(what) {
-                    world.machine(new) { $0.record.status = .stopped }
+                    simulator.machine(new) { $0.record.status = .stopped }
                 }
                 return nil
             }
@@ -398,8 +398,8 @@ import Testing
                 #expect(try await network(harness).nodes.count { !$0.unschedulable && !$0.taints.contains(DesiredNode.leavingTaint) } == 5)
                 #expect(try await harness.state().machines[new] != nil || (removes && isSecond))
             }
-            if removes { #expect(try await harness.state().machines[new] == nil && harness.world.with { $0.machines[new] } == nil) }
-            harness.world.fail(nil)
+            if removes { #expect(try await harness.state().machines[new] == nil && harness.simulator.with { $0.machines[new] } == nil) }
+            harness.simulator.fail(nil)
             try await roll(harness, wanted)
             #expect(try await harness.state().machines.keys.contains(new) == !removes)
         }
@@ -416,14 +416,14 @@ import Testing
                 cluster.spec.controlPlane.update = ControlPlaneUpdateSpec(strategy: .inPlace)
                 return cluster
             }
-            harness.world.fail { what, isAfter in
+            harness.simulator.fail { what, isAfter in
                 isAfter && what.hasPrefix("createMachine") ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil
             }
             await #expect(throws: RunFailure.self) { try await harness.update(wanted("local.small")) }
-            harness.world.fail(nil)
+            harness.simulator.fail(nil)
             for _ in 1...2 {
                 try await roll(harness, wanted("local.medium"))
-                let there = harness.world.with { $0.machines.mapValues(\.record.instanceType) }
+                let there = harness.simulator.with { $0.machines.mapValues(\.record.instanceType) }
                 #expect(try await harness.state().machines.mapValues(\.instanceType) == there)
             }
             let rolled = try await harness.state().machines.values.filter { $0.role == role && $0.pool != "other" }
@@ -435,14 +435,14 @@ import Testing
     /// A roll that is killed before or after any change and then rerun must produce the same cluster and leak nothing.
     @Test(arguments: [false, true]) func rollResumesAfterFailureAtAnyChange(_ afterwards: Bool) async throws {
         let total = try await withCluster { harness in
-            harness.world.changes.clear()
+            harness.simulator.changes.clear()
             try await roll(harness)
-            return harness.world.changes.all.count
+            return harness.simulator.changes.all.count
         }
         for stop in stride(from: afterwards ? 5 : 2, through: total, by: 7) {
             try await withCluster { harness in
                 let count = Mutex(0)
-                harness.world.fail { _, isAfter in
+                harness.simulator.fail { _, isAfter in
                     let number = count.withLock { count in
                         if !isAfter { count += 1 }
                         return count
@@ -451,7 +451,7 @@ import Testing
                     return isDead ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil
                 }
                 do { try await roll(harness) } catch is RunFailure {}
-                harness.world.fail(nil)
+                harness.simulator.fail(nil)
                 try await roll(harness)
                 try await roll(harness)
                 try await expectRolled(harness)
@@ -461,11 +461,11 @@ import Testing
 
     @Test func updateCleansUpAfterKilledRoll() async throws {
         try await withCluster { harness in
-            harness.world.fail { what, _ in
+            harness.simulator.fail { what, _ in
                 what.hasPrefix("api evict") ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil
             }
             await #expect(throws: RunFailure.self) { try await roll(harness) }
-            harness.world.fail(nil)
+            harness.simulator.fail(nil)
             // The update removes the surplus machine and leaves the rest to the roll.
             _ = try await harness.update(RollTests.spec(type: "local.medium"))
             let pool = try await harness.state().machines.values.filter { $0.pool == "nodes" }
@@ -494,7 +494,7 @@ import Testing
 
     @Test func lostWorkerIsReplacedAndItsPodsRecover() async throws {
         try await withCluster { harness in
-            harness.world.with { $0.machines["demo-nodes-a-2"] = nil }
+            harness.simulator.with { $0.machines["demo-nodes-a-2"] = nil }
             #expect(try await !harness.validate().isEmpty)
             let results = try await ReconcileCluster(harness.context)("demo", yes: true) { _ in }
             #expect(results.map(\.plan.intent) == [.repair])
@@ -508,7 +508,7 @@ import Testing
 
     @Test func reconcileRepairsThenUpdatesThenRolls() async throws {
         try await withCluster { harness in
-            harness.world.with { $0.machines["demo-nodes-a-2"] = nil }
+            harness.simulator.with { $0.machines["demo-nodes-a-2"] = nil }
             var wanted = RollTests.spec(type: "local.medium")
             wanted.spec.pools[1].count = 2
             _ = try await ReplaceSpec(harness.context)(wanted)

@@ -27,32 +27,32 @@ import Testing
                 var context = harness.context
                 // Stop the machine through the cloud, so that the change arrives through the watch instead of a new list.
                 context.approve = { question in
-                    if question.contains("demo-nodes-a-2") { try? await harness.world.stopMachine(cluster, name: "demo-nodes-a-5") }
+                    if question.contains("demo-nodes-a-2") { try? await harness.simulator.stopMachine(cluster, name: "demo-nodes-a-5") }
                     return true
                 }
-                harness.world.monitor?.allow(.drainFirst)
+                harness.simulator.monitor?.allow(.drainFirst)
                 _ = try await RollCluster(context)("demo", spec: Self.cluster("local.medium", strategy: .inPlace), yes: true) { _ in }
             }
             #expect(failure?.report.errors.map(\.cause) == ["fewer than 4 other nodes of pool 'nodes' are ready to take pods"])
             #expect(failure?.report.errors.map(\.hint) == ["fix demo-nodes-a-5 first: slipway validate cluster demo"])
-            #expect(harness.world.changes.all("resizeMachine").count == 1)
+            #expect(harness.simulator.changes.all("resizeMachine").count == 1)
         }
     }
 
     @Test(arguments: [UpdateStrategy.replace, .inPlace])
     func applicationOnOneNodeKeepsAReadyPod(_ strategy: UpdateStrategy) async throws {
         try await Self.created.copy { harness in
-            harness.world.network(try await harness.uid) { network in
+            harness.simulator.network(try await harness.uid) { network in
                 for index in network.pods.indices { network.pods[index].node = Harness.worker }
             }
-            harness.world.fail { [world = harness.world] call, isDone in
+            harness.simulator.fail { [simulator = harness.simulator] call, isDone in
                 if isDone, call.hasPrefix("api evict") {
-                    #expect(world.with { $0.networks.values.flatMap(\.pods) }.contains { $0.isReady })
+                    #expect(simulator.with { $0.networks.values.flatMap(\.pods) }.contains { $0.isReady })
                 }
                 return nil
             }
             try await roll(harness, strategy)
-            #expect(harness.world.changes.all("api evict").count >= 2)
+            #expect(harness.simulator.changes.all("api evict").count >= 2)
         }
     }
 
@@ -60,19 +60,19 @@ import Testing
         try await Self.created.copy { harness in
             let uid = try await harness.uid
             // No node accepts the evicted pod.
-            harness.world.network(uid) { network in
+            harness.simulator.network(uid) { network in
                 for index in network.nodes.indices { network.nodes[index].taints.append(Taint(key: "full", effect: .noSchedule)) }
             }
             for _ in 1...2 {
                 let failure = await #expect(throws: RunFailure.self) { try await roll(harness, .inPlace) }
                 #expect(failure?.report.errors.first?.hint?.contains("--skip-pod-wait") == true)
-                #expect(harness.world.changes.all("api evict").count == 1)
+                #expect(harness.simulator.changes.all("api evict").count == 1)
             }
-            harness.world.network(uid) { network in
+            harness.simulator.network(uid) { network in
                 for index in network.nodes.indices { network.nodes[index].taints.removeAll { $0.key == "full" } }
             }
             try await roll(harness, .inPlace)
-            let notes = harness.world.with { $0.networks.values.flatMap(\.nodes).flatMap(\.annotations.keys) }
+            let notes = harness.simulator.with { $0.networks.values.flatMap(\.nodes).flatMap(\.annotations.keys) }
             #expect(!notes.contains { $0.hasSuffix("-pods") })
         }
     }

@@ -29,12 +29,12 @@ import Testing
 
     /// Returns the distinct Kubernetes CA bundles on the machines.
     private func trusted(_ harness: Harness) -> Set<String> {
-        harness.world.with { contents in Set(contents.machines.values.map { $0.files["/etc/kubernetes/pki/ca.crt"]?.text ?? "" }) }
+        harness.simulator.with { contents in Set(contents.machines.values.map { $0.files["/etc/kubernetes/pki/ca.crt"]?.text ?? "" }) }
     }
 
     /// Returns the authorized SSH keys, by machine.
     private func logins(_ harness: Harness) -> [String: [String]] {
-        harness.world.with { contents in
+        harness.simulator.with { contents in
             contents.machines.mapValues { machine in
                 (machine.files["/root/.ssh/authorized_keys"]?.text ?? "").split(separator: "\n")
                     .map { $0.split(separator: " ").prefix(2).joined(separator: " ") }
@@ -47,9 +47,9 @@ import Testing
             let before = try await secrets(harness)
             // API servers only ever add to this ConfigMap.
             let published = "ConfigMap/kube-system/extension-apiserver-authentication"
-            harness.world.network(try await harness.uid) { $0.objects[published] = ["data": ["client-ca-file": "old"]] }
+            harness.simulator.network(try await harness.uid) { $0.objects[published] = ["data": ["client-ca-file": "old"]] }
             let copy = try await BackupCluster(harness.context)("demo")
-            let machines = harness.world.with { Set($0.machines.keys) }
+            let machines = harness.simulator.with { Set($0.machines.keys) }
             let shown = try await rotate(harness, Set(KeyRotation.Kind.allCases), yes: false)
             #expect(shown.count == 1 && shown[0].report == nil && !shown[0].plan.isEmpty)
             #expect(try await secrets(harness) == before)
@@ -60,13 +60,13 @@ import Testing
             #expect(after.serviceAccountKey != before.serviceAccountKey && after.encryptionKey != before.encryptionKey)
             #expect(trusted(harness) == [after.trusted(.kubernetes)])
             #expect(logins(harness).values.allSatisfy { $0 == [after.sshKey.authorizedKey(comment: "")] } && after.sshKey != before.sshKey)
-            let changes = harness.world.changes.all
+            let changes = harness.simulator.changes.all
             let (told, deleted) = (
                 changes.lastIndex { $0.hasSuffix(": deliver") },
                 changes.lastIndex { $0.hasSuffix("delete ConfigMap/extension-apiserver-authentication") }
             )
             #expect(try #require(told) < (try #require(deleted)), "the ConfigMap must be deleted after the last restart")
-            #expect(harness.world.with { Set($0.machines.keys) } != machines, "pods keep trusting the CA they started with")
+            #expect(harness.simulator.with { Set($0.machines.keys) } != machines, "pods keep trusting the CA they started with")
             #expect(try await harness.validate() == [:])
             #expect(try await harness.update().plan.isEmpty)
             _ = try await RestoreCluster(harness.context)("demo", backup: copy.id, yes: true) { _ in }
@@ -76,10 +76,10 @@ import Testing
 
     @Test func encryptionKeyRotationReplacesNoMachine() async throws {
         try await Self.made.copy { harness in
-            let machines = harness.world.with { Set($0.machines.keys) }
+            let machines = harness.simulator.with { Set($0.machines.keys) }
             let results = try await rotate(harness, [.encryptionKey])
             #expect(results.allSatisfy { $0.plan.newMachines.isEmpty })
-            #expect(harness.world.with { Set($0.machines.keys) } == machines)
+            #expect(harness.simulator.with { Set($0.machines.keys) } == machines)
             #expect(try await secrets(harness).encryptionKeys.count == 2)
         }
     }
@@ -87,9 +87,9 @@ import Testing
     @Test func secretsAreRewrittenAfterAnInterruptedRollOfAll() async throws {
         try await Self.made.copy { harness in
             let secret: JSONValue = ["kind": "Secret", "metadata": ["name": "db", "namespace": "default"]]
-            harness.world.network(try await harness.uid) { $0.objects["Secret/default/db"] = secret }
+            harness.simulator.network(try await harness.uid) { $0.objects["Secret/default/db"] = secret }
             func fail(at call: String) {
-                harness.world.fail { what, _ in what.hasPrefix(call) ? SlipwayError(.failed, doing: what, cause: "killed") : nil }
+                harness.simulator.fail { what, _ in what.hasPrefix(call) ? SlipwayError(.failed, doing: what, cause: "killed") : nil }
             }
             fail(at: "api rewrite")
             await #expect(throws: (any Error).self) { try await rotate(harness, [.encryptionKey, .serviceAccountKey]) }
@@ -97,21 +97,21 @@ import Testing
             await #expect(throws: (any Error).self) {
                 try await RollCluster(harness.context)("demo", options: RollCluster.Options(selection: .all), yes: true) { _ in }
             }
-            try #require(try await harness.state().rolling != nil && harness.world.changes.all("api rewrite").isEmpty)
-            harness.world.fail(nil)
+            try #require(try await harness.state().rolling != nil && harness.simulator.changes.all("api rewrite").isEmpty)
+            harness.simulator.fail(nil)
             _ = try await rotate(harness)
-            #expect(harness.world.changes.all("api rewrite") == ["api rewrite /api/v1/namespaces/default/secrets/db"])
+            #expect(harness.simulator.changes.all("api rewrite") == ["api rewrite /api/v1/namespaces/default/secrets/db"])
         }
     }
 
     @Test func loginKeyRotationReplacesAndRestartsNothing() async throws {
         try await Self.made.copy { harness in
-            let machines = harness.world.with { Set($0.machines.keys) }
-            harness.world.changes.clear()
+            let machines = harness.simulator.with { Set($0.machines.keys) }
+            harness.simulator.changes.clear()
             let results = try await rotate(harness, [.loginKey])
             let steps = Set(results.flatMap(\.plan.steps).map(\.action.name))
             #expect(steps == [.connect, .installContent, .keepRecoveryKit, .waitForAPI, .admitNode], "\(steps)")
-            #expect(harness.world.changes.all.allSatisfy { !$0.contains("restart") })
+            #expect(harness.simulator.changes.all.allSatisfy { !$0.contains("restart") })
             let new = try await secrets(harness).sshKey.authorizedKey(comment: "")
             #expect(logins(harness) == Dictionary(uniqueKeysWithValues: machines.map { ($0, [new]) }))
             #expect(try await harness.validate() == [:])
@@ -142,10 +142,10 @@ import Testing
     /// The old key is kept until every machine has the new one.
     @Test func unreachableOrStoppedMachinesStayAccessible() async throws {
         try await Self.made.copy { harness in
-            harness.world.machine(Harness.worker) { $0.hangs = true }
+            harness.simulator.machine(Harness.worker) { $0.hangs = true }
             await #expect(throws: (any Error).self) { _ = try await rotate(harness, [.loginKey]) }
             #expect(try await secrets(harness).rotation?.stage == .introduced)
-            harness.world.machine(Harness.worker) { $0.hangs = false }
+            harness.simulator.machine(Harness.worker) { $0.hangs = false }
             #expect(logins(harness)[Harness.worker]?.count == 1 && logins(harness)[Harness.controlPlaneNode]?.count == 2)
             _ = try await StopCluster(harness.context)("demo", yes: true) { _ in }
             _ = try await rotate(harness)
@@ -157,7 +157,7 @@ import Testing
     /// A pod trusts the CA it started with for its whole lifetime, and the only control plane node is not replaced.
     @Test func podsOnKeptMachineAreRestarted() async throws {
         try await Self.made.copy { harness in
-            harness.world.network(try await harness.uid) { network in
+            harness.simulator.network(try await harness.uid) { network in
                 network.deploy("web", replicas: 2, minAvailable: 1)
                 for index in network.pods.indices {
                     (network.pods[index].node, network.pods[index].phase) = (Harness.controlPlaneNode, "Running")
@@ -166,11 +166,11 @@ import Testing
             }
             func pods() async throws -> Set<String> {
                 let uid = try await harness.uid
-                return harness.world.with { Set($0.networks[uid]?.pods.filter { !$0.isEnding }.map(\.uid) ?? []) }
+                return harness.simulator.with { Set($0.networks[uid]?.pods.filter { !$0.isEnding }.map(\.uid) ?? []) }
             }
             let before = try await pods()
             _ = try await rotate(harness, [.authorities])
-            #expect(harness.world.with { $0.machines[Harness.controlPlaneNode] != nil })
+            #expect(harness.simulator.with { $0.machines[Harness.controlPlaneNode] != nil })
             let after = try await pods()
             #expect(after.count == before.count && after.isDisjoint(with: before))
         }
@@ -218,15 +218,15 @@ import Testing
     /// Rotates everything in a run that the failpoints may kill.
     /// - Returns: A harness for the next run.
     private func rotateAll(_ harness: Harness, through failpoints: Failpoints) async throws -> Harness {
-        let world = SimulatedWorld(copying: harness.world, failpoints: failpoints)
-        var context = Harness(folder: harness.folder, world: world, store: "state", clock: harness.clock).context
+        let simulator = Simulator(copying: harness.simulator, failpoints: failpoints)
+        var context = Harness(folder: harness.folder, simulator: simulator, store: "state", clock: harness.clock).context
         context.store = FailpointStore(harness.store, failpoints: failpoints)
         do {
             _ = try await RotateCluster(context)("demo", Set(KeyRotation.Kind.allCases), yes: true) { _ in }
         } catch {
             guard failpoints.isDead else { throw error }
         }
-        return Harness(folder: harness.folder, world: SimulatedWorld(copying: world), store: "state", clock: harness.clock)
+        return Harness(folder: harness.folder, simulator: Simulator(copying: simulator), store: "state", clock: harness.clock)
     }
 
     /// The run is killed right after each stage is stored, and at failpoints in between. The same command must finish that rotation without

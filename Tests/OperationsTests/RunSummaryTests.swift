@@ -16,11 +16,11 @@ import Testing
 
     @Test func reportsHowEachRunEnded() async throws {
         try await Harness.with { harness in
-            harness.world.fail { what, _ in
+            harness.simulator.fail { what, _ in
                 what == "createMachine \(Harness.worker)" ? SlipwayError(.failed, doing: "creating it", cause: "no space left") : nil
             }
             await #expect(throws: RunFailure.self) { try await harness.create() }
-            harness.world.fail(nil)
+            harness.simulator.fail(nil)
             try await harness.clock.context.sleep(.seconds(60))
             try await harness.update()
             try await harness.clock.context.sleep(.seconds(60))

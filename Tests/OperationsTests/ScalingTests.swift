@@ -83,11 +83,11 @@ import Testing
         try await Self.created.copy { harness in
             var spec = Self.spec()
             spec.spec.pools[0].instanceType = "local.medium"
-            harness.world.fail { what, isAfter in
+            harness.simulator.fail { what, isAfter in
                 isAfter && what == "createMachine demo-nodes-a-3" ? SlipwayError(.failed, doing: what, cause: "no answer") : nil
             }
             _ = try? await RollCluster(harness.context)("demo", spec: spec, yes: true) { _ in }
-            harness.world.fail(nil)
+            harness.simulator.fail(nil)
             for _ in 1...2 { _ = try await harness.update() }
             #expect(try await ordinals(harness) == [2, 3])
         }
@@ -100,13 +100,13 @@ import Testing
             let interrupt = Interrupt()
             var context = harness.context
             context.interrupt = interrupt
-            harness.world.fail { what, isAfter in
+            harness.simulator.fail { what, isAfter in
                 if isAfter, what == "deleteMachine demo-nodes-a-1" { interrupt.request() }
                 return nil
             }
             let options = RollCluster.Options(selection: .machine(Harness.worker))
             _ = try? await RollCluster(context)("demo", spec: spec, options: options, yes: true) { _ in }
-            #expect(harness.world.with { $0.machines.count } == 2)
+            #expect(harness.simulator.with { $0.machines.count } == 2)
             _ = try await harness.update()
             #expect(try await ordinals(harness) == [2, 3])
             #expect(try await harness.validate() == [:])
@@ -119,7 +119,7 @@ import Testing
             spec.spec.pools[0].zones = ["local-a", "local-b"]
             spec.spec.pools[0].spot = true
             spec.spec.pools[0].update = UpdateSpec(maxSurge: .count(0), maxUnavailable: .count(1))
-            harness.world.sellOut(["local.small"], in: "local-a")
+            harness.simulator.sellOut(["local.small"], in: "local-a")
             _ = try await RollCluster(harness.context)("demo", spec: spec, yes: true) { _ in }
             #expect(try await ordinals(harness).count == 2)
         }
@@ -129,7 +129,7 @@ import Testing
         try await Self.created.copy { harness in
             var spec = Self.spec()
             spec.spec.pools[0].zones = ["local-a", "local-b"]
-            harness.world.with { $0.machines[Harness.worker] = nil }
+            harness.simulator.with { $0.machines[Harness.worker] = nil }
             let new: [DesiredMachine] = try await harness.update(spec, yes: false).plan.newMachines
             #expect(new.count == 1 && new.first?.zone == "local-b" && new.first?.replaces == Harness.worker)
         }
@@ -145,7 +145,7 @@ import Testing
     @Test func hourlyLimitIsBasedOnPoolMaximum() async throws {
         try await withKeeper { harness, keeper in
             for ordinal in 1...3 {
-                harness.world.with { $0.machines["demo-nodes-a-\(ordinal)"] = nil }
+                harness.simulator.with { $0.machines["demo-nodes-a-\(ordinal)"] = nil }
                 try await harness.turn(keeper, times: 2)
             }
             #expect(try await ordinals(harness) == [4, 5])
@@ -168,7 +168,7 @@ import Testing
 
     @Test func rollAndRepairKeepSize() async throws {
         try await withKeeper { harness, keeper in
-            harness.world.with { $0.machines[Harness.worker] = nil }
+            harness.simulator.with { $0.machines[Harness.worker] = nil }
             #expect(try await harness.turn(keeper, times: 2) == .watching, "\(keeper.status.detail)")
             _ = try await RollCluster(harness.context)("demo", options: RollCluster.Options(selection: .machine("demo-nodes-a-2")), yes: true)
             { _ in }
@@ -178,7 +178,7 @@ import Testing
 
     @Test func failedLaunchIsReportedAndCancelled() async throws {
         try await withKeeper { harness, keeper in
-            harness.world.fail { what, isAfter in
+            harness.simulator.fail { what, isAfter in
                 !isAfter && what == "createMachine demo-nodes-a-3" ? SlipwayError(.failed, doing: what, cause: "no room") : nil
             }
             try keeper.scaler.requestChange("nodes") { try $0.grow(by: 1) }
@@ -194,8 +194,8 @@ import Testing
 
     @Test func failedReplacementIsReportedAndRetried() async throws {
         try await withKeeper { harness, keeper in
-            harness.world.with { $0.machines[Harness.worker] = nil }
-            harness.world.fail { what, isAfter in
+            harness.simulator.with { $0.machines[Harness.worker] = nil }
+            harness.simulator.fail { what, isAfter in
                 !isAfter && what == "createMachine demo-nodes-a-3" ? SlipwayError(.failed, doing: what, cause: "no room") : nil
             }
             #expect(try await harness.turn(keeper, times: 2) == .waiting)
@@ -209,7 +209,7 @@ import Testing
             let requested = try failed(keeper)
             try #require(requested.count == 1)
             try keeper.scaler.requestChange("nodes") { try $0.remove(requested) }
-            harness.world.fail(nil)
+            harness.simulator.fail(nil)
             #expect(try await harness.turn(keeper, after: 60) == .watching, "\(keeper.status.detail)")
             #expect(try await ordinals(harness) == [2, 3])
             #expect(try keeper.scaler.pool("nodes").size == 2)
@@ -218,19 +218,19 @@ import Testing
 
     @Test(arguments: [false, true]) func nextKeeperReportsFailureBeforeRetrying(grows: Bool) async throws {
         try await withKeeper { harness, keeper in
-            harness.world.fail { what, isAfter in
+            harness.simulator.fail { what, isAfter in
                 !isAfter && what == "createMachine demo-nodes-a-3" ? SlipwayError(.failed, doing: what, cause: "no room") : nil
             }
             if grows {
                 try keeper.scaler.requestChange("nodes") { try $0.grow(by: 1) }
             } else {
-                harness.world.with { $0.machines[Harness.worker] = nil }
+                harness.simulator.with { $0.machines[Harness.worker] = nil }
             }
             try await harness.turn(keeper, times: 2)
             var farewell: KeeperStatus = keeper.status
             farewell.phase = .ended
             try await KeeperFiles("demo", in: harness.store).save(farewell)
-            harness.world.fail(nil)
+            harness.simulator.fail(nil)
             let next = harness.keeper()
             #expect(try await harness.turn(next, after: 0) == .waiting, "\(next.status.detail)")
             let lost = try failed(next)
@@ -254,7 +254,7 @@ import Testing
             _ = try await ReplaceSpec(harness.context)(spec)
             #expect(try await harness.turn(keeper, after: 100) == .needsPerson)
             let lost = try failed(keeper)
-            #expect(lost.count == 1 && harness.world.changes.all.isEmpty)
+            #expect(lost.count == 1 && harness.simulator.changes.all.isEmpty)
             try keeper.scaler.requestChange("nodes") { try $0.remove(lost) }
             #expect(try await harness.turn(keeper) == .watching)
         }
@@ -291,7 +291,7 @@ import Testing
     @Test func stuckRemovalBlocksNeitherGrowthNorRepairs() async throws {
         try await withKeeper { harness, keeper in
             let uid = try await harness.uid
-            harness.world.network(uid) { $0.deploy("web", replicas: 2, minAvailable: 2) }
+            harness.simulator.network(uid) { $0.deploy("web", replicas: 2, minAvailable: 2) }
             let oldest = try ids(keeper)[0]
             try keeper.scaler.requestChange("nodes") { try $0.remove([oldest]) }
             #expect(try await harness.turn(keeper) == .waiting)
@@ -299,11 +299,11 @@ import Testing
             try keeper.scaler.requestChange("nodes") { try $0.grow(by: 1) }
             try await harness.turn(keeper, after: 0)
             #expect(try await ordinals(harness) == [1, 2, 3], "\(keeper.status.detail)")
-            harness.world.with { $0.machines["demo-nodes-a-2"] = nil }
+            harness.simulator.with { $0.machines["demo-nodes-a-2"] = nil }
             try await harness.turn(keeper, times: 2)
             #expect(try await ordinals(harness) == [1, 3, 4], "\(keeper.status.detail)")
             // The removal is in the store, so a keeper that never received the request finishes it.
-            harness.world.network(uid) { $0.budgets = [] }
+            harness.simulator.network(uid) { $0.budgets = [] }
             try await harness.turn(harness.keeper(), after: 3600)
             #expect(try await ordinals(harness) == [3, 4])
         }
@@ -355,7 +355,7 @@ import Testing
     @Test func unfitSpareIsSkippedAndCapacityRunsOut() async throws {
         try await withKeeper(onHosts: true) { harness, keeper in
             let unfit: IPv4Address = Self.host(13).address
-            harness.world.with { $0.unfitHosts = [unfit] }
+            harness.simulator.with { $0.unfitHosts = [unfit] }
             try keeper.scaler.requestChange("nodes") { try $0.grow(by: 2) }
             #expect(try await harness.turn(keeper, times: 2) == .waiting, "\(keeper.status.detail)")
             #expect(try await taken(harness) == [11, 12, 14])
@@ -370,7 +370,7 @@ import Testing
 
     @Test func spareThatFailedToJoinIsChosenLast() async throws {
         try await withKeeper(onHosts: true) { harness, keeper in
-            harness.world.fail { what, isAfter in
+            harness.simulator.fail { what, isAfter in
                 !isAfter && what == "createMachine demo-nodes-a-3" ? SlipwayError(.failed, doing: what, cause: "disk full") : nil
             }
             try keeper.scaler.requestChange("nodes") { try $0.grow(by: 1) }
@@ -390,7 +390,7 @@ import Testing
     @Test func onlyOneOfTwoClonedSparesIsClaimed() async throws {
         try await withKeeper(onHosts: true) { harness, keeper in
             let copies: [IPv4Address] = [Self.host(13).address, Self.host(14).address]
-            harness.world.with { $0.clonedHosts = copies }
+            harness.simulator.with { $0.clonedHosts = copies }
             try keeper.scaler.requestChange("nodes") { try $0.grow(by: 2) }
             try await harness.turn(keeper)
             #expect(try await taken(harness) == [11, 12, 13], "\(keeper.status.detail)")
@@ -399,7 +399,7 @@ import Testing
 
     @Test func unreachableHostIsNotRemovedAndPoolStillGrows() async throws {
         try await withKeeper(onHosts: true) { harness, keeper in
-            harness.world.machine(Harness.worker) { machine in
+            harness.simulator.machine(Harness.worker) { machine in
                 machine.hangs = true
                 machine.record.isSilent = true
                 machine.services[.kubelet] = "failed"
@@ -408,7 +408,7 @@ import Testing
             let oldest = try ids(keeper)[0]
             try keeper.scaler.requestChange("nodes") { try $0.remove([oldest]) }
             #expect(try await harness.turn(keeper) == .needsPerson)
-            #expect(harness.world.changes.all.isEmpty)
+            #expect(harness.simulator.changes.all.isEmpty)
             try keeper.scaler.requestChange("nodes") { try $0.grow(by: 1) }
             try await harness.turn(keeper)
             #expect(try await taken(harness) == [11, 12, 13], "\(keeper.status.detail)")
@@ -417,7 +417,7 @@ import Testing
 
     @Test func poolGrowsWhileHostLacksClaimFile() async throws {
         try await withKeeper(onHosts: true) { harness, keeper in
-            harness.world.with { $0.machines[Harness.worker] = nil }
+            harness.simulator.with { $0.machines[Harness.worker] = nil }
             #expect(try await harness.turn(keeper, times: 2) == .needsPerson)
             try keeper.scaler.requestChange("nodes") { try $0.grow(by: 1) }
             try await harness.turn(keeper)
@@ -436,8 +436,8 @@ import Testing
         while true {
             let failpoints = Failpoints(last: point)
             try await Self.cluster(onHosts: onHosts).copy { harness in
-                let world = SimulatedWorld(copying: harness.world, failpoints: failpoints)
-                let dying = Harness(folder: harness.folder, world: world, store: "state", clock: harness.clock)
+                let simulator = Simulator(copying: harness.simulator, failpoints: failpoints)
+                let dying = Harness(folder: harness.folder, simulator: simulator, store: "state", clock: harness.clock)
                 let first = dying.keeper(store: FailpointStore(harness.store, failpoints: failpoints))
                 first.scaler.note(try await harness.state(), history: KeeperHistory())
                 let oldest = try ids(first)[0]
@@ -445,7 +445,7 @@ import Testing
                     if grows { try pool.grow(by: 1) } else { try pool.remove([oldest]) }
                 }
                 try await dying.turn(first, after: 3600)
-                let next = Harness(folder: harness.folder, world: SimulatedWorld(copying: world), store: "state", clock: harness.clock)
+                let next = Harness(folder: harness.folder, simulator: Simulator(copying: simulator), store: "state", clock: harness.clock)
                 let keeper = next.keeper()
                 try await next.turn(keeper, times: 3, after: 600)
                 let place = "killed at \(failpoints.names.last ?? ""): \(keeper.status.detail)"
@@ -455,7 +455,7 @@ import Testing
                 // An early kill loses only the scale request.
                 let isUntouched: Bool = point < 14 && left == [1, 2]
                 #expect(left == wanted || isUntouched, "\(place)")
-                let count: Int = next.world.with { $0.machines.count }
+                let count: Int = next.simulator.with { $0.machines.count }
                 #expect(count == left.count + 1)
             }
             #expect(failpoints.isDead || point > 14, "nothing was killed")

@@ -15,8 +15,8 @@ import Testing
         try await Self.made.copy { harness in
             let (served, rolled) = ("demo-nodes-a-1", "demo-nodes-a-2")
             #expect(try await harness.state().machines[served] != nil)
-            harness.world.machine(served) { $0.hangs = true }
-            harness.world.network(try await harness.uid) { $0.nodes.removeAll { $0.name == served } }
+            harness.simulator.machine(served) { $0.hangs = true }
+            harness.simulator.network(try await harness.uid) { $0.nodes.removeAll { $0.name == served } }
             do {
                 _ = try await RollCluster(harness.context)(
                     "demo", options: .init(selection: .machine(rolled), removesOnFailure: true), yes: true
@@ -25,7 +25,7 @@ import Testing
             } catch let failure as RunFailure {
                 #expect(failure.report.errors.contains { $0.address?.name == served }, "\(failure.report.errors)")
             }
-            #expect(try await harness.state().machines[served] != nil && harness.world.with { $0.machines[served] } != nil)
+            #expect(try await harness.state().machines[served] != nil && harness.simulator.with { $0.machines[served] } != nil)
         }
     }
 
@@ -33,17 +33,17 @@ import Testing
     @Test func stoppedUnreachableMachineWithoutNodeIsKept() async throws {
         try await Self.made.copy { harness in
             let (served, rolled) = ("demo-nodes-a-1", "demo-nodes-a-2")
-            harness.world.with { contents in
+            harness.simulator.with { contents in
                 contents.machines[served]?.halt()
                 contents.machines[served]?.hangs = true
             }
-            harness.world.network(try await harness.uid) { $0.nodes.removeAll { $0.name == served } }
+            harness.simulator.network(try await harness.uid) { $0.nodes.removeAll { $0.name == served } }
             await #expect(throws: RunFailure.self) {
                 _ = try await RollCluster(harness.context)(
                     "demo", options: .init(selection: .machine(rolled), removesOnFailure: true), yes: true
                 ) { _ in }
             }
-            #expect(try await harness.state().machines[served] != nil && harness.world.with { $0.machines[served] } != nil)
+            #expect(try await harness.state().machines[served] != nil && harness.simulator.with { $0.machines[served] } != nil)
         }
     }
 }

@@ -45,10 +45,10 @@ import Testing
 
     /// Runs `body`, which must fail at the first call with this prefix.
     private func fail(_ harness: Harness, at prefix: String, _ body: () async throws -> Void) async {
-        harness.world.fail { call, _ in call.hasPrefix(prefix) ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil }
+        harness.simulator.fail { call, _ in call.hasPrefix(prefix) ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil }
         let outcome: Void? = try? await body()
         if outcome != nil { Issue.record("no call began with \(prefix)") }
-        harness.world.fail(nil)
+        harness.simulator.fail(nil)
     }
 
     /// Returns the workers' host numbers, oldest worker first.
@@ -66,7 +66,7 @@ import Testing
     @Test func upgradeMovesEachWorkerToFreeHost() async throws {
         try await Self.hosts.copy { harness in
             _ = try await UpgradeCluster(harness.context)("demo", yes: true) { _ in }
-            let releases: [String] = harness.world.with { $0.machines.values.compactMap(\.kubeletRelease) }
+            let releases: [String] = harness.simulator.with { $0.machines.values.compactMap(\.kubeletRelease) }
             #expect(releases == ["1.36.3", "1.36.3", "1.36.3"])
             #expect(drained(harness) == [Harness.controlPlaneNode, Harness.worker, Self.otherWorker])
             #expect(try await taken(harness) == [13, 11])
@@ -100,7 +100,7 @@ import Testing
             #expect(try await taken(harness) == [11, 12, 13])
             _ = try await ReplaceSpec(harness.context)(Self.cluster(on: [11, 12]))
             _ = try await reconcile(harness)
-            #expect(harness.world.with { $0.made.count } == 3)
+            #expect(harness.simulator.with { $0.made.count } == 3)
             #expect(try await taken(harness) == [11, 12])
         }
     }
@@ -117,7 +117,7 @@ import Testing
 
     @Test func emptyReconcileWarnsAboutUnreachableWorker() async throws {
         try await Self.hosts.copy { harness in
-            harness.world.machine(Harness.worker) { machine in
+            harness.simulator.machine(Harness.worker) { machine in
                 machine.hangs = true
                 machine.record.isSilent = true
             }

@@ -34,7 +34,7 @@ import Testing
 
     @Test func fallbackTypeIsUsedAndIsNotOutdated() async throws {
         try await Self.made.copy { harness in
-            harness.world.sellOut(["local.small"], in: "local-b")
+            harness.simulator.sellOut(["local.small"], in: "local-b")
             try await harness.update(Self.spec(2))
             let names = try await workers(harness)
             #expect(names == ["demo-nodes-a-1 local.small", "demo-nodes-b-2 local.medium"])
@@ -45,13 +45,13 @@ import Testing
     /// The first type is available again by then, but the simulator rejects it for a machine that it created with another type.
     @Test func retryAfterLostResponseRequestsLastTriedType() async throws {
         try await Self.made.copy { harness in
-            harness.world.sellOut(["local.small"], in: "local-b")
-            harness.world.fail { what, isDone in
+            harness.simulator.sellOut(["local.small"], in: "local-b")
+            harness.simulator.fail { what, isDone in
                 isDone && what.hasPrefix("createMachine") ? SlipwayError(.failed, doing: what, cause: "no answer") : nil
             }
             await #expect(throws: RunFailure.self) { try await harness.update(Self.spec(2)) }
-            harness.world.fail(nil)
-            harness.world.sellOut([], in: "local-b")
+            harness.simulator.fail(nil)
+            harness.simulator.sellOut([], in: "local-b")
             try await harness.update()
             let names = try await workers(harness)
             #expect(names == ["demo-nodes-a-1 local.small", "demo-nodes-b-2 local.medium"])
@@ -62,7 +62,7 @@ import Testing
         try await Self.made.copy { harness in
             var cluster = Self.spec(1)
             cluster.spec.controlPlane.instanceType = "local.medium"
-            harness.world.sellOut(Self.types, in: "local-a")
+            harness.simulator.sellOut(Self.types, in: "local-a")
             let options = RollCluster.Options(selection: .all)
             let last = try await RollCluster(harness.context)("demo", spec: cluster, options: options, yes: true) { _ in }.plan
             #expect(last.newMachines.map(\.zone) == ["local-b"])
@@ -72,11 +72,11 @@ import Testing
 
     @Test func fallbackZoneIsUsedAndMachineStaysThere() async throws {
         try await Self.made.copy { harness in
-            harness.world.sellOut(Self.types, in: "local-b")
+            harness.simulator.sellOut(Self.types, in: "local-b")
             try await harness.update(Self.spec(2))
             let names = try await workers(harness)
             #expect(names == ["demo-nodes-a-1 local.small", "demo-nodes-a-3 local.small"])
-            harness.world.sellOut([], in: "local-b")
+            harness.simulator.sellOut([], in: "local-b")
             try await expectAtRest(harness)
         }
     }
@@ -85,7 +85,7 @@ import Testing
         try await Self.made.copy { harness in
             var cluster = Self.spec(2)
             cluster.spec.pools[0].zones = ["local-a"]
-            harness.world.sellOut(Self.types, in: "local-a")
+            harness.simulator.sellOut(Self.types, in: "local-a")
             await #expect(throws: RunFailure.self) { try await harness.update(cluster) }
             cluster.spec.pools[0].spot = false
             cluster.spec.pools[0].otherInstanceTypes = nil
@@ -98,14 +98,14 @@ import Testing
     @Test func rollKeepsOldMachineUntilAZoneHasCapacity() async throws {
         try await Self.made.copy { harness in
             let options = RollCluster.Options(selection: .machine(Harness.worker))
-            for zone in ["local-a", "local-b"] { harness.world.sellOut(Self.types, in: zone) }
+            for zone in ["local-a", "local-b"] { harness.simulator.sellOut(Self.types, in: zone) }
             let failure = await #expect(throws: RunFailure.self) {
                 try await RollCluster(harness.context)("demo", options: options, yes: true) { _ in }
             }
             #expect(failure?.report.errors.map(\.cause) == ["no local.medium in local-b; tried before: local.small"])
             let waiting = try await workers(harness)
             #expect(waiting == ["demo-nodes-a-1 local.small", "demo-nodes-b-3 local.small"])
-            harness.world.sellOut([], in: "local-b")
+            harness.simulator.sellOut([], in: "local-b")
             _ = try await RollCluster(harness.context)("demo", options: options, yes: true) { _ in }
             let names = try await workers(harness)
             #expect(names == ["demo-nodes-b-3 local.small"])

@@ -14,7 +14,7 @@ import Testing
 /// A test harness that runs operations against a temporary store and an in-memory simulator.
 struct Harness: Sendable {
     let folder: String
-    let world: SimulatedWorld
+    let simulator: Simulator
     let clock: TestClock
     let store: FileStateStore
     let events = Events()
@@ -35,9 +35,9 @@ struct Harness: Sendable {
     }
 
     /// Runs `body` with a new harness.
-    /// - Parameter world: The simulator that the harness copies as its initial state.
+    /// - Parameter simulator: The simulator that the harness copies as its initial state.
     static func with<Result>(
-        world: SimulatedWorld = SimulatedWorld(isIsolated: true), store name: String = "state", _ body: (Harness) async throws -> Result
+        simulator: Simulator = Simulator(isIsolated: true), store name: String = "state", _ body: (Harness) async throws -> Result
     ) async throws -> Result {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent("slipway-operations-\(UUID().uuidString)").path
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
@@ -45,14 +45,14 @@ struct Harness: Sendable {
         let clock = TestClock()
         let monitor = SafetyMonitor()
         defer { #expect(monitor.violations == []) }
-        let world = SimulatedWorld(copying: world, run: clock.context, monitor: monitor)
-        return try await body(Harness(folder: folder, world: world, store: name, clock: clock))
+        let simulator = Simulator(copying: simulator, run: clock.context, monitor: monitor)
+        return try await body(Harness(folder: folder, simulator: simulator, store: name, clock: clock))
     }
 
-    init(folder: String, world: SimulatedWorld, store name: String, clock: TestClock = TestClock()) {
+    init(folder: String, simulator: Simulator, store name: String, clock: TestClock = TestClock()) {
         self.folder = folder
         self.clock = clock
-        self.world = world
+        self.simulator = simulator
         store = FileStateStore(root: "\(folder)/\(name)", keyFile: KeyFile(path: "\(folder)/key"))
     }
 
@@ -64,7 +64,7 @@ struct Harness: Sendable {
     private static let made = CreatedCluster()
 
     /// Returns a harness with another store and the same simulator.
-    func other(store name: String) -> Harness { Harness(folder: folder, world: world, store: name) }
+    func other(store name: String) -> Harness { Harness(folder: folder, simulator: simulator, store: name) }
 
     /// Replaces the store with an older copy.
     func putBack(_ copy: FolderCopy) throws {
@@ -74,13 +74,13 @@ struct Harness: Sendable {
     }
 
     /// Removes the tag that reveals an older copy of the store, as if an earlier release had applied the last spec.
-    func forgetAppliedSerial() async throws { world.network(try await uid) { $0.tags[Tag.appliedSerial] = nil } }
+    func forgetAppliedSerial() async throws { simulator.network(try await uid) { $0.tags[Tag.appliedSerial] = nil } }
 
     var context: OperationContext {
         var context = OperationContext(
             run: clock.context, store: store,
-            infrastructure: { [world] _ in
-                Infrastructure(cloud: world, hosts: world, assets: { _, _ in world.assets }, connect: { world.connect($0) })
+            infrastructure: { [simulator] _ in
+                Infrastructure(cloud: simulator, hosts: simulator, assets: { _, _ in simulator.assets }, connect: { simulator.connect($0) })
             }, interrupt: interrupt, emit: { [events] in events.add($0) })
         context.digests = Self.digests
         return context
@@ -109,11 +109,11 @@ struct Harness: Sendable {
     /// Deletes a cluster whose state was lost: expects a refusal, then retries with the uid from its hint.
     @discardableResult
     func deleteLost(sourceLocation: SourceLocation = #_sourceLocation) async throws -> OperationResult {
-        world.changes.clear()
+        simulator.changes.clear()
         let error = try await expectError(.refused, sourceLocation: sourceLocation) { _ = try await delete() }
         let uid = try #require(
             error.hint?.firstMatch(of: /--uid ([0-9a-f]{8}) --yes/)?.output.1, "\(error)", sourceLocation: sourceLocation)
-        #expect(world.changes.all.isEmpty, sourceLocation: sourceLocation)
+        #expect(simulator.changes.all.isEmpty, sourceLocation: sourceLocation)
         return try await DeleteCluster(context)("demo", lostAt: CloudLocation(.local), uid: String(uid), yes: true) { _ in }
     }
 

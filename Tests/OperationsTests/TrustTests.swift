@@ -22,7 +22,7 @@ import Testing
 
     private struct TwoAccountScenario {
         let harness: Harness
-        let accounts = [SimulatedWorld(isIsolated: true, account: "account one"), SimulatedWorld(isIsolated: true, account: "account two")]
+        let accounts = [Simulator(isIsolated: true, account: "account one"), Simulator(isIsolated: true, account: "account two")]
         let stores: [FileStateStore]
         var copies: [FolderCopy?] = [nil, nil]
 
@@ -34,8 +34,8 @@ import Testing
         func context(_ store: Int, _ account: Int) -> OperationContext {
             var context = harness.context
             context.store = stores[store]
-            context.infrastructure = { [world = accounts[account]] _ in
-                Infrastructure(cloud: world, hosts: world, assets: { _, _ in world.assets }, connect: { world.connect($0) })
+            context.infrastructure = { [simulator = accounts[account]] _ in
+                Infrastructure(cloud: simulator, hosts: simulator, assets: { _, _ in simulator.assets }, connect: { simulator.connect($0) })
             }
             return context
         }

@@ -20,12 +20,12 @@ import Testing
 
     /// When images are available, the cluster gets the default add-ons, whose objects are of twelve kinds.
     @Test(arguments: [(false, 0), (true, 12)]) func emptyUpdateMakesMinimalCalls(hasAddons: Bool, lists: Int) async throws {
-        try await Harness.with(world: SimulatedWorld(isIsolated: !hasAddons)) { harness in
+        try await Harness.with(simulator: Simulator(isIsolated: !hasAddons)) { harness in
             _ = try await harness.create(Self.cluster(workers: 3))
-            let before = harness.world.calls
+            let before = harness.simulator.calls
             let result = try await harness.update()
             #expect(result.plan.isEmpty)
-            let made = harness.world.calls.merging(before, uniquingKeysWith: -).filter { $0.value > 0 }
+            let made = harness.simulator.calls.merging(before, uniquingKeysWith: -).filter { $0.value > 0 }
             // The four reads are the API's health, the nodes, and two records of what was applied.
             #expect(made == [.preflight: 1, .observe: 1, .script: 6, .apiRead: 4 + lists])
         }
@@ -34,7 +34,7 @@ import Testing
     @Test func scaleDownPlanReadsWorkloadsOnce() async throws {
         try await Self.six.copy { harness in
             _ = try await harness.update(Self.cluster(workers: 2), yes: false)
-            let reads = harness.world.reads.all
+            let reads = harness.simulator.reads.all
             for read in ["api nodes", "api pods", "api budgets", "api volumes"] {
                 let times = reads.count { $0 == read }
                 #expect(times == 1, "\(read)")

@@ -32,11 +32,11 @@ import Testing
     @Test func specFromFileIsStoredOnlyWithYes() async throws {
         try await Harness.withCluster { harness in
             let larger = Fixtures.cluster(workers: 2)
-            harness.world.changes.clear()
+            harness.simulator.changes.clear()
             let preview = try await harness.update(larger, yes: false)
             #expect(preview.report == nil && !preview.plan.isEmpty)
             #expect(try await harness.state().desired.spec.pools[0].count == 1)
-            #expect(harness.world.changes.all.isEmpty)
+            #expect(harness.simulator.changes.all.isEmpty)
             _ = try await harness.update(larger)
             #expect(try await harness.state().desired.spec.pools[0].count == 2)
             #expect(try await harness.validate() == [:])
@@ -45,9 +45,9 @@ import Testing
 
     @Test func addingWorkersRestartsNothing() async throws {
         try await Harness.withCluster { harness in
-            harness.world.changes.clear()
+            harness.simulator.changes.clear()
             _ = try await harness.update(Fixtures.cluster(workers: 3))
-            let touched = harness.world.changes.all.filter { $0.contains(Harness.controlPlaneNode) || $0.contains(Harness.worker) }
+            let touched = harness.simulator.changes.all.filter { $0.contains(Harness.controlPlaneNode) || $0.contains(Harness.worker) }
             #expect(touched == ["run on \(Harness.controlPlaneNode): keep the recovery kit"], "only the bundle's spec is updated")
             #expect(
                 Set(try await harness.state().machines.keys) == [Harness.controlPlaneNode, Harness.worker, "demo-nodes-a-2", "demo-nodes-a-3"])
@@ -63,47 +63,47 @@ import Testing
             #expect(try await harness.state().desired.spec.deletionProtection)
             let error = try await expectError(.refused) { _ = try await harness.delete() }
             #expect(error.cause.contains("deletionProtection"))
-            #expect(!harness.world.isEmpty)
+            #expect(!harness.simulator.isEmpty)
         }
     }
 
     @Test func updateRestartsClusterAfterHostReboot() async throws {
         try await Harness.withCluster { harness in
-            harness.world.reboot()
+            harness.simulator.reboot()
             #expect(try await !harness.validate().isEmpty)
             _ = try await harness.update()
             #expect(try await harness.validate() == [:])
             #expect(try await harness.update().plan.isEmpty)
-            #expect(harness.world.changes.all("createMachine").isEmpty, "stopped machines are started, never replaced")
+            #expect(harness.simulator.changes.all("createMachine").isEmpty, "stopped machines are started, never replaced")
         }
     }
 
     @Test func lostControlPlaneNodeIsRefusedAndNothingIsTouched() async throws {
         try await Harness.withCluster { harness in
-            harness.world.with { $0.machines[Harness.controlPlaneNode] = nil }
-            harness.world.changes.clear()
+            harness.simulator.with { $0.machines[Harness.controlPlaneNode] = nil }
+            harness.simulator.changes.clear()
             let error = try await expectError(.refused) { _ = try await harness.update() }
             #expect(error.cause.contains(Harness.controlPlaneNode))
-            #expect(harness.world.changes.all.isEmpty)
+            #expect(harness.simulator.changes.all.isEmpty)
         }
     }
 
     @Test func lostEtcdDataIsRefusedAndNothingIsTouched() async throws {
         try await Harness.withCluster { harness in
-            harness.world.machine(Harness.controlPlaneNode) { machine in
+            harness.simulator.machine(Harness.controlPlaneNode) { machine in
                 machine.hasEtcdData = false
                 machine.services[.etcd] = "failed"
             }
-            harness.world.changes.clear()
+            harness.simulator.changes.clear()
             let error = try await expectError(.refused) { _ = try await harness.update() }
             #expect(error.cause.contains("/var/lib/etcd/member"))
-            #expect(harness.world.changes.all.isEmpty)
+            #expect(harness.simulator.changes.all.isEmpty)
         }
     }
 
     @Test func replacingTheSpecTouchesNothingAndNamesTheDifferences() async throws {
         try await Harness.withCluster { harness in
-            harness.world.changes.clear()
+            harness.simulator.changes.clear()
             #expect(try await ReplaceSpec(harness.context)(Fixtures.cluster()).isEmpty)
             let serial = try await harness.state().serial
             #expect(
@@ -111,7 +111,7 @@ import Testing
                     Reason("spec.pools[nodes].count", old: "1", new: "3")
                 ])
             #expect(try await harness.state().serial == serial + 1)
-            #expect(harness.world.changes.all.isEmpty)
+            #expect(harness.simulator.changes.all.isEmpty)
             #expect(try await harness.update(yes: false).plan.steps.count { $0.action.name == .createMachine } == 2)
         }
     }

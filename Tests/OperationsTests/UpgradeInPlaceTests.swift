@@ -38,11 +38,11 @@ import Testing
     }
 
     /// Returns the kubelet version of each machine.
-    private func releases(_ harness: Harness) -> [String: String] { harness.world.with { $0.machines.compactMapValues(\.kubeletRelease) } }
+    private func releases(_ harness: Harness) -> [String: String] { harness.simulator.with { $0.machines.compactMapValues(\.kubeletRelease) } }
 
     private func expectUpgraded(_ harness: Harness, sourceLocation: SourceLocation = #_sourceLocation) async throws {
         #expect(Set(releases(harness).values) == ["1.36.3"], sourceLocation: sourceLocation)
-        #expect(harness.world.with { $0.made.count == 5 && $0.machines.count == 5 }, "no machine is created", sourceLocation: sourceLocation)
+        #expect(harness.simulator.with { $0.made.count == 5 && $0.machines.count == 5 }, "no machine is created", sourceLocation: sourceLocation)
         #expect(try await harness.validate() == [:], sourceLocation: sourceLocation)
         #expect(try await harness.update().plan.isEmpty, sourceLocation: sourceLocation)
         #expect(try await !harness.state().isBetweenReleases, sourceLocation: sourceLocation)
@@ -50,17 +50,17 @@ import Testing
 
     /// Runs an upgrade that fails at the first call with this prefix.
     private func upgrade(_ harness: Harness, failingAt prefix: String) async {
-        harness.world.fail { call, _ in call.hasPrefix(prefix) ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil }
+        harness.simulator.fail { call, _ in call.hasPrefix(prefix) ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil }
         await #expect(throws: (any Error).self) { try await upgrade(harness) }
-        harness.world.fail(nil)
+        harness.simulator.fail(nil)
     }
 
     @Test func machinesUpgradeOneAtATimeControlPlaneFirst() async throws {
         try await Self.hosts.copy { harness in
-            harness.world.changes.clear()
+            harness.simulator.changes.clear()
             let steps = try await upgrade(harness)
             #expect(!steps.contains { $0.action.kind == .cloud })
-            let order = harness.world.changes.all.compactMap { change -> String? in
+            let order = harness.simulator.changes.all.compactMap { change -> String? in
                 if change.hasPrefix("api apply Deployment/coredns") { return "add-on" }
                 return change.firstMatch(of: /^run on demo-([a-z-]+-\d): systemctl (stop|reset-failed) .*kubelet/)
                     .map { "\($0.2 == "stop" ? "stop" : "start") \($0.1)" }
@@ -90,9 +90,9 @@ import Testing
         try await Self.hosts.copy { harness in
             await upgrade(harness, failingAt: "run on \(machine): mv -fT")
             let cluster = try await harness.state().identity
-            try await harness.world.stopMachine(cluster, name: machine)
-            _ = try await harness.world.startMachine(cluster, name: machine)
-            let services = try #require(harness.world.with { $0.machines[machine]?.services })
+            try await harness.simulator.stopMachine(cluster, name: machine)
+            _ = try await harness.simulator.startMachine(cluster, name: machine)
+            let services = try #require(harness.simulator.with { $0.machines[machine]?.services })
             #expect([NodeService.kubelet, .proxy, .apiserver].allSatisfy { services[$0] != "active" })
             try await upgrade(harness)
             try await expectUpgraded(harness)
@@ -103,12 +103,12 @@ import Testing
         try await Self.hosts.copy { harness in
             var more = Self.cluster(Self.old)
             more.spec.controlPlane.count = 5
-            harness.world.fail { call, isAfter in
+            harness.simulator.fail { call, isAfter in
                 isAfter && call.hasPrefix("createMachine") ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil
             }
             let wanted = more
             await #expect(throws: (any Error).self) { _ = try await harness.update(wanted) }
-            harness.world.fail(nil)
+            harness.simulator.fail(nil)
             more.spec.kubernetesVersion = Self.new
             let last = try await RollCluster(harness.context)("demo", spec: more, yes: true) { _ in }.plan
             #expect(last.steps.count { $0.action.name == .drainNode } == 4, "the two that came late, then the workers")
@@ -127,7 +127,7 @@ import Testing
 
     @Test(arguments: [Harness.controlPlaneNode, Harness.worker]) func stoppedMachineIsStartedAndThenUpgraded(machine: String) async throws {
         try await Self.hosts.copy { harness in
-            try await harness.world.stopMachine(try await harness.state().identity, name: machine)
+            try await harness.simulator.stopMachine(try await harness.state().identity, name: machine)
             try await roll(harness)
             try await expectUpgraded(harness)
         }
@@ -146,7 +146,7 @@ import Testing
 
     @Test func failedWorkerIsUpgradedBeforeAddOns() async throws {
         try await Self.hosts.copy { harness in
-            harness.world.machine(Self.otherWorker) { $0.services[.kubelet] = "failed" }
+            harness.simulator.machine(Self.otherWorker) { $0.services[.kubelet] = "failed" }
             let addon = try #require(try await roll(harness).steps.first { $0.action.name == .applyAddon })
             #expect(addon.after.contains("node/\(Self.otherWorker)#validate-node"))
             try await expectUpgraded(harness)
@@ -157,7 +157,7 @@ import Testing
         try await Self.hosts.copy { harness in
             let copy = try FolderCopy(of: harness.store.root)
             await upgrade(harness, failingAt: "run on demo-control-plane-a-2: systemctl stop")
-            try await harness.world.stopMachine(try await harness.state().identity, name: Self.otherWorker)
+            try await harness.simulator.stopMachine(try await harness.state().identity, name: Self.otherWorker)
             try harness.putBack(copy)
             var context = harness.context
             context.recovery = RecoveryRequest()
@@ -171,7 +171,7 @@ import Testing
     @Test func releaseMissingFromSourceStopsNoService() async throws {
         try await Self.hosts.copy { harness in
             await #expect(throws: SlipwayError.self) { try await roll(harness, to: KubernetesVersion(major: 1, minor: 35, patch: 99)) }
-            #expect(!harness.world.changes.all.contains { $0.contains("systemctl stop") })
+            #expect(!harness.simulator.changes.all.contains { $0.contains("systemctl stop") })
             try await harness.update(Self.cluster(Self.old))
             #expect(try await harness.validate() == [:])
         }
@@ -184,9 +184,9 @@ import Testing
             _ = try await StopCluster(harness.context)("demo", yes: true) { _ in }
             try harness.putBack(copy)
             try await harness.forgetAppliedSerial()
-            harness.world.changes.clear()
+            harness.simulator.changes.clear()
             await #expect(throws: (any Error).self) { try await StartCluster(harness.context)("demo", yes: true) { _ in } }
-            #expect(!harness.world.changes.all.contains { $0.hasPrefix("upload to") })
+            #expect(!harness.simulator.changes.all.contains { $0.hasPrefix("upload to") })
             var context = harness.context
             context.recovery = RecoveryRequest()
             _ = try await UpdateCluster(context)("demo", yes: true) { _ in }

@@ -32,7 +32,7 @@ import Testing
 
     /// Returns the distinct releases installed on the machines.
     private func releases(_ harness: Harness) -> Set<String> {
-        harness.world.with { contents in
+        harness.simulator.with { contents in
             Set(
                 contents.machines.values.map {
                     $0.files["/opt/slipway/bin/.version"]?.text.split(separator: "\n").first.map(String.init) ?? ""
@@ -68,7 +68,7 @@ import Testing
             let preview = try await upgrade(harness, yes: false)
             #expect(preview.count == 1 && preview[0].report == nil && releases(harness) == ["1.35.6"])
             #expect(preview[0].plan.steps.contains { $0.action.name == .deleteMachine }, "the preview shows the replacements")
-            harness.world.changes.clear()
+            harness.simulator.changes.clear()
             let results = try await upgrade(harness)
             #expect(releases(harness) == ["1.36.3"])
             #expect(try await harness.validate() == [:])
@@ -87,12 +87,12 @@ import Testing
 
     @Test func lostControlPlaneNodeLetsNoWorkerGetAhead() async throws {
         try await Self.three.copy { harness in
-            harness.world.with { $0.machines[Harness.controlPlaneNode] = nil }
+            harness.simulator.with { $0.machines[Harness.controlPlaneNode] = nil }
             var wanted = Self.cluster(controlPlane: 3)
             wanted.spec.kubernetesVersion = Self.new
-            harness.world.changes.clear()
+            harness.simulator.changes.clear()
             _ = try await RollCluster(harness.context)("demo", spec: wanted, yes: true) { _ in }
-            let created = harness.world.changes.all("createMachine")
+            let created = harness.simulator.changes.all("createMachine")
             let ofControlPlane = created.map { $0.contains("control-plane") }
             #expect(ofControlPlane == [true, true, true, false, false], "\(created)")
             #expect(releases(harness) == ["1.36.3"])
@@ -150,7 +150,7 @@ import Testing
     /// Returns the cluster's CoreDNS image.
     private func nameServer(_ harness: Harness) async throws -> String? {
         let uid = try await harness.uid
-        let deployment = harness.world.with { $0.networks[uid]?.objects["Deployment/kube-system/coredns"] }
+        let deployment = harness.simulator.with { $0.networks[uid]?.objects["Deployment/kube-system/coredns"] }
         return deployment?["spec"]?["template"]?["spec"]?["containers"]?.elements.first?["image"]?.text
     }
 
@@ -171,7 +171,7 @@ import Testing
 
     @Test func clientsOfRemovedAPIsBlockUpgrade() async throws {
         try await Self.three.copy { harness in
-            harness.world.network(try await harness.uid) { network in
+            harness.simulator.network(try await harness.uid) { network in
                 network.metrics = """
                     # TYPE apiserver_requested_deprecated_apis gauge
                     apiserver_requested_deprecated_apis{group="flow.example",removed_release="1.36",resource="flows",subresource="",version="v1beta1"} 1
@@ -180,10 +180,10 @@ import Testing
 
                     """
             }
-            harness.world.changes.clear()
+            harness.simulator.changes.clear()
             let error = try await expectError(.refused) { _ = try await upgrade(harness) }
             #expect(error.cause.contains("flow.example/v1beta1 flows (removed in 1.36)") && !error.cause.contains("things"))
-            #expect(harness.world.changes.all.isEmpty, "nothing was touched")
+            #expect(harness.simulator.changes.all.isEmpty, "nothing was touched")
             _ = try await upgrade(harness, UpgradeCluster.Options(breaksClients: true))
             #expect(releases(harness) == ["1.36.3"])
         }
@@ -197,9 +197,9 @@ import Testing
 
     /// Runs a roll to the next release that fails at the first call with this prefix.
     private func roll(_ harness: Harness, failingAt prefix: String) async {
-        harness.world.fail { call, _ in call.hasPrefix(prefix) ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil }
+        harness.simulator.fail { call, _ in call.hasPrefix(prefix) ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil }
         await #expect(throws: (any Error).self) { _ = try await RollCluster(harness.context)("demo", spec: Self.next, yes: true) { _ in } }
-        harness.world.fail(nil)
+        harness.simulator.fail(nil)
     }
 
     @Test func resumedUpgradeAppliesAddOnsBeforeWorkers() async throws {
@@ -216,11 +216,11 @@ import Testing
     func unhealthyWorkerDoesNotBlockUpgrade(isReady: Bool, hasSSH: Bool) async throws {
         try await Self.one.copy { harness in
             let sick = "demo-nodes-b-2"
-            harness.world.machine(sick) { machine in
+            harness.simulator.machine(sick) { machine in
                 machine.hangs = !hasSSH
                 if !isReady { machine.services[.kubelet] = "failed" }
             }
-            harness.world.network(try await harness.uid) { network in
+            harness.simulator.network(try await harness.uid) { network in
                 for index in network.nodes.indices { network.nodes[index].unschedulable = network.nodes[index].name == Harness.worker }
             }
             let steps = try await RollCluster(harness.context)("demo", spec: Self.next, yes: true) { _ in }.plan.steps
@@ -233,7 +233,7 @@ import Testing
     /// New workers wait for the add-ons, and a DaemonSet waits for this worker's node to be deleted.
     @Test(arguments: [false, true]) func failedSurplusWorkerIsRemovedWithoutWaitingForNewOnes(hasSSH: Bool) async throws {
         try await Self.one.copy { harness in
-            harness.world.machine(Harness.worker) { machine in
+            harness.simulator.machine(Harness.worker) { machine in
                 machine.hangs = !hasSSH
                 machine.services[.kubelet] = "failed"
             }
@@ -248,7 +248,7 @@ import Testing
 
     @Test func deadWorkerWithReplacementDoesNotWaitForAddOns() async throws {
         try await Self.one.copy { harness in
-            harness.world.machine(Harness.worker) { $0.services[.kubelet] = "failed" }
+            harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = "failed" }
             await roll(harness, failingAt: "api delete node \(Harness.worker)")
             let steps = try await RollCluster(harness.context)("demo", yes: true) { _ in }.plan.steps
             #expect(steps.contains { $0.action.name == .applyAddon })
@@ -259,7 +259,7 @@ import Testing
     /// Both commands begin with an update, which would wait for the worker's login.
     @Test(arguments: [false, true]) func unreachableWorkerBlocksNeitherUpgradeNorReconcile(isUpgrade: Bool) async throws {
         try await Self.one.copy { harness in
-            harness.world.machine(Harness.worker) { $0.hangs = true }
+            harness.simulator.machine(Harness.worker) { $0.hangs = true }
             if isUpgrade {
                 _ = try await upgrade(harness)
             } else {

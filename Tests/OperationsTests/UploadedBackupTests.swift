@@ -95,7 +95,7 @@ import Testing
         try await withCopies { harness, context, ids in
             let listed = try await Inspect(context).backups("demo")
             #expect(listed.map(\.id) == ids.suffix(2) && listed.allSatisfy { $0.places == [Self.store] && $0.size > 0 })
-            harness.world.with { $0.machines[Harness.controlPlaneNode] = nil }
+            harness.simulator.with { $0.machines[Harness.controlPlaneNode] = nil }
             try await restore(context)
             #expect(try await harness.validate() == [:])
         }

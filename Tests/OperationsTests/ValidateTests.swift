@@ -23,7 +23,7 @@ import Testing
             wanted: ["services": "demo-nodes-a-1/kubelet: the service is inactive", "nodes": "not ready"]
         ) {
             harness, _ in
-            harness.world.machine(Harness.worker) { $0.services[.kubelet] = "inactive" }
+            harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = "inactive" }
         },
         Damage(
             testDescription: "etcd down",
@@ -32,7 +32,7 @@ import Testing
                 "system-pods": "cannot be read",
             ]
         ) { harness, _ in
-            harness.world.machine(Harness.controlPlaneNode) { $0.services[.etcd] = "failed" }
+            harness.simulator.machine(Harness.controlPlaneNode) { $0.services[.etcd] = "failed" }
         },
         Damage(
             testDescription: "etcd's data gone",
@@ -40,7 +40,7 @@ import Testing
                 "etcd": "/var/lib/etcd/member) is gone", "api": "not reachable", "nodes": "cannot be read", "system-pods": "cannot be read",
             ]
         ) { harness, _ in
-            harness.world.machine(Harness.controlPlaneNode) { machine in
+            harness.simulator.machine(Harness.controlPlaneNode) { machine in
                 machine.hasEtcdData = false
                 machine.services[.etcd] = "failed"
             }
@@ -48,12 +48,12 @@ import Testing
         Damage(
             testDescription: "a node missing", wanted: ["nodes": "node/demo-nodes-a-1: the machine has not joined", "services": "kubelet"]
         ) { harness, uid in
-            harness.world.machine(Harness.worker) { $0.services[.kubelet] = "inactive" }
-            harness.world.network(uid) { network in network.nodes.removeAll { $0.name == Harness.worker } }
+            harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = "inactive" }
+            harness.simulator.network(uid) { network in network.nodes.removeAll { $0.name == Harness.worker } }
         },
         Damage(testDescription: "a foreign node", wanted: ["nodes": "node/stranger: no machine of this cluster has its providerID (none)"])
         { harness, uid in
-            harness.world.network(uid) { $0.nodes.append(NodeObservation(name: "stranger")) }
+            harness.simulator.network(uid) { $0.nodes.append(NodeObservation(name: "stranger")) }
         },
         Damage(
             testDescription: "a pod of the system that is not ready",
@@ -66,60 +66,60 @@ import Testing
                     labels: [:],
                     controller: nil)
             }
-            harness.world.network(uid) { network in
+            harness.simulator.network(uid) { network in
                 network.pods += [
                     pod("name-service"), pod("well", isReady: true), pod("done", phase: "Succeeded"), pod("theirs", namespace: "default"),
                 ]
             }
         },
         Damage(testDescription: "a cordoned node", wanted: ["nodes": "node/demo-nodes-a-1: the node is cordoned"]) { harness, uid in
-            harness.world.node(uid, Harness.worker) { $0.unschedulable = true }
+            harness.simulator.node(uid, Harness.worker) { $0.unschedulable = true }
         },
         Damage(testDescription: "the startup taint left", wanted: ["nodes": "taint slipway.dev/starting: NoSchedule -> none"]) {
             harness, uid in
-            harness.world.node(uid, Harness.worker) { $0.taints.append(DesiredNode.startupTaint) }
+            harness.simulator.node(uid, Harness.worker) { $0.taints.append(DesiredNode.startupTaint) }
         },
         Damage(testDescription: "a label gone", wanted: ["nodes": "label slipway.dev/pool: none -> nodes"]) { harness, uid in
-            harness.world.node(uid, Harness.worker) { $0.labels["slipway.dev/pool"] = nil }
+            harness.simulator.node(uid, Harness.worker) { $0.labels["slipway.dev/pool"] = nil }
         },
         Damage(testDescription: "a kubelet of another version", wanted: ["nodes": "its kubelet is v1.19.9 and should be v1.20.2"]) {
             harness, _ in
-            harness.world.machine(Harness.worker) { $0.kubeletRelease = "1.19.9" }
+            harness.simulator.machine(Harness.worker) { $0.kubeletRelease = "1.19.9" }
         },
         Damage(
             testDescription: "binaries of another version", wanted: ["content": "the machine has Kubernetes 1.20.1 and should have 1.20.2"]
         ) {
             harness, _ in
-            harness.world.machine(Harness.worker) { $0.files["/opt/slipway/bin/.version"] = SimulatedFile("1.20.1\n") }
+            harness.simulator.machine(Harness.worker) { $0.files["/opt/slipway/bin/.version"] = SimulatedFile("1.20.1\n") }
         },
         Damage(testDescription: "a changed file", wanted: ["content": "changed since they were delivered: /etc/hosts.allow"]) { harness, _ in
-            harness.world.machine(Harness.worker) { $0.damagedFiles = ["/etc/hosts.allow"] }
+            harness.simulator.machine(Harness.worker) { $0.damagedFiles = ["/etc/hosts.allow"] }
         },
         Damage(testDescription: "content of another spec", wanted: ["content": "its content is not what the spec asks for"]) { harness, _ in
-            harness.world.machine(Harness.worker) { $0.specDigest = "0000" }
+            harness.simulator.machine(Harness.worker) { $0.specDigest = "0000" }
         },
         Damage(testDescription: "certificates about to expire", wanted: ["certificates": "host/demo-nodes-a-1: certificates: 88 days left"])
         { harness, _ in
-            harness.world.machine(Harness.worker) { $0.certificatesUntil = Int(harness.clock.now.timeIntervalSince1970) + 88 * 86_400 + 10 }
+            harness.simulator.machine(Harness.worker) { $0.certificatesUntil = Int(harness.clock.now.timeIntervalSince1970) + 88 * 86_400 + 10 }
         },
         Damage(testDescription: "a route missing", wanted: ["routes": "route/demo-nodes-a-1: no route sends 10.244.1.0/24 to it"]) {
             harness, uid in
-            harness.world.network(uid) { $0.routes["10.244.1.0/24"] = nil }
+            harness.simulator.network(uid) { $0.routes["10.244.1.0/24"] = nil }
         },
         Damage(testDescription: "a route to another machine", wanted: ["routes": "route/demo-nodes-a-1: no route sends"]) { harness, uid in
-            harness.world.network(uid) { $0.routes["10.244.1.0/24"] = Harness.controlPlaneNode }
+            harness.simulator.network(uid) { $0.routes["10.244.1.0/24"] = Harness.controlPlaneNode }
         },
         Damage(
             testDescription: "a machine that hangs",
             wanted: ["logins": "host/demo-nodes-a-1: no answer from", "services": "not known", "content": "not known"]
         ) { harness, _ in
-            harness.world.machine(Harness.worker) { $0.hangs = true }
+            harness.simulator.machine(Harness.worker) { $0.hangs = true }
         },
         Damage(
             testDescription: "another host key",
             wanted: ["logins": "it has another host key", "services": "not known", "content": "not known"]
         ) { harness, _ in
-            harness.world.machine(Harness.worker) { $0.record.tags[Tag.hostKey] = "SHA256:other" }
+            harness.simulator.machine(Harness.worker) { $0.record.tags[Tag.hostKey] = "SHA256:other" }
         },
         Damage(
             testDescription: "a machine gone",
@@ -128,7 +128,7 @@ import Testing
                 "content": "not known",
             ]
         ) { harness, _ in
-            harness.world.with { $0.machines[Harness.worker] = nil }
+            harness.simulator.with { $0.machines[Harness.worker] = nil }
         },
         Damage(
             testDescription: "a machine in an unknown state",
@@ -139,7 +139,7 @@ import Testing
             ]
         ) {
             harness, _ in
-            harness.world.machine(Harness.worker) { $0.record.status = .unknown }
+            harness.simulator.machine(Harness.worker) { $0.record.status = .unknown }
         },
         Damage(
             testDescription: "everything stopped",
@@ -152,7 +152,7 @@ import Testing
                 "system-pods": "the cluster is stopped",
             ]
         ) { harness, _ in
-            harness.world.reboot()
+            harness.simulator.reboot()
         },
     ]
 
@@ -160,20 +160,20 @@ import Testing
         try await Harness.withCluster { harness in
             #expect(try await harness.validate() == [:])
             damage.act(harness, try await harness.uid)
-            harness.world.changes.clear()
+            harness.simulator.changes.clear()
             let failed = try await harness.validate()
             #expect(Set(failed.keys) == Set(damage.wanted.keys), "\(failed)")
             for (condition, text) in damage.wanted {
                 #expect(failed[condition]?.contains { $0.contains(text) } == true, "\(condition): \(failed[condition] ?? [])")
             }
-            #expect(harness.world.changes.all.isEmpty, "validation changes nothing")
+            #expect(harness.simulator.changes.all.isEmpty, "validation changes nothing")
             try await harness.expectUnlocked()
         }
     }
 
     @Test func everyProblemHasARemedy() async throws {
         try await Harness.withCluster { harness in
-            harness.world.machine(Harness.worker) { $0.services[.kubelet] = "failed" }
+            harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = "failed" }
             let report = try await ValidateCluster(harness.context)("demo")
             for problem in report.conditions.flatMap(\.problems) {
                 #expect(problem.remedy.contains("slipway") || problem.remedy.contains("kubectl"), "\(problem)")
@@ -185,8 +185,8 @@ import Testing
     @Test(arguments: [(true, "slipway start cluster demo --yes"), (false, "slipway update cluster demo --yes")])
     func stoppedClusterHasOneRemedy(isNetworkUp: Bool, remedy: String) async throws {
         try await Harness.withCluster { harness in
-            harness.world.reboot()
-            harness.world.network(try await harness.uid) { $0.isUp = isNetworkUp }
+            harness.simulator.reboot()
+            harness.simulator.network(try await harness.uid) { $0.isUp = isNetworkUp }
             let problems = try await ValidateCluster(harness.context)("demo").conditions.flatMap(\.problems)
             #expect(!problems.isEmpty && problems.allSatisfy { $0.remedy == "run: \(remedy)" }, "\(problems)")
         }
@@ -223,11 +223,11 @@ import Testing
 
     @Test func waitingEndsWhenClusterIsHealthy() async throws {
         try await Harness.withCluster { harness in
-            harness.world.machine(Harness.worker) { $0.services[.kubelet] = "inactive" }
+            harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = "inactive" }
             let told = CallLog()
             let report = try await ValidateCluster(harness.context).waiting("demo", timeout: .seconds(600)) { report in
                 told.add(report.conditions.filter { !$0.passed }.map(\.name).joined(separator: " "))
-                harness.world.machine(Harness.worker) { $0.services[.kubelet] = "active" }
+                harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = "active" }
             }
             #expect(report.isHealthy && told.all == ["services nodes"])
         }
@@ -235,7 +235,7 @@ import Testing
 
     @Test func waitingEndsWithAnInterrupt() async throws {
         try await Harness.withCluster { harness in
-            harness.world.machine(Harness.worker) { $0.services[.kubelet] = "inactive" }
+            harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = "inactive" }
             try await expectError(.tryAgain) {
                 _ = try await ValidateCluster(harness.context).waiting("demo", timeout: .seconds(600)) { _ in harness.interrupt.request() }
             }
@@ -243,7 +243,7 @@ import Testing
     }
 }
 
-extension SimulatedWorld {
+extension Simulator {
     /// Modifies one Node object.
     fileprivate func node(_ uid: String, _ name: String, _ change: (inout NodeObservation) -> Void) {
         network(uid) { network in

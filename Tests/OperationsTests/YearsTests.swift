@@ -21,8 +21,8 @@ import Testing
 
         static func with(controlPlane: Int, _ body: (AgingCluster) async throws -> Void) async throws {
             let clock = TestClock()
-            let world = SimulatedWorld(isIsolated: true, versions: [version], run: clock.context)
-            try await Harness.with(world: world) { harness in
+            let simulator = Simulator(isIsolated: true, versions: [version], run: clock.context)
+            try await Harness.with(simulator: simulator) { harness in
                 var cluster = Fixtures.cluster(workers: 1)
                 cluster.spec.kubernetesVersion = version
                 cluster.spec.controlPlane.count = controlPlane
@@ -38,11 +38,11 @@ import Testing
                 try await harness.clock.context.sleep(.seconds(10 * 86_400))
                 let secrets = try ClusterSecrets(decoding: try #require(try await harness.store.readSecrets("demo")))
                 let now = harness.clock.now
-                for name in harness.world.with({ Array($0.machines.keys) }) {
-                    let inUse = harness.world.with { $0.machines[name]?.files["\(kubeletClient)-current.pem"]?.text ?? "" }
+                for name in harness.simulator.with({ Array($0.machines.keys) }) {
+                    let inUse = harness.simulator.with { $0.machines[name]?.files["\(kubeletClient)-current.pem"]?.text ?? "" }
                     let left = try CertificateDates.notAfter(pem: inUse).timeIntervalSince(now) / 86_400
                     // Only a running API can sign a new certificate.
-                    let isServed = harness.world.with { contents in
+                    let isServed = harness.simulator.with { contents in
                         contents.machines[name]?.services[.kubelet] == "active"
                             && contents.machines.values.allSatisfy { $0.servesUntil.map { $0 > now } ?? true }
                     }
@@ -51,11 +51,11 @@ import Testing
                             name: "kubelet-client", authority: .kubernetes, commonName: "system:node:\(name)",
                             organizations: ["system:nodes"], usages: [.client])
                         let issued = try secrets.issue(request, now: now)
-                        harness.world.machine(name) {
+                        harness.simulator.machine(name) {
                             $0.files["\(kubeletClient)-current.pem"] = SimulatedFile(issued.certificatePEM)
                         }
                     } else if left <= 0 {
-                        harness.world.machine(name) { $0.hasOldKubeletClient = true }
+                        harness.simulator.machine(name) { $0.hasOldKubeletClient = true }
                     }
                 }
             }
@@ -64,7 +64,7 @@ import Testing
         /// Returns the expired certificates on the machines, except the kubelet's initial one, which is no longer used.
         func ended() throws -> [String] {
             let now = harness.clock.now
-            return try harness.world.with { $0.machines }.flatMap { name, machine in
+            return try harness.simulator.with { $0.machines }.flatMap { name, machine in
                 try machine.files.filter { path, file in
                     guard file.text.contains("-----BEGIN CERTIFICATE-----"), path != "\(kubeletClient)-initial.pem" else { return false }
                     return try CertificateDates.notAfter(pem: file.text) <= now
@@ -145,8 +145,8 @@ import Testing
             let secrets = try ClusterSecrets(decoding: try #require(try await life.harness.store.readSecrets("demo")))
             let request = CertificateRequest(name: "old", authority: .etcd, commonName: "old", usages: [.client])
             let old = try secrets.issue(request, now: life.harness.clock.now)
-            for name in life.harness.world.with({ Array($0.machines.keys) }) {
-                life.harness.world.machine(name) { machine in
+            for name in life.harness.simulator.with({ Array($0.machines.keys) }) {
+                life.harness.simulator.machine(name) { machine in
                     for (path, file) in machine.files where file.text.contains("-----BEGIN CERTIFICATE-----") && !path.hasSuffix("ca.crt") {
                         machine.files[path] = SimulatedFile(old.certificatePEM)
                     }

@@ -36,36 +36,36 @@ import Testing
     @Test func leaderlessMembersAreStoppedTogether() throws {
         var desired = Fixtures.cluster()
         desired.spec.controlPlane.count = 3
-        var world = World(desired)
-        try world.converge()
-        #expect(try Planner.rest(world.input).isEmpty)
-        for name in world.etcdMembers { world.change(name) { $0.etcd = nil } }
-        let plan = try Planner.rest(world.input)
+        var model = ModelCluster(desired)
+        try model.converge()
+        #expect(try Planner.rest(model.input).isEmpty)
+        for name in model.etcdMembers { model.change(name) { $0.etcd = nil } }
+        let plan = try Planner.rest(model.input)
         #expect(plan.steps.map(\.action.name) == [.stopServices, .stopServices, .stopServices])
-        for step in plan.steps { world.perform(step) }
-        #expect(try Planner.rest(world.input).isEmpty)
-        try world.converge()
-        #expect(try world.plan().isEmpty)
+        for step in plan.steps { model.perform(step) }
+        #expect(try Planner.rest(model.input).isEmpty)
+        try model.converge()
+        #expect(try model.plan().isEmpty)
     }
 
     /// Certificates issued by earlier releases expire if Slipway isn't run for a year.
     @Test func updateRenewsExpiredCertificatesWhileEtcdIsStopped() throws {
         var desired = Fixtures.cluster()
         desired.spec.controlPlane.count = 3
-        var world = World(desired)
-        try world.converge()
-        for name in world.etcdMembers {
-            world.change(name) { facts in
+        var model = ModelCluster(desired)
+        try model.converge()
+        for name in model.etcdMembers {
+            model.change(name) { facts in
                 facts.certificatesUntil = Int(Self.now.timeIntervalSince1970) - 1
                 facts.etcd = nil
             }
         }
-        let first = try world.plan()
+        let first = try model.plan()
         let actions = first.steps.map(\.action.name)
         #expect(first.isDeferred && Set(actions) == [.stopServices, .connect, .installContent])
         #expect(actions.count { $0 == .stopServices } == 3 && actions.count { $0 == .installContent } == 3)
-        try world.converge()
-        #expect(try world.plan().isEmpty)
-        #expect(world.observation.hosts.values.allSatisfy { $0.facts?.services[.etcd] != "inactive" })
+        try model.converge()
+        #expect(try model.plan().isEmpty)
+        #expect(model.observation.hosts.values.allSatisfy { $0.facts?.services[.etcd] != "inactive" })
     }
 }

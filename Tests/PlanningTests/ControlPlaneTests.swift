@@ -16,10 +16,10 @@ import Testing
         return cluster
     }
 
-    private func converged(_ count: Int = 3) throws -> World {
-        var world = World(cluster(count))
-        try world.converge()
-        return world
+    private func converged(_ count: Int = 3) throws -> ModelCluster {
+        var model = ModelCluster(cluster(count))
+        try model.converge()
+        return model
     }
 
     private func contentSteps(_ plan: Plan) -> [Step] {
@@ -27,8 +27,8 @@ import Testing
     }
 
     @Test(arguments: [1, 3, 5]) func etcdBootstrapsWithAllMembersBeforeAPIServersStart(count: Int) throws {
-        let world = World(cluster(count))
-        let steps = try world.plan().steps
+        let model = ModelCluster(cluster(count))
+        let steps = try model.plan().steps
         let forming = try #require(steps.first { $0.id == "etcd/demo#form-etcd" })
         guard case .etcd(.formEtcd(_, let members)) = forming.action else { return #expect(Bool(false), "\(forming.action)") }
         #expect(members.count == count)
@@ -43,28 +43,28 @@ import Testing
 
     /// The create was killed after etcd had bootstrapped, but before that was recorded.
     @Test func surplusMachinesAreDeletedBeforeEtcdBootstraps() throws {
-        var world = World(cluster(3))
-        let first = try world.plan().steps
+        var model = ModelCluster(cluster(3))
+        let first = try model.plan().steps
         let formed = try #require(first.firstIndex { $0.action.name == .formEtcd })
-        for step in first[...formed] { world.perform(step) }
-        world.desired = cluster(1)
-        let steps = try world.plan().steps
+        for step in first[...formed] { model.perform(step) }
+        model.desired = cluster(1)
+        let steps = try model.plan().steps
         let removals = steps.filter { $0.action.name == .deleteMachine }.map(\.id)
         let forming = try #require(steps.first { $0.action.name == .formEtcd })
         #expect(removals.count == 2 && Set(removals).isSubset(of: forming.after), "\(forming.after)")
     }
 
     @Test func nodesAreSpreadOverZonesAndConverge() throws {
-        let world = try converged()
-        #expect(world.state.machines.keys.filter { $0.contains("control-plane") }.sorted() == Self.controlPlane)
-        #expect(try world.plan().isEmpty)
+        let model = try converged()
+        #expect(model.state.machines.keys.filter { $0.contains("control-plane") }.sorted() == Self.controlPlane)
+        #expect(try model.plan().isEmpty)
     }
 
     @Test func runningNodesAreUpdatedOneAtATime() throws {
-        #expect(contentSteps(try World(cluster()).plan()).allSatisfy(\.tokens.isEmpty), "nothing runs yet")
-        var world = try converged()
-        for controlPlaneNode in Self.controlPlane { world.change(controlPlaneNode) { $0.specDigest = "another" } }
-        let plan = try world.plan()
+        #expect(contentSteps(try ModelCluster(cluster()).plan()).allSatisfy(\.tokens.isEmpty), "nothing runs yet")
+        var model = try converged()
+        for controlPlaneNode in Self.controlPlane { model.change(controlPlaneNode) { $0.specDigest = "another" } }
+        let plan = try model.plan()
         #expect(contentSteps(plan).map(\.tokens) == Array(repeating: [.unavailable(pool: "control-plane")], count: 3))
         var schedule = try Schedule(plan, limits: .standard)
         var delivering = 0
@@ -80,9 +80,9 @@ import Testing
 
     /// A change that breaks one node must not reach the others.
     @Test func failedUpdateDoesNotReachTheOtherNodes() throws {
-        var world = try converged()
-        for controlPlaneNode in Self.controlPlane { world.change(controlPlaneNode) { $0.specDigest = "another" } }
-        var schedule = try Schedule(world.plan(), limits: .standard)
+        var model = try converged()
+        for controlPlaneNode in Self.controlPlane { model.change(controlPlaneNode) { $0.specDigest = "another" } }
+        var schedule = try Schedule(model.plan(), limits: .standard)
         var delivered: [String] = []
         while case let started = schedule.next(), !(started + schedule.steps(.running)).isEmpty {
             for step in started {
@@ -96,10 +96,10 @@ import Testing
 
     /// The update may fix the node, and nothing relies on it.
     @Test func unhealthyNodeIsUpdatedFirst() throws {
-        var world = try converged()
-        for controlPlaneNode in Self.controlPlane { world.change(controlPlaneNode) { $0.specDigest = "another" } }
-        world.change(Self.controlPlane[2]) { $0.services[.apiserver] = "failed" }
-        let contents = contentSteps(try world.plan())
+        var model = try converged()
+        for controlPlaneNode in Self.controlPlane { model.change(controlPlaneNode) { $0.specDigest = "another" } }
+        model.change(Self.controlPlane[2]) { $0.services[.apiserver] = "failed" }
+        let contents = contentSteps(try model.plan())
         #expect(contents.map(\.address.name) == [Self.controlPlane[2], Self.controlPlane[0], Self.controlPlane[1]])
         #expect(contents[1].after.contains(contents[0].id))
         #expect(contents[2].after.contains(contents[1].id))
@@ -107,33 +107,33 @@ import Testing
 
     /// This keeps the quorum while one of the others restarts.
     @Test func lostNodeIsReplacedBeforeOthersAreUpdated() throws {
-        var world = try converged()
-        for controlPlaneNode in Self.controlPlane { world.change(controlPlaneNode) { $0.specDigest = "another" } }
-        lose(Self.controlPlane[0], &world)
-        let plan = try world.plan()
+        var model = try converged()
+        for controlPlaneNode in Self.controlPlane { model.change(controlPlaneNode) { $0.specDigest = "another" } }
+        lose(Self.controlPlane[0], &model)
+        let plan = try model.plan()
         let join = try #require(plan.steps.first { $0.action.name == .joinEtcd })
         let contents = contentSteps(plan).filter { Self.controlPlane.contains($0.address.name) }
         #expect(contents.count == 2 && contents.allSatisfy { $0.after.contains(join.id) || $0.after.contains(contents[0].id) })
     }
 
-    private func lose(_ name: String, _ world: inout World) {
-        world.observation.cloud.machines.removeAll { $0.name == name }
-        world.observation.hosts[name] = nil
+    private func lose(_ name: String, _ model: inout ModelCluster) {
+        model.observation.cloud.machines.removeAll { $0.name == name }
+        model.observation.hosts[name] = nil
     }
 
     // MARK: Running but unreachable nodes
 
-    private func withUnreachableNode() throws -> World {
-        var world = try converged()
-        world.observation.hosts[Self.controlPlane[1]] = .unreachable(reason: "no answer")
-        world.node(Self.controlPlane[1]) { $0.conditions = [.init(type: "Ready", status: "Unknown")] }
-        return world
+    private func withUnreachableNode() throws -> ModelCluster {
+        var model = try converged()
+        model.observation.hosts[Self.controlPlane[1]] = .unreachable(reason: "no answer")
+        model.node(Self.controlPlane[1]) { $0.conditions = [.init(type: "Ready", status: "Unknown")] }
+        return model
     }
 
     @Test func unreachableNodeDoesNotBlockWorkers() throws {
-        var world = try withUnreachableNode()
-        world.desired.spec.pools[0].count += 1
-        let steps = Dictionary(uniqueKeysWithValues: try world.plan().steps.map { ($0.id, $0) })
+        var model = try withUnreachableNode()
+        model.desired.spec.pools[0].count += 1
+        let steps = Dictionary(uniqueKeysWithValues: try model.plan().steps.map { ($0.id, $0) })
         let admitted = try #require(steps["node/demo-nodes-a-2#admit-node"])
         var queue = [admitted]
         while let step = queue.popLast() {
@@ -144,47 +144,47 @@ import Testing
 
     /// Etcd accepts no new member while an existing one is down.
     @Test func unreachableNodeLeavesEtcdBeforeItsReplacementJoins() throws {
-        var world = try withUnreachableNode()
-        let plan = try Planner.roll(world.input, .machine(Self.controlPlane[1]))
+        var model = try withUnreachableNode()
+        let plan = try Planner.roll(model.input, .machine(Self.controlPlane[1]))
         #expect(plan.newMachines.map(\.replaces) == [Self.controlPlane[1]])
         let own = plan.steps.filter { $0.address.name.hasPrefix(Self.controlPlane[1]) }
         #expect(own.map(\.action.name) == [.leaveEtcd, .stopMachine, .deleteNode, .deleteRoute, .deleteMachine])
         #expect(plan.steps.first { $0.action.name == .joinEtcd }?.after.contains("etcd/\(Self.controlPlane[1])#leave-etcd") == true)
-        for step in plan.steps { world.perform(step) }
-        #expect(world.etcdMembers.sorted() == ["demo-control-plane-a-1", "demo-control-plane-b-4", "demo-control-plane-c-3"])
-        #expect(try world.plan().isEmpty)
+        for step in plan.steps { model.perform(step) }
+        #expect(model.etcdMembers.sorted() == ["demo-control-plane-a-1", "demo-control-plane-b-4", "demo-control-plane-c-3"])
+        #expect(try model.plan().isEmpty)
     }
 
     @Test func stoppedNodeIsRemovedFirstWhenScalingDown() throws {
-        var world = try converged()
-        world.desired = cluster(1)
-        let index = try #require(world.observation.cloud.machines.firstIndex { $0.name == Self.controlPlane[1] })
-        world.observation.cloud.machines[index].status = .stopped
-        world.observation.hosts[Self.controlPlane[1]] = nil
-        let plan = try world.plan()
+        var model = try converged()
+        model.desired = cluster(1)
+        let index = try #require(model.observation.cloud.machines.firstIndex { $0.name == Self.controlPlane[1] })
+        model.observation.cloud.machines[index].status = .stopped
+        model.observation.hosts[Self.controlPlane[1]] = nil
+        let plan = try model.plan()
         #expect(plan.steps.filter { $0.action.name == .leaveEtcd }.map(\.address.name) == [Self.controlPlane[1], Self.controlPlane[0]])
         let stop = try #require(plan.steps.first { $0.id == "service/\(Self.controlPlane[0])/control-plane#stop-services" })
         #expect(stop.guards == [.etcdQuorum], "the quorum is checked before the node stops")
-        for step in plan.steps { world.perform(step) }
-        #expect(world.etcdMembers == [Self.controlPlane[2]])
-        #expect(try world.plan().isEmpty)
+        for step in plan.steps { model.perform(step) }
+        #expect(model.etcdMembers == [Self.controlPlane[2]])
+        #expect(try model.plan().isEmpty)
     }
 
     @Test func stoppedNodeIsStartedWithoutTouchingOthers() throws {
-        var world = try converged()
-        let index = try #require(world.observation.cloud.machines.firstIndex { $0.name == Self.controlPlane[1] })
-        world.observation.cloud.machines[index].status = .stopped
-        world.observation.hosts[Self.controlPlane[1]] = nil
-        let plan = try world.plan()
+        var model = try converged()
+        let index = try #require(model.observation.cloud.machines.firstIndex { $0.name == Self.controlPlane[1] })
+        model.observation.cloud.machines[index].status = .stopped
+        model.observation.hosts[Self.controlPlane[1]] = nil
+        let plan = try model.plan()
         #expect(
             plan.steps.allSatisfy { $0.address.name.hasPrefix(Self.controlPlane[1]) || $0.id == "cluster/demo#wait-for-api" },
             "\(plan.steps.map(\.id))")
     }
 
     @Test func dataLossOnAMajorityIsRefused() throws {
-        var world = try converged()
-        for controlPlaneNode in Self.controlPlane.prefix(2) { world.change(controlPlaneNode) { $0.hasEtcdData = false } }
-        let error = #expect(throws: SlipwayError.self) { try world.plan() }
+        var model = try converged()
+        for controlPlaneNode in Self.controlPlane.prefix(2) { model.change(controlPlaneNode) { $0.hasEtcdData = false } }
+        let error = #expect(throws: SlipwayError.self) { try model.plan() }
         #expect(error?.code == .refused)
         #expect(error?.cause.contains(Self.controlPlane[0]) == true && error?.cause.contains(Self.controlPlane[1]) == true)
     }
@@ -192,9 +192,9 @@ import Testing
     // MARK: Scaling
 
     @Test func scalingUpAddsMembersOneAtATime() throws {
-        var world = try converged(1)
-        world.desired = cluster(3)
-        let plan = try world.plan()
+        var model = try converged(1)
+        model.desired = cluster(3)
+        let plan = try model.plan()
         let joins = plan.steps.filter { $0.action.name == .joinEtcd }
         #expect(joins.map(\.address.name) == ["demo-control-plane-b-2", "demo-control-plane-c-3"])
         #expect(joins[1].after.contains(joins[0].id))
@@ -205,16 +205,16 @@ import Testing
         }
         #expect(!plan.steps.contains { $0.address.name.hasPrefix("demo-control-plane-a-1") }, "\(plan.steps.map(\.id))")
         #expect(!plan.steps.contains { if case .etcd(.formEtcd) = $0.action { true } else { false } })
-        try world.converge()
-        #expect(try world.plan().isEmpty)
-        #expect(world.etcdMembers.count == 3)
+        try model.converge()
+        #expect(try model.plan().isEmpty)
+        #expect(model.etcdMembers.count == 3)
     }
 
     @Test func scalingDownRemovesMemberBeforeItsMachine() throws {
-        var world = try converged()
-        world.desired.spec.controlPlane.count = 1
-        world.desired.spec.controlPlane.zones = ["local-b"]
-        let ids = try world.plan().steps.map(\.id)
+        var model = try converged()
+        model.desired.spec.controlPlane.count = 1
+        model.desired.spec.controlPlane.zones = ["local-b"]
+        let ids = try model.plan().steps.map(\.id)
         #expect(
             ids == [
                 "node/demo-control-plane-a-1#cordon-node", "node/demo-control-plane-a-1#drain-node",
@@ -226,11 +226,11 @@ import Testing
                 "service/demo-control-plane-c-3/node#stop-services", "node/demo-control-plane-c-3#delete-node",
                 "route/demo-control-plane-c-3#delete-route", "machine/demo-control-plane-c-3#delete-machine",
             ])
-        let second = try #require(try world.plan().steps.first { $0.id == "node/demo-control-plane-c-3#cordon-node" })
+        let second = try #require(try model.plan().steps.first { $0.id == "node/demo-control-plane-c-3#cordon-node" })
         #expect(second.after == ["machine/demo-control-plane-a-1#delete-machine"])
-        try world.converge()
-        #expect(try world.plan().isEmpty)
-        #expect(world.etcdMembers == ["demo-control-plane-b-2"])
+        try model.converge()
+        #expect(try model.plan().isEmpty)
+        #expect(model.etcdMembers == ["demo-control-plane-b-2"])
     }
 
     /// Scaling up or down ends with the same members, wherever the run is interrupted.
@@ -241,83 +241,83 @@ import Testing
         try grown.converge()
         let count = try start.plan().steps.count
         for cut in 0...count {
-            var world = start
-            for step in try world.plan().steps.prefix(cut) { world.perform(step) }
-            try world.converge()
-            #expect(try world.plan().isEmpty, "interrupted after \(cut) steps")
-            #expect(world.etcdMembers.sorted() == grown.etcdMembers.sorted(), "interrupted after \(cut) steps")
-            #expect(world.state.machines.keys.sorted() == grown.state.machines.keys.sorted())
+            var model = start
+            for step in try model.plan().steps.prefix(cut) { model.perform(step) }
+            try model.converge()
+            #expect(try model.plan().isEmpty, "interrupted after \(cut) steps")
+            #expect(model.etcdMembers.sorted() == grown.etcdMembers.sorted(), "interrupted after \(cut) steps")
+            #expect(model.state.machines.keys.sorted() == grown.state.machines.keys.sorted())
         }
     }
 
     // MARK: Repair
 
     @Test func lostNodeIsRemovedFromEtcdAndReplacedUnderNewName() throws {
-        var world = try converged()
-        world.observation.cloud.machines.removeAll { $0.name == Self.controlPlane[0] }
-        world.observation.hosts[Self.controlPlane[0]] = nil
-        let plan = try world.plan()
+        var model = try converged()
+        model.observation.cloud.machines.removeAll { $0.name == Self.controlPlane[0] }
+        model.observation.hosts[Self.controlPlane[0]] = nil
+        let plan = try model.plan()
         let leave = try #require(plan.steps.first { $0.action.name == .leaveEtcd })
         let join = try #require(plan.steps.first { $0.action.name == .joinEtcd })
         #expect(leave.address.name == Self.controlPlane[0] && join.address.name == "demo-control-plane-a-4")
         #expect(join.after.contains(leave.id))
         #expect(!plan.steps.contains { $0.id.hasSuffix("stop-services") }, "the lost machine can't be reached")
-        try world.converge()
-        #expect(try world.plan().isEmpty)
-        #expect(world.etcdMembers.sorted() == ["demo-control-plane-a-4", "demo-control-plane-b-2", "demo-control-plane-c-3"])
+        try model.converge()
+        #expect(try model.plan().isEmpty)
+        #expect(model.etcdMembers.sorted() == ["demo-control-plane-a-4", "demo-control-plane-b-2", "demo-control-plane-c-3"])
     }
 
     @Test func repairPrecedesOtherMembershipChanges() throws {
-        var world = try converged()
-        world.desired = cluster(1)
-        world.observation.cloud.machines.removeAll { $0.name == Self.controlPlane[0] }
-        world.observation.hosts[Self.controlPlane[0]] = nil
-        #expect(try world.plan().steps.filter { $0.action.name == .leaveEtcd }.map(\.address.name) == [Self.controlPlane[0]])
+        var model = try converged()
+        model.desired = cluster(1)
+        model.observation.cloud.machines.removeAll { $0.name == Self.controlPlane[0] }
+        model.observation.hosts[Self.controlPlane[0]] = nil
+        #expect(try model.plan().steps.filter { $0.action.name == .leaveEtcd }.map(\.address.name) == [Self.controlPlane[0]])
         // The same command does both.
-        try world.converge()
-        #expect(world.state.machines.values.count { $0.role == .controlPlane } == 1)
-        #expect(try world.plan().isEmpty)
+        try model.converge()
+        #expect(model.state.machines.values.count { $0.role == .controlPlane } == 1)
+        #expect(try model.plan().isEmpty)
     }
 
     /// Etcd would be bootstrapped with no members, and no later plan would bootstrap it again.
     @Test func repairDoesNotCreateACluster() throws {
-        let world = World(cluster(3))
-        #expect(try Planner.repair(world.input).isEmpty)
-        #expect(try !world.plan().isEmpty)
+        let model = ModelCluster(cluster(3))
+        #expect(try Planner.repair(model.input).isEmpty)
+        #expect(try !model.plan().isEmpty)
     }
 
     /// Scaling from three to one was interrupted after the last machine was deleted, but before that was recorded.
     @Test func deletedFormerMemberIsOnlyRemovedFromTheState() throws {
-        var world = try converged()
-        world.desired.spec.controlPlane.count = 1
-        let all = try world.plan().steps
-        for step in all.dropLast() { world.perform(step) }
+        var model = try converged()
+        model.desired.spec.controlPlane.count = 1
+        let all = try model.plan().steps
+        for step in all.dropLast() { model.perform(step) }
         guard let last = all.last, last.action.name == .deleteMachine else { return #expect(Bool(false), "\(all.map(\.id))") }
-        world.observation.cloud.machines.removeAll { $0.name == last.address.name }
-        world.observation.hosts[last.address.name] = nil
-        try world.converge()
-        #expect(try world.plan().isEmpty)
-        #expect(world.state.machines.values.count { $0.role == .controlPlane } == 1)
+        model.observation.cloud.machines.removeAll { $0.name == last.address.name }
+        model.observation.hosts[last.address.name] = nil
+        try model.converge()
+        #expect(try model.plan().isEmpty)
+        #expect(model.state.machines.values.count { $0.role == .controlPlane } == 1)
     }
 
     @Test func nodeThatLostItsDataRejoinsAsNewMember() throws {
-        var world = try converged()
-        world.change(Self.controlPlane[1]) { facts in
+        var model = try converged()
+        model.change(Self.controlPlane[1]) { facts in
             facts.hasEtcdData = false
             facts.services[.etcd] = "failed"
             facts.etcd = nil
         }
-        let plan = try world.plan()
+        let plan = try model.plan()
         let ids = plan.steps.filter { $0.action.kind == .etcd }.map(\.id)
         #expect(ids == ["etcd/\(Self.controlPlane[1])#leave-etcd", "etcd/\(Self.controlPlane[1])#join-etcd"])
-        try world.converge()
-        #expect(try world.plan().isEmpty)
+        try model.converge()
+        #expect(try model.plan().isEmpty)
     }
 
     @Test func lossOfAMajorityOfMachinesIsRefused() throws {
-        var world = try converged()
-        world.observation.cloud.machines.removeAll { Self.controlPlane.prefix(2).contains($0.name) }
-        let error = #expect(throws: SlipwayError.self) { try world.plan() }
+        var model = try converged()
+        model.observation.cloud.machines.removeAll { Self.controlPlane.prefix(2).contains($0.name) }
+        let error = #expect(throws: SlipwayError.self) { try model.plan() }
         #expect(error?.code == .refused)
         #expect(error?.cause.contains("2 of 3 members") == true)
     }

@@ -6,9 +6,9 @@ import Testing
 
 @Suite struct DeleteTests {
     @Test func removesMachinesThenTheNetworkThenTheState() throws {
-        var world = World()
-        try world.converge()
-        let plan = try Planner.delete(world.state.identity, state: world.state, observation: world.observation.cloud)
+        var model = ModelCluster()
+        try model.converge()
+        let plan = try Planner.delete(model.state.identity, state: model.state, observation: model.observation.cloud)
         #expect(
             plan.steps.map(\.id) == [
                 "state/deleting#mark-deleting", "machine/demo-control-plane-a-1#delete-machine", "machine/demo-nodes-a-1#delete-machine",
@@ -20,40 +20,40 @@ import Testing
     }
 
     @Test func tagsAloneSufficeWhenTheStateWasLost() throws {
-        var world = World()
-        try world.converge()
-        let plan = try Planner.delete(world.state.identity, state: nil, observation: world.observation.cloud)
+        var model = ModelCluster()
+        try model.converge()
+        let plan = try Planner.delete(model.state.identity, state: nil, observation: model.observation.cloud)
         #expect(plan.steps.filter { $0.action.name == .deleteMachine }.count == 2)
         #expect(!plan.steps.contains { $0.action.name == .forgetCluster })
     }
 
     @Test func machinesKnownToTheStateOnlyAreDeletedToo() throws {
-        var world = World()
-        try world.converge()
-        world.observation.cloud.machines = []
-        let plan = try Planner.delete(world.state.identity, state: world.state, observation: world.observation.cloud)
+        var model = ModelCluster()
+        try model.converge()
+        model.observation.cloud.machines = []
+        let plan = try Planner.delete(model.state.identity, state: model.state, observation: model.observation.cloud)
         #expect(plan.steps.filter { $0.action.name == .deleteMachine }.count == 2)
     }
 
     @Test func protectedClusterIsNotDeleted() throws {
-        var world = World()
-        world.state.desired.spec.deletionProtection = true
+        var model = ModelCluster()
+        model.state.desired.spec.deletionProtection = true
         let error = #expect(throws: SlipwayError.self) {
-            try Planner.delete(world.state.identity, state: world.state, observation: CloudObservation())
+            try Planner.delete(model.state.identity, state: model.state, observation: CloudObservation())
         }
         #expect(error?.code == .refused)
     }
 
     @Test func volumesAreDeletedOnlyIfOwnedAndRequested() throws {
-        var world = World()
-        try world.converge()
+        var model = ModelCluster()
+        try model.converge()
         let volumes = [
             VolumeRecord(id: "vol-1", gibibytes: 10, claim: "default/data-0", isOwned: true),
             VolumeRecord(id: "vol-2", gibibytes: 20, isOwned: false),
         ]
         func plan(deleting: Bool) throws -> Plan {
             try Planner.delete(
-                world.state.identity, state: world.state, observation: world.observation.cloud, volumes: volumes, deletingVolumes: deleting)
+                model.state.identity, state: model.state, observation: model.observation.cloud, volumes: volumes, deletingVolumes: deleting)
         }
         let kept = try plan(deleting: false)
         #expect(!kept.steps.contains { $0.action.name == .deleteVolume })

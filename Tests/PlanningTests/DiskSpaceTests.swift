@@ -9,11 +9,11 @@ import Testing
     private static let controlPlaneNode = "demo-control-plane-a-1"
 
     private func problems(_ condition: String, _ change: (inout HostFacts) -> Void) throws -> [ValidationReport.Problem] {
-        var world = World(Fixtures.cluster())
-        try world.converge()
-        world.change(Self.controlPlaneNode, change)
+        var model = ModelCluster(Fixtures.cluster())
+        try model.converge()
+        model.change(Self.controlPlaneNode, change)
         let report = Validation.report(
-            desired: world.desired, state: world.state, observation: world.observation, content: World.content, now: world.now)
+            desired: model.desired, state: model.state, observation: model.observation, content: ModelCluster.content, now: model.now)
         return try #require(report.conditions.first { $0.name == condition }).problems
     }
 

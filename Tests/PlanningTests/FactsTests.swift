@@ -11,115 +11,115 @@ import Testing
     // MARK: Scenarios
 
     /// Returns clusters that need different plans, each with every field of its observation set.
-    private static func worlds() throws -> [(name: String, world: World)] {
-        var settled = World(Fixtures.cluster(workers: 2))
+    private static func scenarios() throws -> [(name: String, model: ModelCluster)] {
+        var settled = ModelCluster(Fixtures.cluster(workers: 2))
         try settled.converge()
         var many = Fixtures.cluster(workers: 2)
         many.spec.controlPlane = ControlPlaneSpec(count: 3, zones: ["local-a"], instanceType: "local.small")
-        var controlPlane = World(many)
+        var controlPlane = ModelCluster(many)
         try controlPlane.converge()
         controlPlane.updateMemberLists()
-        var worlds: [(String, World)] = [("settled", settled), ("three control plane nodes", controlPlane)]
-        func add(_ name: String, _ base: World, _ change: (inout World) -> Void) {
-            var world = base
-            change(&world)
-            worlds.append((name, world))
+        var scenarios: [(String, ModelCluster)] = [("settled", settled), ("three control plane nodes", controlPlane)]
+        func add(_ name: String, _ base: ModelCluster, _ change: (inout ModelCluster) -> Void) {
+            var model = base
+            change(&model)
+            scenarios.append((name, model))
         }
         add("unreachable", settled) { $0.observation.hosts["demo-nodes-a-1"] = .unreachable(reason: "no answer") }
         add("scaled down", settled) { $0.desired.spec.pools[0].count = 1 }
         add("scaled up", settled) { $0.desired.spec.pools[0].count = 3 }
-        add("learner", controlPlane) { world in
-            world.change("demo-control-plane-a-3") { $0.etcd?.members[2].isLearner = true }
-            world.change("demo-control-plane-a-1") { $0.etcd?.members[2].isLearner = true }
+        add("learner", controlPlane) { model in
+            model.change("demo-control-plane-a-3") { $0.etcd?.members[2].isLearner = true }
+            model.change("demo-control-plane-a-1") { $0.etcd?.members[2].isLearner = true }
         }
-        add("cordoned by a roll", settled) { world in
-            world.node("demo-nodes-a-1") { node in
+        add("cordoned by a roll", settled) { model in
+            model.node("demo-nodes-a-1") { node in
                 node.annotations[DesiredNode.cordonAnnotation] = "run"
                 node.unschedulable = true
             }
         }
         add("about to be removed", settled) { $0.node("demo-nodes-a-1") { $0.taints = [DesiredNode.leavingTaint] } }
-        add("stale label", settled) { world in
-            world.node("demo-nodes-a-1") { node in
+        add("stale label", settled) { model in
+            model.node("demo-nodes-a-1") { node in
                 node.annotations[DesiredNode.labelsAnnotation] = "old,slipway.dev/pool"
                 node.labels["old"] = "1"
             }
         }
-        add("stale taint", settled) { world in
-            world.node("demo-nodes-a-1") { node in
+        add("stale taint", settled) { model in
+            model.node("demo-nodes-a-1") { node in
                 node.annotations[DesiredNode.taintsAnnotation] = Taint(key: "old", effect: .noSchedule).description
                 node.taints = [Taint(key: "old", effect: .noSchedule)]
             }
         }
-        return worlds.map { ($0.0, filled($0.1)) }
+        return scenarios.map { ($0.0, filled($0.1)) }
     }
 
     /// Returns a copy with every field of the observation set.
-    private static func filled(_ world: World) -> World {
-        var world = world
-        world.observation.cloud.network?.tags[Tag.store] = "file:///srv"
-        world.observation.cloud.network?.tags[Tag.highWaterPrefix + "nodes"] = "2"
-        for index in world.observation.cloud.machines.indices { world.observation.cloud.machines[index].tags = [Tag.hostKey: "SHA256:x"] }
-        let expiry = Int(world.now.timeIntervalSince1970) + 365 * 86_400
-        for name in world.observation.hosts.keys where world.observation.hosts[name]?.facts != nil {
-            world.change(name) { facts in
+    private static func filled(_ model: ModelCluster) -> ModelCluster {
+        var model = model
+        model.observation.cloud.network?.tags[Tag.store] = "file:///srv"
+        model.observation.cloud.network?.tags[Tag.highWaterPrefix + "nodes"] = "2"
+        for index in model.observation.cloud.machines.indices { model.observation.cloud.machines[index].tags = [Tag.hostKey: "SHA256:x"] }
+        let expiry = Int(model.now.timeIntervalSince1970) + 365 * 86_400
+        for name in model.observation.hosts.keys where model.observation.hosts[name]?.facts != nil {
+            model.change(name) { facts in
                 facts.bootID = "boot-1"
                 facts.certificatesUntil = expiry
                 facts.etcd?.errors = ["noisy"]
                 if facts.etcd != nil { facts.etcd?.members[0].peerURLs = ["https://10.0.0.1:2380"] }
             }
         }
-        world.observation.cluster.api.details = ["fine"]
-        world.observation.cluster.controlPlane = ["demo-control-plane-a-1": APIHealth(status: .ready, details: ["fine"])]
-        for index in world.observation.cluster.nodes.indices {
-            world.observation.cluster.nodes[index].labels["kubernetes.io/os"] = "linux"
-            world.observation.cluster.nodes[index].annotations["other"] = "x"
-            world.observation.cluster.nodes[index].taints.append(Taint(key: "node.kubernetes.io/other", effect: .preferNoSchedule))
-            world.observation.cluster.nodes[index].conditions += [.init(type: "MemoryPressure", status: "False", reason: "r", message: "m")]
-            world.observation.cluster.nodes[index].kubeletVersion = "v1.20.2"
-            world.observation.cluster.nodes[index].addresses = ["100.96.8.11"]
-            world.observation.cluster.nodes[index].resourceVersion = "7"
+        model.observation.cluster.api.details = ["fine"]
+        model.observation.cluster.controlPlane = ["demo-control-plane-a-1": APIHealth(status: .ready, details: ["fine"])]
+        for index in model.observation.cluster.nodes.indices {
+            model.observation.cluster.nodes[index].labels["kubernetes.io/os"] = "linux"
+            model.observation.cluster.nodes[index].annotations["other"] = "x"
+            model.observation.cluster.nodes[index].taints.append(Taint(key: "node.kubernetes.io/other", effect: .preferNoSchedule))
+            model.observation.cluster.nodes[index].conditions += [.init(type: "MemoryPressure", status: "False", reason: "r", message: "m")]
+            model.observation.cluster.nodes[index].kubeletVersion = "v1.20.2"
+            model.observation.cluster.nodes[index].addresses = ["100.96.8.11"]
+            model.observation.cluster.nodes[index].resourceVersion = "7"
         }
-        return world
+        return model
     }
 
     /// Returns the update plan and the roll plan as JSON, or the errors that prevent them.
-    private static func outcome(_ world: World, _ observation: Observation) throws -> [String] {
-        var world = world
-        world.observation = observation
+    private static func outcome(_ model: ModelCluster, _ observation: Observation) throws -> [String] {
+        var model = model
+        model.observation = observation
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys]
-        return [{ try Planner.converge(world.input, intent: .update) }, { try Planner.roll(world.input, .all) }].map { plan in
+        return [{ try Planner.converge(model.input, intent: .update) }, { try Planner.roll(model.input, .all) }].map { plan in
             do { return String(decoding: try encoder.encode(plan()), as: UTF8.self) } catch { return "\(error)" }
         }
     }
 
-    private static func facts(_ world: World, _ observation: Observation) -> Observation {
-        PlanningInput.facts(of: observation, state: world.state, content: World.content)
+    private static func facts(_ model: ModelCluster, _ observation: Observation) -> Observation {
+        PlanningInput.facts(of: observation, state: model.state, content: ModelCluster.content)
     }
 
     // MARK: Fields that aren't facts
 
     @Test func fieldsOutsideTheFactsAffectNoPlan() throws {
-        for (name, world) in try Self.worlds() {
-            let before = try Self.outcome(world, world.observation)
-            let facts = Self.facts(world, world.observation)
-            let tree = try JSON.tree(world.observation)
+        for (name, model) in try Self.scenarios() {
+            let before = try Self.outcome(model, model.observation)
+            let facts = Self.facts(model, model.observation)
+            let tree = try JSON.tree(model.observation)
             var trapped = tree
             var traps: Set<String> = []
             for path in JSON.leaves(tree) {
                 // Collect the changes that leave the facts unchanged on their own, then apply them all at once.
                 guard let value = JSON.value(tree, path), let trap = Self.trap(value),
-                    let one = try? JSON.decode(JSON.set(tree, path, trap), changedAt: path, from: world.observation),
-                    Self.facts(world, one) == facts
+                    let one = try? JSON.decode(JSON.set(tree, path, trap), changedAt: path, from: model.observation),
+                    Self.facts(model, one) == facts
                 else { continue }
                 trapped = JSON.set(trapped, path, trap)
                 traps.insert(Self.kind(path))
             }
             let observation = try JSON.decode(trapped)
-            #expect(observation != world.observation)
-            #expect(Self.facts(world, observation) == facts, "\(name)")
-            let after = try Self.outcome(world, observation)
+            #expect(observation != model.observation)
+            #expect(Self.facts(model, observation) == facts, "\(name)")
+            let after = try Self.outcome(model, observation)
             #expect(after == before, "\(name)")
             for text in after { #expect(!text.contains("TRAP"), "\(name)") }
             // List the expected fields, so that the facts can't be widened unnoticed.
@@ -153,20 +153,20 @@ import Testing
         ]
         var counting: Set<String> = []
         var idle: Set<String> = []
-        for (_, world) in try Self.worlds() {
-            let before = try Self.outcome(world, world.observation)
-            let facts = Self.facts(world, world.observation)
-            let tree = try JSON.tree(world.observation)
+        for (_, model) in try Self.scenarios() {
+            let before = try Self.outcome(model, model.observation)
+            let facts = Self.facts(model, model.observation)
+            let tree = try JSON.tree(model.observation)
             // Checking the first few machines with the same kind of fact is enough.
             var tries: [String: Int] = [:]
             for path in JSON.leaves(tree) where !counting.contains(Self.kind(path)) && tries[Self.kind(path), default: 0] < 3 {
                 tries[Self.kind(path), default: 0] += 1
                 for candidate in candidates {
                     guard candidate != JSON.value(tree, path),
-                        let changed = try? JSON.decode(JSON.set(tree, path, candidate), changedAt: path, from: world.observation),
-                        Self.facts(world, changed) != facts
+                        let changed = try? JSON.decode(JSON.set(tree, path, candidate), changedAt: path, from: model.observation),
+                        Self.facts(model, changed) != facts
                     else { continue }
-                    guard try Self.outcome(world, changed) == before else {
+                    guard try Self.outcome(model, changed) == before else {
                         counting.insert(Self.kind(path))
                         break
                     }

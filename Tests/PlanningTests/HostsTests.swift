@@ -29,20 +29,20 @@ import Testing
     }
 
     /// Returns a converged cluster with workers on hosts 11 and 12.
-    private func standing(controlPlane: [HostSpec]? = nil) throws -> World {
-        var world = World(cluster(controlPlane: controlPlane, [pool("nodes", [host(11), host(12)])]))
-        try world.converge()
-        return world
+    private func standing(controlPlane: [HostSpec]? = nil) throws -> ModelCluster {
+        var model = ModelCluster(cluster(controlPlane: controlPlane, [pool("nodes", [host(11), host(12)])]))
+        try model.converge()
+        return model
     }
 
-    private func taken(_ world: World, by pool: String) -> [Int] {
-        let machines = world.state.machines.values.filter { $0.design.pool == pool }.sorted { $0.design.ordinal < $1.design.ordinal }
+    private func taken(_ model: ModelCluster, by pool: String) -> [Int] {
+        let machines = model.state.machines.values.filter { $0.design.pool == pool }.sorted { $0.design.ordinal < $1.design.ordinal }
         return machines.compactMap { $0.design.host }.map { Int($0.address.rawValue & 255) }
     }
 
-    private func machine(on number: Int, _ world: World) throws -> DesiredMachine {
+    private func machine(on number: Int, _ model: ModelCluster) throws -> DesiredMachine {
         let address = host(number).address
-        let found = world.state.machines.values.first { $0.design.host?.address == address }
+        let found = model.state.machines.values.first { $0.design.host?.address == address }
         return try #require(found).design
     }
 
@@ -61,20 +61,20 @@ import Testing
         return all
     }
 
-    private func makeUnreachable(_ name: String, in world: inout World) {
-        for index in world.observation.cloud.machines.indices where world.observation.cloud.machines[index].name == name {
-            world.observation.cloud.machines[index].isSilent = true
+    private func makeUnreachable(_ name: String, in model: inout ModelCluster) {
+        for index in model.observation.cloud.machines.indices where model.observation.cloud.machines[index].name == name {
+            model.observation.cloud.machines[index].isSilent = true
         }
-        world.observation.hosts[name] = .unreachable(reason: "timed out")
-        world.node(name) { $0.conditions = [.init(type: "Ready", status: "Unknown")] }
+        model.observation.hosts[name] = .unreachable(reason: "timed out")
+        model.node(name) { $0.conditions = [.init(type: "Ready", status: "Unknown")] }
     }
 
     @Test func hostsAreClaimedInOrderAndSparesStayFree() throws {
-        var world = World(cluster([pool("nodes", [host(13), host(11), host(12)], count: 2)]))
-        try world.converge()
-        #expect(taken(world, by: "nodes") == [13, 11])
-        world.desired = cluster([pool("nodes", [host(12), host(13), host(11)], count: 2)])
-        let next = try world.plan()
+        var model = ModelCluster(cluster([pool("nodes", [host(13), host(11), host(12)], count: 2)]))
+        try model.converge()
+        #expect(taken(model, by: "nodes") == [13, 11])
+        model.desired = cluster([pool("nodes", [host(12), host(13), host(11)], count: 2)])
+        let next = try model.plan()
         #expect(next.steps.isEmpty, "a new order moves no machine")
     }
 
@@ -82,14 +82,14 @@ import Testing
         var nodes = pool("nodes", [host(11), host(12)], count: 1)
         nodes.minimum = 1
         nodes.maximum = 2
-        var world = World(cluster([nodes]))
-        try world.converge()
+        var model = ModelCluster(cluster([nodes]))
+        try model.converge()
         var growth = KeeperRepair(kind: .grow, pool: "nodes", machines: [], size: 2)
-        let claim = try step(.createMachine, in: try Planner.keep(world.input, repair: growth))
-        world.perform(claim)
-        world.observation.cloud.network?.parts = [HostsCloudSpec.peersPart: "behind on 192.0.2.11"]
+        let claim = try step(.createMachine, in: try Planner.keep(model.input, repair: growth))
+        model.perform(claim)
+        model.observation.cloud.network?.parts = [HostsCloudSpec.peersPart: "behind on 192.0.2.11"]
         growth.made = [claim.address.name]
-        let rest = try Planner.keep(world.input, repair: growth)
+        let rest = try Planner.keep(model.input, repair: growth)
         let network = try step(.ensureNetwork, in: rest)
         let admit = try step(.admitNode, claim.address.name, in: rest)
         #expect(ancestors(of: admit, in: rest).contains(network.id))
@@ -99,84 +99,84 @@ import Testing
         var nodes = pool("nodes", [host(11), host(12), host(13)], count: 1)
         nodes.minimum = 1
         nodes.maximum = 2
-        var world = World(cluster([nodes]))
-        try world.converge()
-        let old = try machine(on: 11, world).name
+        var model = ModelCluster(cluster([nodes]))
+        try model.converge()
+        let old = try machine(on: 11, model).name
         nodes.hosts = [host(12), host(13)]
-        world.desired = cluster([nodes])
-        let first = try world.plan()
-        for done in first.steps where !done.address.name.hasPrefix(old) { world.perform(done) }
-        #expect(taken(world, by: "nodes") == [11, 12])
-        try world.converge()
-        #expect(taken(world, by: "nodes") == [12])
+        model.desired = cluster([nodes])
+        let first = try model.plan()
+        for done in first.steps where !done.address.name.hasPrefix(old) { model.perform(done) }
+        #expect(taken(model, by: "nodes") == [11, 12])
+        try model.converge()
+        #expect(taken(model, by: "nodes") == [12])
     }
 
     @Test func onlyANewNetworkHasASummary() throws {
-        var world = World(cluster([pool("nodes", [host(11)])]))
-        #expect(try world.plan().networkSummary == "a tunnel between the hosts, on UDP port 8472")
-        try world.converge()
-        world.observation.cloud.network?.isUp = false
-        #expect(try world.plan().networkSummary == nil)
+        var model = ModelCluster(cluster([pool("nodes", [host(11)])]))
+        #expect(try model.plan().networkSummary == "a tunnel between the hosts, on UDP port 8472")
+        try model.converge()
+        model.observation.cloud.network?.isUp = false
+        #expect(try model.plan().networkSummary == nil)
     }
 
     @Test func removedHostIsDrainedAfterTheSpareJoins() throws {
-        var world = try standing()
-        let old = try machine(on: 11, world).name
-        world.desired = cluster([pool("nodes", [host(12), host(13)])])
-        let plan = try world.plan()
+        var model = try standing()
+        let old = try machine(on: 11, model).name
+        model.desired = cluster([pool("nodes", [host(12), host(13)])])
+        let plan = try model.plan()
         let new = try step(.createMachine, in: plan).address.name
         let admit = try step(.admitNode, new, in: plan)
         let before = ancestors(of: try step(.drainNode, old, in: plan), in: plan)
         _ = try step(.deleteMachine, old, in: plan)
         #expect(before.contains(admit.id))
         #expect(plan.givesHostsBack == true)
-        try world.converge()
-        #expect(taken(world, by: "nodes") == [12, 13])
+        try model.converge()
+        #expect(taken(model, by: "nodes") == [12, 13])
     }
 
     @Test(arguments: [("nodes", "b"), ("batch", "a")]) func movedHostLeavesBeforeItRejoins(name: String, zone: String) throws {
-        var world = try standing()
-        let old = try machine(on: 12, world).name
+        var model = try standing()
+        let old = try machine(on: 12, model).name
         let moved = host(12, zone: zone)
-        world.desired = cluster(name == "nodes" ? [pool(name, [host(11), moved])] : [pool("nodes", [host(11)]), pool(name, [moved])])
-        let plan = try world.plan()
+        model.desired = cluster(name == "nodes" ? [pool(name, [host(11), moved])] : [pool("nodes", [host(11)]), pool(name, [moved])])
+        let plan = try model.plan()
         let claims = plan.steps.filter { $0.action.name == .createMachine }
         _ = try step(.deleteMachine, old, in: plan)
         #expect(claims.isEmpty)
         #expect(plan.isDeferred)
-        try world.converge()
-        let new = try machine(on: 12, world)
+        try model.converge()
+        let new = try machine(on: 12, model)
         #expect(new.pool == name)
         #expect(new.zone == zone)
     }
 
     @Test(arguments: [1, 3]) func controlPlaneHostLeavesAfterItsSuccessorJoins(count: Int) throws {
-        var world = try standing(controlPlane: (1...count).map { host($0) })
-        let old = try machine(on: 1, world).name
+        var model = try standing(controlPlane: (1...count).map { host($0) })
+        let old = try machine(on: 1, model).name
         let numbers = Array(2...(count + 1))
-        world.desired = cluster(controlPlane: numbers.map { host($0) }, world.desired.spec.pools)
-        let plan = try world.plan()
+        model.desired = cluster(controlPlane: numbers.map { host($0) }, model.desired.spec.pools)
+        let plan = try model.plan()
         let join = try step(.joinEtcd, in: plan)
         let before = ancestors(of: try step(.leaveEtcd, old, in: plan), in: plan)
         #expect(before.contains(join.id))
-        try world.converge()
-        #expect(taken(world, by: MachineRole.controlPlanePool) == numbers)
-        #expect(world.etcdMembers.count == count)
+        try model.converge()
+        #expect(taken(model, by: MachineRole.controlPlanePool) == numbers)
+        #expect(model.etcdMembers.count == count)
     }
 
     @Test func movingTheOnlyControlPlaneHostIsRefused() throws {
-        var world = try standing()
-        world.desired = cluster(controlPlane: [host(1, zone: "b")], world.desired.spec.pools)
-        let error = #expect(throws: SlipwayError.self) { try world.plan() }
+        var model = try standing()
+        model.desired = cluster(controlPlane: [host(1, zone: "b")], model.desired.spec.pools)
+        let error = #expect(throws: SlipwayError.self) { try model.plan() }
         #expect(error?.code == .refused)
         #expect(error?.cause.contains("only control plane node") == true)
     }
 
     @Test func unreachableWorkerIsLeftAloneWithAWarning() throws {
-        var world = try standing()
-        let name = try machine(on: 12, world).name
-        makeUnreachable(name, in: &world)
-        let plan = try world.plan()
+        var model = try standing()
+        let name = try machine(on: 12, model).name
+        makeUnreachable(name, in: &model)
+        let plan = try model.plan()
         let warnings = plan.warnings.filter { $0.contains(name) && $0.contains("192.0.2.12") }
         #expect(plan.steps.map(\.id) == [])
         #expect(warnings.count == 1)
@@ -184,42 +184,42 @@ import Testing
     }
 
     @Test func returningHostIsCleanedBeforeItIsClaimedAgain() throws {
-        var world = try standing()
-        let whole = world.desired
-        let old = try machine(on: 12, world)
-        let records = world.observation.cloud.machines.filter { $0.name == old.name }
+        var model = try standing()
+        let whole = model.desired
+        let old = try machine(on: 12, model)
+        let records = model.observation.cloud.machines.filter { $0.name == old.name }
         var record = try #require(records.first)
         record.tags[ClusterModel.Tag.podCIDR] = "\(old.podCIDR)"
-        world.desired = cluster([pool("nodes", [host(11)])])
-        try world.converge()
-        world.observation.cloud.machines.append(record)
-        world.desired = whole
-        let plan = try world.plan()
+        model.desired = cluster([pool("nodes", [host(11)])])
+        try model.converge()
+        model.observation.cloud.machines.append(record)
+        model.desired = whole
+        let plan = try model.plan()
         let clean = try step(.deleteMachine, old.name, in: plan)
         let before = ancestors(of: try step(.createMachine, in: plan), in: plan)
         #expect(before.contains(clean.id))
     }
 
     @Test func rollWithASpareKeepsFullCapacity() throws {
-        var world = try rolling()
+        var model = try rolling()
         var parts: [Bool] = []
         repeat {
-            let plan = try Planner.roll(world.input, .all)
+            let plan = try Planner.roll(model.input, .all)
             let admit = try step(.admitNode, try step(.createMachine, in: plan).address.name, in: plan)
             #expect(ancestors(of: try step(.drainNode, in: plan), in: plan).contains(admit.id))
-            for step in plan.steps { world.perform(step) }
+            for step in plan.steps { model.perform(step) }
             parts.append(plan.isDeferred)
         } while parts.last == true && parts.count < 3
         #expect(parts == [true, false])
-        #expect(taken(world, by: "nodes") == [13, 11])
+        #expect(taken(model, by: "nodes") == [13, 11])
     }
 
     /// Returns a cluster at the start of a roll of all workers, with host 13 as a spare.
-    private func rolling() throws -> World {
-        var world = World(cluster([pool("nodes", [host(11), host(12), host(13)], count: 2)]))
-        try world.converge()
-        world.state.rolling = ["nodes": 2]
-        return world
+    private func rolling() throws -> ModelCluster {
+        var model = ModelCluster(cluster([pool("nodes", [host(11), host(12), host(13)], count: 2)]))
+        try model.converge()
+        model.state.rolling = ["nodes": 2]
+        return model
     }
 
     @Test func canaryOnASpareIsValidatedBeforeAnyDrain() throws {
@@ -231,73 +231,73 @@ import Testing
     }
 
     @Test func resumedRollDoesNotReleaseAnUnreachableWorker() throws {
-        var world = try rolling()
-        let (old, silent) = (try machine(on: 11, world).name, try machine(on: 12, world).name)
-        let first = try Planner.roll(world.input, .all)
+        var model = try rolling()
+        let (old, silent) = (try machine(on: 11, model).name, try machine(on: 12, model).name)
+        let first = try Planner.roll(model.input, .all)
         let new = try step(.createMachine, in: first).address.name
-        for step in first.steps where step.address.name.hasPrefix(new) { world.perform(step) }
-        makeUnreachable(silent, in: &world)
-        let plan = try Planner.roll(world.input, .all)
+        for step in first.steps where step.address.name.hasPrefix(new) { model.perform(step) }
+        makeUnreachable(silent, in: &model)
+        let plan = try Planner.roll(model.input, .all)
         let going: [String] = plan.steps.filter { $0.action.name == .deleteMachine }.map(\.address.name)
         #expect(going == [old])
     }
 
     @Test func movedHostsLeaveOneAtATime() throws {
-        var world = try standing()
-        world.desired = cluster([pool("renamed", [host(11), host(12)])])
-        #expect(try world.plan().steps.count { $0.action.name == .deleteMachine } == 1)
-        try world.converge()
-        #expect(taken(world, by: "renamed") == [11, 12])
+        var model = try standing()
+        model.desired = cluster([pool("renamed", [host(11), host(12)])])
+        #expect(try model.plan().steps.count { $0.action.name == .deleteMachine } == 1)
+        try model.converge()
+        #expect(taken(model, by: "renamed") == [11, 12])
     }
 
     @Test func cordonOfAMovedHostDoesNotWaitForItsSuccessor() throws {
-        var world = try standing()
-        world.desired = cluster([pool("nodes", [host(11), host(12, zone: "b")])])
-        #expect(try step(.cordonNode, in: world.plan()).guards == [.poolAvailable(pool: "nodes", least: 1)])
+        var model = try standing()
+        model.desired = cluster([pool("nodes", [host(11), host(12, zone: "b")])])
+        #expect(try step(.cordonNode, in: model.plan()).guards == [.poolAvailable(pool: "nodes", least: 1)])
     }
 
     @Test func rollProceedsDespiteAnUnreachableWorker() throws {
-        var world = World(cluster([pool("nodes", [host(11), host(12), host(13)])]))
-        try world.converge()
-        makeUnreachable(try machine(on: 13, world).name, in: &world)
-        let cordon = try step(.cordonNode, try machine(on: 11, world).name, in: Planner.roll(world.input, .all))
+        var model = ModelCluster(cluster([pool("nodes", [host(11), host(12), host(13)])]))
+        try model.converge()
+        makeUnreachable(try machine(on: 13, model).name, in: &model)
+        let cordon = try step(.cordonNode, try machine(on: 11, model).name, in: Planner.roll(model.input, .all))
         #expect(cordon.guards == [.poolAvailable(pool: "nodes", least: 1)])
     }
 
     @Test func partlyReleasedControlPlaneHostHasNoServicesToStop() throws {
-        var world = try standing(controlPlane: [host(1), host(2), host(3)])
-        let old = try machine(on: 1, world).name
-        world.desired = cluster(controlPlane: [host(2), host(3), host(4)], world.desired.spec.pools)
-        for step in try world.plan().steps where step.action.name != .deleteMachine { world.perform(step) }
-        world.observation.hosts[old] = .reached(HostFacts(specDigest: nil, services: [:]))
-        let plan = try world.plan()
+        var model = try standing(controlPlane: [host(1), host(2), host(3)])
+        let old = try machine(on: 1, model).name
+        model.desired = cluster(controlPlane: [host(2), host(3), host(4)], model.desired.spec.pools)
+        for step in try model.plan().steps where step.action.name != .deleteMachine { model.perform(step) }
+        model.observation.hosts[old] = .reached(HostFacts(specDigest: nil, services: [:]))
+        let plan = try model.plan()
         _ = try step(.deleteMachine, old, in: plan)
         #expect(!plan.steps.contains { $0.action.name == .stopServices })
     }
 
     @Test func repairDoesNotRejoinAHostRemovedFromTheSpec() throws {
-        var world = try standing(controlPlane: [host(1), host(2), host(3)])
-        world.desired = cluster(controlPlane: [host(2), host(3), host(4)], world.desired.spec.pools)
-        for step in try world.plan().steps where step.action.name != .deleteMachine { world.perform(step) }
-        let plan = try Planner.repair(world.input)
+        var model = try standing(controlPlane: [host(1), host(2), host(3)])
+        model.desired = cluster(controlPlane: [host(2), host(3), host(4)], model.desired.spec.pools)
+        for step in try model.plan().steps where step.action.name != .deleteMachine { model.perform(step) }
+        let plan = try Planner.repair(model.input)
         #expect(plan.steps.map(\.id) == [])
     }
 
     /// The older copy doesn't list the host that was added later, so no observation would find it.
     @Test func staleStoreIsDetectedByHighWaterTag() throws {
-        var world = try standing()
-        world.observation.cloud.network?.tags[ClusterModel.Tag.highWaterPrefix + "nodes"] = "2"
-        try RollbackGuard.check(world.state, secrets: nil, seen: world.observation)
-        world.observation.cloud.network?.tags[ClusterModel.Tag.highWaterPrefix + "nodes"] = "3"
-        let error = #expect(throws: SlipwayError.self) { try RollbackGuard.check(world.state, secrets: nil, seen: world.observation) }
+        var model = try standing()
+        model.observation.cloud.network?.tags[ClusterModel.Tag.highWaterPrefix + "nodes"] = "2"
+        try RollbackGuard.check(model.state, secrets: nil, seen: model.observation)
+        model.observation.cloud.network?.tags[ClusterModel.Tag.highWaterPrefix + "nodes"] = "3"
+        let error = #expect(throws: SlipwayError.self) { try RollbackGuard.check(model.state, secrets: nil, seen: model.observation) }
         #expect(error?.code == .refused)
     }
 
     @Test func stopSkipsAnUnreachableWorker() throws {
-        var world = try standing()
-        let name = try machine(on: 12, world).name
-        makeUnreachable(name, in: &world)
-        let plan = try Planner.stop(world.state, observation: world.observation)
+        var model = try standing()
+        let name = try machine(on: 12, model).name
+        makeUnreachable(name, in: &model)
+        let plan = try Planner.stop(model.state, observation: model.observation)
         let stopped = plan.steps.filter { $0.action.name == .stopMachine }.map(\.address.name)
         #expect(stopped.count == 2)
         #expect(!stopped.contains(name))

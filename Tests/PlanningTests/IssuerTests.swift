@@ -17,115 +17,115 @@ import Testing
         return cluster
     }
 
-    private func plan(_ world: World, _ facts: IssuerFacts) throws -> Plan {
-        var input = world.input
+    private func plan(_ model: ModelCluster, _ facts: IssuerFacts) throws -> Plan {
+        var input = model.input
         input.content.issuer = facts
         return try Planner.converge(input, intent: .update)
     }
 
     @Test func newClusterPublishesIssuerFirstAndUsesItFromTheStart() throws {
-        let world = World(cluster(store: "s3://tokens", minor: 20))
-        let plan = try world.plan()
+        let model = ModelCluster(cluster(store: "s3://tokens", minor: 20))
+        let plan = try model.plan()
         #expect(plan.steps.prefix(3).map(\.action.name) == [.ensureSecrets, .publishIssuer, .ensureNetwork])
         #expect(plan.steps[2].after.contains(plan.steps[1].id))
         #expect(!plan.steps.contains { $0.action.name == .useIssuer })
-        #expect(world.state.apiIssuers(for: world.desired.spec) == [Self.url, TokenIssuer.inCluster])
+        #expect(model.state.apiIssuers(for: model.desired.spec) == [Self.url, TokenIssuer.inCluster])
     }
 
     @Test func issuerChangeIsRefusedOnSingleIssuerReleases() throws {
-        var world = World(cluster(store: nil, minor: 20))
-        try world.converge()
-        world.desired = cluster(store: "s3://tokens", minor: 20)
-        let error = #expect(throws: SlipwayError.self) { try world.plan() }
+        var model = ModelCluster(cluster(store: nil, minor: 20))
+        try model.converge()
+        model.desired = cluster(store: "s3://tokens", minor: 20)
+        let error = #expect(throws: SlipwayError.self) { try model.plan() }
         #expect(error?.code == .refused)
     }
 
     @Test func onlyUpdateSwitchesIssuerAndOnlyAfterPublishing() throws {
-        var world = World(cluster(store: nil))
-        try world.converge()
-        world.desired = cluster(store: "s3://tokens")
-        let plan = try world.plan()
+        var model = ModelCluster(cluster(store: nil))
+        try model.converge()
+        model.desired = cluster(store: "s3://tokens")
+        let plan = try model.plan()
         let last = try #require(plan.steps.last)
         #expect(last.action == .record(.useIssuer(url: Self.url)))
         #expect(plan.isDeferred)
         #expect(last.after.contains(Step.id(Address(.cluster, "demo"), .publishIssuer)))
-        let roll = try Planner.roll(world.input, .differing)
+        let roll = try Planner.roll(model.input, .differing)
         #expect(!roll.steps.contains { $0.action.name == .useIssuer })
     }
 
     @Test func userManagedIssuerKeepsItsDocuments() throws {
         var served = cluster(store: "s3://tokens")
         served.spec.cloud.aws?.issuerURL = "https://id.example.com"
-        var world = World(served)
-        try world.converge()
-        world.desired.spec.cloud.aws?.issuerStore = nil
+        var model = ModelCluster(served)
+        try model.converge()
+        model.desired.spec.cloud.aws?.issuerStore = nil
         var facts = IssuerFacts()
         facts.endsOldKey = true
-        let ending = try plan(world, facts)
+        let ending = try plan(model, facts)
         #expect(ending.isEmpty)
     }
 
     @Test func rollDoesNotDependOnTheIssuer() throws {
-        var world = World(cluster(store: "s3://tokens"))
-        try world.converge()
-        var input = world.input
+        var model = ModelCluster(cluster(store: "s3://tokens"))
+        try model.converge()
+        var input = model.input
         input.content.issuer.lack = "gone"
         let roll = try Planner.roll(input, .differing)
         #expect(!roll.steps.contains { $0.action.name == .publishIssuer })
     }
 
     @Test func issuerCorrectedBeforeCreateNeedsNoSwitch() throws {
-        var world = World(cluster(store: "s3://misspelt", minor: 20))
-        world.desired = cluster(store: "s3://tokens", minor: 20)
-        world.state.apply(.desired(world.desired))
-        #expect(world.state.apiIssuers(for: world.desired.spec) == [Self.url, TokenIssuer.inCluster])
-        let plan = try world.plan()
+        var model = ModelCluster(cluster(store: "s3://misspelt", minor: 20))
+        model.desired = cluster(store: "s3://tokens", minor: 20)
+        model.state.apply(.desired(model.desired))
+        #expect(model.state.apiIssuers(for: model.desired.spec) == [Self.url, TokenIssuer.inCluster])
+        let plan = try model.plan()
         #expect(!plan.steps.contains { $0.action.name == .useIssuer })
     }
 
     @Test func newURLForTheSameStoreGivesAWarning() throws {
-        var world = World(cluster(store: "s3://tokens"))
-        try world.converge()
-        world.desired.spec.cloud.aws?.issuerURL = "https://id.example.com"
-        let same: [String] = try world.plan().warnings
-        world.desired.spec.cloud.aws?.issuerStore = "s3://tokens/new"
-        let other: [String] = try world.plan().warnings
+        var model = ModelCluster(cluster(store: "s3://tokens"))
+        try model.converge()
+        model.desired.spec.cloud.aws?.issuerURL = "https://id.example.com"
+        let same: [String] = try model.plan().warnings
+        model.desired.spec.cloud.aws?.issuerStore = "s3://tokens/new"
+        let other: [String] = try model.plan().warnings
         #expect(same.contains { $0.contains("another prefix") })
         #expect(!other.contains { $0.contains("another prefix") })
     }
 
     @Test func missingDocumentsArePublishedAgain() throws {
-        var world = World(cluster(store: "s3://tokens"))
-        try world.converge()
+        var model = ModelCluster(cluster(store: "s3://tokens"))
+        try model.converge()
         var facts = IssuerFacts()
-        #expect(try plan(world, facts).isEmpty)
+        #expect(try plan(model, facts).isEmpty)
         facts.lack = "gone"
-        #expect(try plan(world, facts).steps.map(\.action.name) == [.publishIssuer])
+        #expect(try plan(model, facts).steps.map(\.action.name) == [.publishIssuer])
     }
 
     @Test func deleteWithdrawsIssuerOfRebuiltStateButNotAnUnpublishedOne() throws {
-        var world = World(cluster(store: nil))
-        try world.converge()
+        var model = ModelCluster(cluster(store: nil))
+        try model.converge()
         let wanted = cluster(store: "s3://tokens")
-        world.state.apply(.desired(wanted))
-        #expect(Planner.withdrawal(of: world.state) == nil)
+        model.state.apply(.desired(wanted))
+        #expect(Planner.withdrawal(of: model.state) == nil)
 
-        var rebuilt = ClusterState(lineage: world.state.lineage, uid: world.state.uid, desired: wanted)
-        rebuilt.network = world.state.network
+        var rebuilt = ClusterState(lineage: model.state.lineage, uid: model.state.uid, desired: wanted)
+        rebuilt.network = model.state.network
         #expect(Planner.withdrawal(of: rebuilt) == CloudAction.withdrawIssuers(providers: [Self.url], stores: ["s3://tokens"]))
     }
 
     @Test func previousIssuerIsWithdrawnWithOldKeyOrOnDelete() throws {
-        var world = World(cluster(store: "s3://tokens"))
-        try world.converge()
-        world.desired = cluster(store: "s3://other")
-        try world.converge()
+        var model = ModelCluster(cluster(store: "s3://tokens"))
+        try model.converge()
+        model.desired = cluster(store: "s3://other")
+        try model.converge()
         var facts = IssuerFacts()
         facts.endsOldKey = true
         let earlier = Action.cloud(.withdrawIssuers(providers: [Self.url], stores: ["s3://tokens"]))
-        #expect(try plan(world, facts).steps.map(\.action) == [earlier])
+        #expect(try plan(model, facts).steps.map(\.action) == [earlier])
 
-        let delete = try Planner.delete(world.state.identity, state: world.state, observation: world.observation.cloud)
+        let delete = try Planner.delete(model.state.identity, state: model.state, observation: model.observation.cloud)
         let step = try #require(delete.steps.first { $0.action.name == .withdrawIssuers })
         let urls = [Self.url, "https://other.s3.us-east-1.amazonaws.com/0011aabb"]
         #expect(step.action == .cloud(.withdrawIssuers(providers: urls, stores: ["s3://tokens", "s3://other"])))

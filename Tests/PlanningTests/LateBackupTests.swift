@@ -11,11 +11,11 @@ import Testing
     private func problems(_ backups: BackupSpec, _ change: (inout HostFacts) -> Void) throws -> [String] {
         var cluster = Fixtures.cluster()
         cluster.spec.backups = backups
-        var world = World(cluster)
-        try world.converge()
-        world.change(Self.controlPlaneNode, change)
+        var model = ModelCluster(cluster)
+        try model.converge()
+        model.change(Self.controlPlaneNode, change)
         let report = Validation.report(
-            desired: world.desired, state: world.state, observation: world.observation, content: World.content, now: world.now)
+            desired: model.desired, state: model.state, observation: model.observation, content: ModelCluster.content, now: model.now)
         return try #require(report.conditions.first { $0.name == "etcd" }).problems.map(\.cause)
     }
 

@@ -12,16 +12,16 @@ import Testing
         cluster.spec.controlPlane.hosts = [HostSpec(address: Fixtures.address("192.0.2.1"))]
         cluster.spec.pools[0].instanceType = "host"
         cluster.spec.pools[0].hosts = [HostSpec(address: Fixtures.address("192.0.2.2"))]
-        var world = World(cluster)
-        try world.converge()
+        var model = ModelCluster(cluster)
+        try model.converge()
         func line(_ role: MachineRole, at login: String) throws -> HostSpec {
-            let machine = try #require(world.state.machines.values.first { $0.design.role == role })
+            let machine = try #require(model.state.machines.values.first { $0.design.role == role })
             return HostSpec(address: Fixtures.address(login), clusterAddress: machine.address)
         }
         cluster.spec.controlPlane.hosts = [try line(.controlPlane, at: "198.51.100.1")]
         cluster.spec.pools[0].hosts = [try line(.worker, at: "198.51.100.2")]
-        world.desired = cluster
-        let actions = Set(try world.plan().steps.map(\.action.name))
+        model.desired = cluster
+        let actions = Set(try model.plan().steps.map(\.action.name))
         #expect(actions.isSubset(of: [.connect, .keepRecoveryKit]))
     }
 }

@@ -100,26 +100,26 @@ import Testing
     @Test func etcdMemberWithoutMachineIsRecordedAsLost() throws {
         var cluster = Fixtures.cluster()
         cluster.spec.controlPlane.count = 3
-        var world = World(cluster)
-        try world.converge()
-        world.observation.cloud.machines.removeAll { $0.name == "demo-control-plane-a-2" }
-        world.observation.hosts["demo-control-plane-a-2"] = nil
-        for index in world.observation.cloud.machines.indices {
-            let name = world.observation.cloud.machines[index].name
-            let entry = try #require(world.state.machines[name])
-            world.observation.cloud.machines[index].tags = [Tag.pool: entry.pool, Tag.podCIDR: "\(entry.podCIDR)", Tag.token: entry.token]
+        var model = ModelCluster(cluster)
+        try model.converge()
+        model.observation.cloud.machines.removeAll { $0.name == "demo-control-plane-a-2" }
+        model.observation.hosts["demo-control-plane-a-2"] = nil
+        for index in model.observation.cloud.machines.indices {
+            let name = model.observation.cloud.machines[index].name
+            let entry = try #require(model.state.machines[name])
+            model.observation.cloud.machines[index].tags = [Tag.pool: entry.pool, Tag.podCIDR: "\(entry.podCIDR)", Tag.token: entry.token]
         }
         var rebuilt = try StateRebuild(
-            world.state.identity, lineage: "lineage", serial: 1, desired: cluster, cloud: world.observation.cloud)
-        rebuilt.add(try #require(ControlPlaneMembers.known(world.observation)))
+            model.state.identity, lineage: "lineage", serial: 1, desired: cluster, cloud: model.observation.cloud)
+        rebuilt.add(try #require(ControlPlaneMembers.known(model.observation)))
         #expect(rebuilt.lost == ["demo-control-plane-a-2"])
         let podCIDRs = rebuilt.state.machines.values.map(\.podCIDR)
         #expect(Set(podCIDRs).count == podCIDRs.count)
         rebuilt.add([EtcdFacts.Member(id: 9, name: "stranger"), EtcdFacts.Member(id: 10, name: "")])
         #expect(rebuilt.lost.count == 1 && rebuilt.warnings.count == 1)
 
-        world.state = rebuilt.state
-        let ids = try world.plan().steps.map(\.id)
+        model.state = rebuilt.state
+        let ids = try model.plan().steps.map(\.id)
         let left = try #require(ids.firstIndex(of: "etcd/demo-control-plane-a-2#leave-etcd"))
         let joined = try #require(ids.firstIndex(of: "etcd/demo-control-plane-a-4#join-etcd"))
         #expect(left < joined)
@@ -130,7 +130,7 @@ import Testing
     @Test func onlyControlPlaneNodesGetARecoveryBundle() throws {
         var cluster = Fixtures.cluster(workers: 2)
         cluster.spec.controlPlane.count = 3
-        let steps = try World(cluster).plan().steps
+        let steps = try ModelCluster(cluster).plan().steps
         let bundles = steps.filter { $0.action.name == .keepRecoveryKit }
         #expect(bundles.map(\.address.name).sorted() == (1...3).map { "demo-control-plane-a-\($0)" })
         for bundle in bundles { #expect(bundle.after == ["\(bundle.address)#install-content"]) }
@@ -139,22 +139,22 @@ import Testing
     }
 
     @Test func outdatedBundleIsUpdatedWithoutOtherChanges() throws {
-        var world = World()
-        try world.converge()
-        world.change("demo-control-plane-a-1") { $0.recoveryKit = "old" }
-        let steps = try world.plan().steps
+        var model = ModelCluster()
+        try model.converge()
+        model.change("demo-control-plane-a-1") { $0.recoveryKit = "old" }
+        let steps = try model.plan().steps
         #expect(steps.map(\.id) == ["host/demo-control-plane-a-1#keep-recovery-kit"])
         #expect(steps[0].reason == Reason("recovery kit", old: "old", new: "kit"))
-        #expect(try Planner.repair(world.input).isEmpty && Planner.converge(world.input, intent: .start).isEmpty)
+        #expect(try Planner.repair(model.input).isEmpty && Planner.converge(model.input, intent: .start).isEmpty)
     }
 
     @Test func replacementControlPlaneNodesGetABundle() throws {
         var cluster = Fixtures.cluster()
         cluster.spec.controlPlane.count = 3
-        var world = World(cluster)
-        try world.converge()
-        world.desired.spec.controlPlane.instanceType = "local.medium"
-        let plan = try Planner.roll(world.input, .differing)
+        var model = ModelCluster(cluster)
+        try model.converge()
+        model.desired.spec.controlPlane.instanceType = "local.medium"
+        let plan = try Planner.roll(model.input, .differing)
         let new = plan.newMachines.map(\.name)
         #expect(new.count == 3)
         let bundles = plan.steps.filter { $0.action.name == .keepRecoveryKit }.map(\.address.name)

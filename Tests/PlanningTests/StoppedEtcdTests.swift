@@ -14,44 +14,44 @@ import Testing
 
     /// Whenever the power fails, rerunning the command ends with the same members.
     @Test(arguments: [(1, 3), (3, 1)]) func membershipChangeSurvivesAPowerFailure(from: Int, to: Int) throws {
-        var start = World(cluster(from))
+        var start = ModelCluster(cluster(from))
         try start.converge()
         start.desired = cluster(to)
         let count = try start.plan().steps.count
         for cut in 0...count {
-            var world = start
-            for step in try world.plan().steps.prefix(cut) { world.perform(step) }
-            world.reboot()
-            try world.converge()
-            let controlPlane = world.state.machines.values.filter { $0.role == .controlPlane }.map(\.name).sorted()
+            var model = start
+            for step in try model.plan().steps.prefix(cut) { model.perform(step) }
+            model.reboot()
+            try model.converge()
+            let controlPlane = model.state.machines.values.filter { $0.role == .controlPlane }.map(\.name).sorted()
             #expect(
-                controlPlane.count == to && world.etcdMembers.sorted() == controlPlane, "interrupted after \(cut): \(world.etcdMembers)")
-            #expect(try world.plan().isEmpty, "interrupted after \(cut)")
+                controlPlane.count == to && model.etcdMembers.sorted() == controlPlane, "interrupted after \(cut): \(model.etcdMembers)")
+            #expect(try model.plan().isEmpty, "interrupted after \(cut)")
         }
     }
 
     /// The last removed member's machine was deleted, but that wasn't recorded.
     @Test func deletedFormerMemberIsNotALostQuorum() throws {
-        var world = World(cluster(3))
-        try world.converge()
-        world.desired = cluster(1)
-        let all = try world.plan().steps
-        for step in all.dropLast() { world.perform(step) }
+        var model = ModelCluster(cluster(3))
+        try model.converge()
+        model.desired = cluster(1)
+        let all = try model.plan().steps
+        for step in all.dropLast() { model.perform(step) }
         let gone = try #require(all.last { $0.action.name == .deleteMachine }).address.name
-        world.observation.cloud.machines.removeAll { $0.name == gone }
-        world.reboot()
-        let first = try world.plan()
+        model.observation.cloud.machines.removeAll { $0.name == gone }
+        model.reboot()
+        let first = try model.plan()
         #expect(first.isDeferred && first.steps.contains { $0.action.name == .startEtcd })
-        try world.converge()
-        #expect(world.state.machines.values.count { $0.role == .controlPlane } == 1)
-        #expect(try world.plan().isEmpty)
+        try model.converge()
+        #expect(model.state.machines.values.count { $0.role == .controlPlane } == 1)
+        #expect(try model.plan().isEmpty)
     }
 
     @Test func singleNodeNeedsNoMembershipCheck() throws {
-        var world = World(cluster(1))
-        try world.converge()
-        world.reboot()
-        let plan = try world.plan()
+        var model = ModelCluster(cluster(1))
+        try model.converge()
+        model.reboot()
+        let plan = try model.plan()
         #expect(!plan.isDeferred && !plan.steps.contains { $0.action.name == .startEtcd })
     }
 }

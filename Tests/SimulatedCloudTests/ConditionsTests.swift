@@ -9,13 +9,13 @@ import Testing
 @Suite struct ConditionsTests {
     private let cluster = ClusterIdentity(name: "demo", uid: "0011aabb")
 
-    private func network(_ world: SimulatedWorld, tags: [String: String] = [:]) async throws {
-        _ = try await world.ensureNetwork(
+    private func network(_ simulator: Simulator, tags: [String: String] = [:]) async throws {
+        _ = try await simulator.ensureNetwork(
             NetworkRequest(cluster: cluster, cidr: nil, podCIDR: Fixtures.podCIDR, serviceCIDR: Fixtures.serviceCIDR, tags: tags))
     }
 
-    private func machine(_ world: SimulatedWorld, _ name: String = "demo-nodes-a-1") async throws -> MachineRecord {
-        try await world.createMachine(
+    private func machine(_ simulator: Simulator, _ name: String = "demo-nodes-a-1") async throws -> MachineRecord {
+        try await simulator.createMachine(
             MachineRequest(
                 cluster: cluster, design: Fixtures.design(name: name, zone: "a", role: .worker, instanceType: "local.small"),
                 token: "token", tags: [Tag.hostKey: "SHA256:pinned"], hostKey: Secret([]), authorizedKeys: ["ssh-ed25519 \(Self.key)"],
@@ -24,10 +24,10 @@ import Testing
 
     private static let key = Data("a public key".utf8).base64EncodedString()
 
-    private func login(_ world: SimulatedWorld, _ record: MachineRecord, with key: String = key) async throws {
+    private func login(_ simulator: Simulator, _ record: MachineRecord, with key: String = key) async throws {
         let host = HostEndpoint(
             machine: record.name, address: record.address, hostKeyFingerprint: "SHA256:pinned", identity: Secret(key))
-        _ = try await world.run("journalctl -n 1", on: host)
+        _ = try await simulator.run("journalctl -n 1", on: host)
     }
 
     @Test func latenciesFollowTheirDistributions() {
@@ -57,48 +57,48 @@ import Testing
 
     @Test func loginFailsUntilTheMachineHasBooted() async throws {
         let time = VirtualTime()
-        let world = SimulatedWorld(
+        let simulator = Simulator(
             run: time.context, conditions: Conditions(latencies: [.boot: .constant(seconds: 20), .createMachine: .constant(seconds: 3)]))
         try await time.run {
-            try await network(world)
+            try await network(simulator)
             let start = time.now
-            let record = try await machine(world)
+            let record = try await machine(simulator)
             #expect(time.now.timeIntervalSince(start) == 3)
-            let error = await #expect(throws: SlipwayError.self) { try await login(world, record) }
+            let error = await #expect(throws: SlipwayError.self) { try await login(simulator, record) }
             #expect(error?.retry == .transient)
             try await time.context.sleep(.seconds(20))
-            try await login(world, record)
+            try await login(simulator, record)
         }
-        #expect(world.calls == [.ensureNetwork: 1, .createMachine: 1, .script: 2])
+        #expect(simulator.calls == [.ensureNetwork: 1, .createMachine: 1, .script: 2])
     }
 
     @Test func loginRequiresAnAuthorizedKey() async throws {
-        let world = SimulatedWorld()
-        try await network(world)
-        let record = try await machine(world)
-        try await login(world, record)
+        let simulator = Simulator()
+        try await network(simulator)
+        let record = try await machine(simulator)
+        try await login(simulator, record)
         let other = Data("another one".utf8).base64EncodedString()
-        await #expect(throws: SlipwayError.self) { try await login(world, record, with: other) }
-        world.machine(record.name) { $0.files[NodePaths.authorizedKeys] = SimulatedFile("") }
-        await #expect(throws: SlipwayError.self) { try await login(world, record) }
+        await #expect(throws: SlipwayError.self) { try await login(simulator, record, with: other) }
+        simulator.machine(record.name) { $0.files[NodePaths.authorizedKeys] = SimulatedFile("") }
+        await #expect(throws: SlipwayError.self) { try await login(simulator, record) }
     }
 
     @Test func observationsLagBehindChanges() async throws {
         let clock = TestClock()
-        let world = SimulatedWorld(run: clock.context, conditions: Conditions(lag: 5))
-        try await network(world, tags: ["a": "1"])
+        let simulator = Simulator(run: clock.context, conditions: Conditions(lag: 5))
+        try await network(simulator, tags: ["a": "1"])
         try await clock.context.sleep(.seconds(4))
-        #expect(try await world.observe(cluster).network == nil)
+        #expect(try await simulator.observe(cluster).network == nil)
         try await clock.context.sleep(.seconds(2))
-        #expect(try await world.observe(cluster).network?.tags == ["a": "1"])
-        try await world.tagNetwork(cluster, tags: ["a": "2"])
-        _ = try await machine(world)
-        #expect(try await world.observe(cluster).network?.tags == ["a": "1"])
-        #expect(try await world.observe(cluster).machines.isEmpty)
+        #expect(try await simulator.observe(cluster).network?.tags == ["a": "1"])
+        try await simulator.tagNetwork(cluster, tags: ["a": "2"])
+        _ = try await machine(simulator)
+        #expect(try await simulator.observe(cluster).network?.tags == ["a": "1"])
+        #expect(try await simulator.observe(cluster).machines.isEmpty)
         try await clock.context.sleep(.seconds(6))
-        #expect(try await world.observe(cluster).network?.tags == ["a": "2"])
-        try await world.deleteMachine(cluster, name: "demo-nodes-a-1")
-        #expect(try await world.observe(cluster).machines.map(\.name) == ["demo-nodes-a-1"])
+        #expect(try await simulator.observe(cluster).network?.tags == ["a": "2"])
+        try await simulator.deleteMachine(cluster, name: "demo-nodes-a-1")
+        #expect(try await simulator.observe(cluster).machines.map(\.name) == ["demo-nodes-a-1"])
     }
 
     @Test func faultsAreInjectedAsConfigured() async throws {
@@ -107,12 +107,12 @@ import Testing
             (FaultRates(lostRequest: 1), "no answer", false), (FaultRates(lostAnswer: 1), "no answer", true),
         ]
         for (faults, text, takesEffect) in kinds {
-            let world = SimulatedWorld(conditions: Conditions(faults: faults))
-            let error = await #expect(throws: SlipwayError.self) { try await network(world) }
+            let simulator = Simulator(conditions: Conditions(faults: faults))
+            let error = await #expect(throws: SlipwayError.self) { try await network(simulator) }
             #expect(error?.cause.contains(text) == true && error?.retry == .transient)
-            #expect(world.isEmpty == !takesEffect)
+            #expect(simulator.isEmpty == !takesEffect)
         }
-        let some = SimulatedWorld(conditions: Conditions(seed: 3, faults: .evenly(0.2)))
+        let some = Simulator(conditions: Conditions(seed: 3, faults: .evenly(0.2)))
         var failures = 0
         for _ in 0..<1000 where (try? await network(some)) == nil { failures += 1 }
         #expect((150...250).contains(failures))
@@ -121,11 +121,11 @@ import Testing
     @Test func everyCallFailsAfterAKill() async throws {
         for (last, isCreated) in [(1, false), (2, true)] {
             let failpoints = Failpoints(last: last)
-            let world = SimulatedWorld(failpoints: failpoints)
-            await #expect(throws: Killed.self) { try await network(world) }
-            #expect(failpoints.isDead && world.isEmpty == !isCreated)
-            await #expect(throws: Killed.self) { _ = try await world.observe(cluster) }
-            await #expect(throws: Killed.self) { try await world.tagNetwork(cluster, tags: [:]) }
+            let simulator = Simulator(failpoints: failpoints)
+            await #expect(throws: Killed.self) { try await network(simulator) }
+            #expect(failpoints.isDead && simulator.isEmpty == !isCreated)
+            await #expect(throws: Killed.self) { _ = try await simulator.observe(cluster) }
+            await #expect(throws: Killed.self) { try await simulator.tagNetwork(cluster, tags: [:]) }
             #expect(failpoints.names.count == last)
         }
     }

@@ -7,8 +7,8 @@ import Testing
 @Suite struct SimulatedMachinesTests {
     private static let cluster = ClusterIdentity(name: "demo", uid: "0011aabb")
 
-    private func make(_ world: SimulatedWorld, token: String, instanceType: String = "local.small") async throws -> MachineRecord {
-        try await world.createMachine(
+    private func make(_ simulator: Simulator, token: String, instanceType: String = "local.small") async throws -> MachineRecord {
+        try await simulator.createMachine(
             MachineRequest(
                 cluster: Self.cluster,
                 design: Fixtures.design(name: "demo-nodes-a-1", zone: "a", role: .worker, instanceType: instanceType), token: token,
@@ -16,17 +16,17 @@ import Testing
     }
 
     @Test func createIsIdempotentPerToken() async throws {
-        let world = SimulatedWorld()
-        _ = try await world.ensureNetwork(
+        let simulator = Simulator()
+        _ = try await simulator.ensureNetwork(
             NetworkRequest(cluster: Self.cluster, cidr: nil, podCIDR: Fixtures.podCIDR, serviceCIDR: Fixtures.serviceCIDR, tags: [:]))
-        let first = try await make(world, token: "one")
-        #expect(try await make(world, token: "one") == first)
-        let error = await #expect(throws: SlipwayError.self) { try await make(world, token: "one", instanceType: "local.medium") }
+        let first = try await make(simulator, token: "one")
+        #expect(try await make(simulator, token: "one") == first)
+        let error = await #expect(throws: SlipwayError.self) { try await make(simulator, token: "one", instanceType: "local.medium") }
         #expect(error?.cause.contains("IdempotentParameterMismatch") == true && error?.retry != .transient)
-        let second = try await make(world, token: "two", instanceType: "local.medium")
+        let second = try await make(simulator, token: "two", instanceType: "local.medium")
         #expect(second.name == first.name && second.providerID != first.providerID && second.address != first.address)
-        #expect(try await world.observe(Self.cluster).machines.count == 2)
-        try await world.deleteMachine(Self.cluster, name: first.name)
-        #expect(try await world.observe(Self.cluster).machines.isEmpty)
+        #expect(try await simulator.observe(Self.cluster).machines.count == 2)
+        try await simulator.deleteMachine(Self.cluster, name: first.name)
+        #expect(try await simulator.observe(Self.cluster).machines.isEmpty)
     }
 }

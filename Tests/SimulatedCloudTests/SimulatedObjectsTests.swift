@@ -6,7 +6,7 @@ import Testing
 
 /// Tests that simulated objects are namespaced as in Kubernetes.
 @Suite struct SimulatedObjectsTests {
-    private let empty = SimulatedWorld.Network(
+    private let empty = Simulator.Network(
         cluster: ClusterIdentity(name: "demo", uid: "0011aabb"), record: Fixtures.network, isUp: true, tags: [:])
 
     private func object(_ kind: JSONValue, _ name: JSONValue, in namespace: JSONValue = .null) -> JSONValue {

@@ -11,8 +11,8 @@ import Testing
     private var moment: Moment { Moment(now: clock.now, conditions: .instant, dice: SeededRandom(seed: 1)) }
 
     /// Returns a cluster with two nodes and two pods, one of which must stay available.
-    private func network() -> SimulatedWorld.Network {
-        var network = SimulatedWorld.Network(
+    private func network() -> Simulator.Network {
+        var network = Simulator.Network(
             cluster: ClusterIdentity(name: "demo", uid: "0011aabb"), record: Fixtures.network, isUp: true, tags: [:])
         network.nodes = ["a", "b"].map { name in
             NodeObservation(name: name, conditions: [.init(type: "Ready", status: "True", message: "")])
@@ -21,7 +21,7 @@ import Testing
         return network
     }
 
-    private func pass(_ seconds: Double, in network: inout SimulatedWorld.Network) async throws {
+    private func pass(_ seconds: Double, in network: inout Simulator.Network) async throws {
         try await clock.context.sleep(.seconds(seconds))
         network.runPods(moment)
     }

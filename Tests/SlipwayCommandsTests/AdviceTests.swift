@@ -11,8 +11,8 @@ import Testing
 /// must not lose anything that a less drastic one would keep.
 @Suite struct AdviceTests {
     @Test(arguments: situations) func suggestedCommandsSolveTheProblem(_ situation: AdviceCase) async throws {
-        guard let world = situation.world else { return try await Shell.withCluster { try await $0.follow(situation) } }
-        try await Shell.with(world: world()) { try await $0.follow(situation) }
+        guard let simulator = situation.simulator else { return try await Shell.withCluster { try await $0.follow(situation) } }
+        try await Shell.with(simulator: simulator()) { try await $0.follow(situation) }
     }
 
     private static let worker = "demo-nodes-a-1"
@@ -25,12 +25,12 @@ import Testing
             sources: [#"let restore = "slipway restore cluster"#, "or restore a backup: "], commands: ["restore cluster demo"]
         ) { shell in
             await shell.expectDone("backup", "cluster", "demo")
-            shell.world.with { $0.machines[controlPlane] = nil }
+            shell.simulator.with { $0.machines[controlPlane] = nil }
             return ["update", "cluster", "demo", "--yes"]
         },
         AdviceCase(testDescription: "etcd's only data is gone", sources: [], commands: ["restore cluster demo"]) { shell in
             await shell.expectDone("backup", "cluster", "demo")
-            shell.world.machine(controlPlane) { machine in
+            shell.simulator.machine(controlPlane) { machine in
                 machine.hasEtcdData = false
                 machine.services[.etcd] = "failed"
             }
@@ -38,17 +38,17 @@ import Testing
         },
         AdviceCase(
             testDescription: "one of three has lost its data, and the others are only stopped", sources: [],
-            commands: ["update cluster demo --yes"], world: { SimulatedWorld() }
+            commands: ["update cluster demo --yes"], simulator: { Simulator() }
         ) { shell in
             await shell.expectDone("create", "cluster", "demo", "--cloud", "local", "--assets", "/m", "--control-plane-count", "3", "--yes")
-            let members = shell.world.with { $0.machines.keys.filter { $0.contains("control-plane") }.sorted() }
-            for name in members { shell.world.machine(name) { $0.services[.etcd] = "inactive" } }
-            shell.world.machine(members[0]) { $0.hasEtcdData = false }
+            let members = shell.simulator.with { $0.machines.keys.filter { $0.contains("control-plane") }.sorted() }
+            for name in members { shell.simulator.machine(name) { $0.services[.etcd] = "inactive" } }
+            shell.simulator.machine(members[0]) { $0.hasEtcdData = false }
             return ["validate", "cluster", "demo"]
         },
         AdviceCase(testDescription: "a restore was interrupted", sources: [], commands: ["restore cluster demo --yes"]) { shell in
             await shell.expectDone("backup", "cluster", "demo")
-            shell.world.with { $0.machines[controlPlane] = nil }
+            shell.simulator.with { $0.machines[controlPlane] = nil }
             await shell.cut(at: "put a copy of etcd's data in place", "restore", "cluster", "demo", "--yes")
             return ["update", "cluster", "demo", "--yes"]
         },
@@ -65,7 +65,7 @@ import Testing
         AdviceCase(
             testDescription: "an upgrade has taken a backup", sources: ["has everything as it was: slipway restore cluster"],
             commands: ["restore cluster demo --backup"],
-            world: { SimulatedWorld(versions: SupportedVersions.tested.suffix(2).map(\.version)) }
+            simulator: { Simulator(versions: SupportedVersions.tested.suffix(2).map(\.version)) }
         ) { shell in
             let old = SupportedVersions.tested.suffix(2).map(\.version)[0]
             await shell.expectDone(
@@ -90,7 +90,7 @@ import Testing
         },
         AdviceCase(
             testDescription: "the state is lost, and --cloud is needed", sources: [#"return "slipway delete cluster"#],
-            commands: ["delete cluster demo --cloud simulated --uid"], end: .gone, world: { SimulatedWorld() }
+            commands: ["delete cluster demo --cloud simulated --uid"], end: .gone, simulator: { Simulator() }
         ) { shell in
             await shell.expectDone("create", "cluster", "demo", "--cloud", "simulated", "--zones", "anywhere", "--yes")
             try shell.remove("state/demo")
@@ -111,10 +111,10 @@ import Testing
             while shell.clock.context.randomHex(8) != (try shell.uid) {}
             await shell.expectDone("backup", "cluster", "demo")
             try shell.remove("state/demo")
-            let there = shell.world.with { $0 }
-            shell.world.with { $0 = SimulatedWorld.Contents() }
+            let there = shell.simulator.with { $0 }
+            shell.simulator.with { $0 = Simulator.Contents() }
             await shell.expectDone("create", "cluster", "demo", "--cloud", "local", "--assets", "/mirror")
-            shell.world.with { $0 = there }
+            shell.simulator.with { $0 = there }
             return LifecycleTests.create + ["--yes"]
         },
         AdviceCase(
@@ -123,7 +123,7 @@ import Testing
             end: .gone
         ) { shell in
             let (uid, store) = (try shell.uid, "file://\(shell.folder)/state")
-            shell.world.network(uid) { $0.tags[Tag.store] = store }
+            shell.simulator.network(uid) { $0.tags[Tag.store] = store }
             try shell.remove("state")
             try shell.remove("key")
             return ["update", "cluster", "demo", "--recover"]
@@ -142,7 +142,7 @@ import Testing
             testDescription: "another account's machines no longer exist", sources: ["if nothing of it is left anywhere: "],
             commands: ["delete cluster demo --yes --forget-machines"], end: .gone
         ) { shell in
-            shell.world.with { $0 = SimulatedWorld.Contents() }
+            shell.simulator.with { $0 = Simulator.Contents() }
             let store = FileStateStore(root: "\(shell.folder)/state", keyFile: KeyFile(path: "\(shell.folder)/key"))
             try await store.withLock("demo", as: .current(operation: "test", version: "0")) { try await $0.record(.account("another")) }
             return ["delete", "cluster", "demo", "--yes"]
@@ -210,21 +210,21 @@ import Testing
             testDescription: "a machine does not answer", sources: ["let roll = \"slipway rolling-update"],
             commands: ["rolling-update cluster demo --machine \(worker) --yes"], end: .healthy(without: [worker])
         ) { shell in
-            shell.world.machine(worker) { $0.hangs = true }
+            shell.simulator.machine(worker) { $0.hangs = true }
             return ["update", "cluster", "demo", "--yes"]
         },
         AdviceCase(
             testDescription: "a machine's pod range is routed to another", sources: ["hint: \"replace it: slipway rolling-update cluster"],
             commands: ["rolling-update cluster demo --machine \(worker) --yes"], end: .healthy(without: [worker])
         ) { shell in
-            shell.world.network(try shell.uid) { $0.routes["10.244.1.0/24"] = controlPlane }
+            shell.simulator.network(try shell.uid) { $0.routes["10.244.1.0/24"] = controlPlane }
             return ["update", "cluster", "demo", "--yes"]
         },
         AdviceCase(
             testDescription: "pods would lose their data", sources: [#"flag: "--delete-emptydir-data""#],
             commands: ["--delete-emptydir-data"], end: .healthy(without: [worker])
         ) { shell in
-            shell.world.network(try shell.uid) { $0.deploy("cache", replicas: 2, usesEmptyDir: true) }
+            shell.simulator.network(try shell.uid) { $0.deploy("cache", replicas: 2, usesEmptyDir: true) }
             await shell.expectDone("validate", "cluster", "demo")
             return ["rolling-update", "cluster", "demo", "--machine", worker, "--yes"]
         },
@@ -248,7 +248,7 @@ import Testing
             end: .healthy(without: [worker])
         ) { shell in
             let volume = BoundVolume(namespace: "default", claim: "data-db-0", nodes: [worker], isOfMachine: true)
-            shell.world.network(try shell.uid) { $0.boundVolumes = [volume] }
+            shell.simulator.network(try shell.uid) { $0.boundVolumes = [volume] }
             return ["rolling-update", "cluster", "demo", "--machine", worker, "--yes"]
         },
     ]
@@ -319,7 +319,7 @@ extension Shell {
     fileprivate func withCacheOnAMachineToGo() async {
         await expectDone("set", "cluster", "demo", "pools.nodes.count=2")
         await expectDone("update", "cluster", "demo", "--yes")
-        if let uid = try? uid { world.network(uid) { $0.deploy("cache", replicas: 4, usesEmptyDir: true) } }
+        if let uid = try? uid { simulator.network(uid) { $0.deploy("cache", replicas: 4, usesEmptyDir: true) } }
         await expectDone("validate", "cluster", "demo")
         await expectDone("set", "cluster", "demo", "pools.nodes.count=1")
     }

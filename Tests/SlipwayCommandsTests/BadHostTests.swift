@@ -10,7 +10,7 @@ import Testing
 @Suite struct BadHostTests {
     /// The simulated machines, except that one service on one of them never becomes healthy.
     private struct UnhealthyHosts: HostAccess {
-        let world: SimulatedWorld
+        let simulator: Simulator
         let service: NodeService
         let machine: String
         let log: String
@@ -23,11 +23,11 @@ import Testing
                 }
                 if script.contains("journalctl ") { return HostResult(exitStatus: 0, output: Array(log.utf8), errorOutput: []) }
             }
-            return try await world.run(script, on: host, input: input, timeout: timeout)
+            return try await simulator.run(script, on: host, input: input, timeout: timeout)
         }
 
         func upload(_ content: HostFileContent, to path: String, mode: UInt16, on host: HostEndpoint, timeout: Duration) async throws {
-            try await world.upload(content, to: path, mode: mode, on: host, timeout: timeout)
+            try await simulator.upload(content, to: path, mode: mode, on: host, timeout: timeout)
         }
 
         func close() async {}
@@ -41,7 +41,7 @@ import Testing
         try await Shell.with { shell in
             var sick = shell
             sick.hosts = UnhealthyHosts(
-                world: shell.world, service: service, machine: machine, log: "first words\nlisten tcp: address already in use\n")
+                simulator: shell.simulator, service: service, machine: machine, log: "first words\nlisten tcp: address already in use\n")
             let run = await sick.run(LifecycleTests.create + ["--yes"])
             let printed = run.messages.replacing(/\s+/, with: " ")
             #expect(run.code == 1, "\(run.messages)")
@@ -57,8 +57,8 @@ import Testing
 
     @Test func unresponsiveMachineExitsWith69() async throws {
         try await Shell.withCluster { shell in
-            shell.world.machine("demo-nodes-a-1") { $0.hangs = true }
-            shell.world.changes.clear()
+            shell.simulator.machine("demo-nodes-a-1") { $0.hangs = true }
+            shell.simulator.changes.clear()
             let looked = await shell.run("validate", "cluster", "demo")
             #expect(looked.code == 2 && looked.output.contains("host/demo-nodes-a-1: no answer from 100.96.8.12"), "\(looked)")
             let run = await shell.run("update", "cluster", "demo", "--yes")
@@ -66,21 +66,21 @@ import Testing
             let printed = run.messages.replacing(/\s+/, with: " ")
             #expect(printed.contains("error: host/demo-nodes-a-1: logging in: no login at 100.96.8.12 within 180.0 seconds"))
             #expect(printed.contains("try: is the machine running? slipway get machines demo"))
-            #expect(shell.world.changes.all.isEmpty, "\(shell.world.changes.all)")
-            shell.world.machine("demo-nodes-a-1") { $0.hangs = false }
+            #expect(shell.simulator.changes.all.isEmpty, "\(shell.simulator.changes.all)")
+            shell.simulator.machine("demo-nodes-a-1") { $0.hangs = false }
             #expect(await shell.run("update", "cluster", "demo", "--yes").code == 0)
         }
     }
 
     @Test func changedHostKeyExitsWith77() async throws {
         try await Shell.withCluster { shell in
-            shell.world.machine("demo-nodes-a-1") { $0.record.tags[Tag.hostKey] = "SHA256:other" }
-            shell.world.changes.clear()
+            shell.simulator.machine("demo-nodes-a-1") { $0.record.tags[Tag.hostKey] = "SHA256:other" }
+            shell.simulator.changes.clear()
             let looked = await shell.run("validate", "cluster", "demo")
             #expect(looked.code == 2 && looked.output.contains("host/demo-nodes-a-1: it has another host key"), "\(looked)")
             let run = await shell.run("update", "cluster", "demo", "--yes")
             #expect(run.code == 77 && run.messages.contains("error: host/demo-nodes-a-1: connecting: it has another host key"))
-            #expect(shell.world.changes.all.isEmpty, "\(shell.world.changes.all)")
+            #expect(shell.simulator.changes.all.isEmpty, "\(shell.simulator.changes.all)")
         }
     }
 }

@@ -99,7 +99,7 @@ import Testing
                 #expect(run.messages.contains("error: ") && run.output.isEmpty)
             }
             #expect(!shell.exists("state") && !shell.exists("key") && !shell.exists("kube"))
-            #expect(shell.world.isEmpty)
+            #expect(shell.simulator.isEmpty)
         }
     }
 
@@ -136,14 +136,14 @@ import Testing
             ]
             let before = try String(contentsOfFile: "\(folder)/state/demo/state.json", encoding: .utf8)
             let kubeconfig = try Data(contentsOf: URL(fileURLWithPath: "\(folder)/kube/config"))
-            shell.world.changes.clear()
+            shell.simulator.changes.clear()
             for row in rows {
                 let run = await shell.run(row.arguments)
                 #expect(run.code == row.code, "\(row.arguments): \(run.messages)")
                 #expect(run.messages.replacing(/\s+/, with: " ").contains(row.words), "\(row.arguments): \(run.messages)")
                 #expect(run.output.isEmpty)
             }
-            #expect(shell.world.changes.all.isEmpty)
+            #expect(shell.simulator.changes.all.isEmpty)
             #expect(try String(contentsOfFile: "\(folder)/state/demo/state.json", encoding: .utf8) == before)
             #expect(
                 try FileManager.default.contentsOfDirectory(atPath: "\(folder)/state").sorted() == [

@@ -45,7 +45,7 @@ import Testing
 
     @Test func timeoutStopsTheCommand() async throws {
         try await Shell.withCluster { shell in
-            shell.world.machine("demo-nodes-a-1") { $0.hangs = true }
+            shell.simulator.machine("demo-nodes-a-1") { $0.hangs = true }
             let run = await shell.run("validate", "cluster", "demo", "--wait", "100h", "--timeout", "1s")
             #expect(run.code == 75, "\(run.messages)")
             #expect(run.messages.contains("--timeout 1s expired: waiting for running steps to finish"))

@@ -37,7 +37,7 @@ import Testing
             #expect(run.messages.isEmpty)
             expectFits(run.output, 80)
             let made = try FileManager.default.contentsOfDirectory(atPath: shell.folder)
-            #expect(made.isEmpty && shell.world.changes.all.isEmpty && shell.world.scripts.all.isEmpty, "help touches nothing")
+            #expect(made.isEmpty && shell.simulator.changes.all.isEmpty && shell.simulator.scripts.all.isEmpty, "help touches nothing")
             try Golden.expect(run.output, equals: "help/\((["slipway"] + path).joined(separator: "-")).txt")
         }
     }

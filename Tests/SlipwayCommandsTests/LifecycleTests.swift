@@ -17,7 +17,7 @@ import Testing
             #expect(preview.code == 0)
             #expect(preview.messages.contains("no network-policy-enforcer: it needs Kubernetes 1.33\n"))
             #expect(preview.messages.hasSuffix("This was a preview. To apply it, run the same command with --yes\n"))
-            #expect(shell.world.isEmpty && !shell.exists("kube/config"))
+            #expect(shell.simulator.isEmpty && !shell.exists("kube/config"))
 
             let made = await shell.run(LifecycleTests.create + ["--yes"])
             #expect(made.code == 0, "\(made.messages)")
@@ -37,7 +37,7 @@ import Testing
             let gone = await shell.run("delete", "cluster", "demo", "--yes")
             #expect(gone.code == 0, "\(gone.messages)")
             #expect(gone.messages.contains("removed cluster demo from \(shell.folder)/kube/config"))
-            #expect(shell.world.isEmpty)
+            #expect(shell.simulator.isEmpty)
             #expect(!shell.exists("kube/config"), "it held nothing else")
             #expect(!shell.exists("kube/config.slipway-lock"))
             #expect(await shell.run("delete", "cluster", "demo", "--yes").code == 66)
@@ -50,7 +50,7 @@ import Testing
             try Data(spec.output.utf8).write(to: URL(filePath: "\(shell.folder)/demo.yaml"))
             let made = await shell.run("create", "cluster", "-f", "\(shell.folder)/demo.yaml", "--yes")
             #expect(made.code == 0, "\(made.messages)")
-            #expect(shell.world.with { $0.machines.keys.contains("demo-nodes-a-1") })
+            #expect(shell.simulator.with { $0.machines.keys.contains("demo-nodes-a-1") })
             let other = await shell.run("create", "cluster", "other", "-f", "\(shell.folder)/demo.yaml", "--yes")
             #expect(other.code == 65, "the name must match the file's")
             let nothing = await shell.run("create", "cluster", "--yes")
@@ -60,7 +60,7 @@ import Testing
 
     @Test func failedRunReportsTheErrorAndResumes() async throws {
         try await Shell.with { shell in
-            shell.world.fail { what, _ in
+            shell.simulator.fail { what, _ in
                 what == "createMachine demo-nodes-a-1"
                     ? SlipwayError(.failed, doing: "creating the machine", cause: "no space left", hint: "free up space") : nil
             }
@@ -71,7 +71,7 @@ import Testing
                 failed.messages.contains("error: machine/demo-nodes-a-1: creating the machine: no space left\n  try: free up space\n")
                     && failed.messages.contains("steps were skipped"), "\(failed.messages)")
             #expect(shell.exists("kube/config"), "the API is up")
-            shell.world.fail(nil)
+            shell.simulator.fail(nil)
             #expect(await shell.run(LifecycleTests.create + ["--yes"]).code == 0)
             #expect(await shell.run("validate", "cluster", "demo").code == 0)
         }
@@ -79,7 +79,7 @@ import Testing
 
     @Test func kubeconfigIsWrittenEvenIfAnAddonFails() async throws {
         try await Shell.with { shell in
-            shell.world.fail { what, _ in
+            shell.simulator.fail { what, _ in
                 what.contains("slipway-addon-dns") ? SlipwayError(.failed, doing: "installing it", cause: "no pod is ready") : nil
             }
             let failed = await shell.run(LifecycleTests.create + ["--yes"])
@@ -97,7 +97,7 @@ import Testing
             #expect(locked.code == 75 && locked.messages.contains("update cluster demo"))
             #expect(await shell.run("validate", "cluster", "demo").code == 0, "reading needs no lock")
             await session.release()
-            shell.world.with { $0.machines["demo-control-plane-a-1"] = nil }
+            shell.simulator.with { $0.machines["demo-control-plane-a-1"] = nil }
             let refused = await shell.run("update", "cluster", "demo", "--yes")
             #expect(refused.code == 77 && refused.messages.contains("demo-control-plane-a-1"))
         }
@@ -132,7 +132,7 @@ import Testing
             let usage = try objects(await shell.run(["update", "cluster", "demo", "--nope"] + json))
             #expect(usage.count == 1 && (usage[0]["message"] as? String)?.contains("--nope") == true, "\(usage)")
 
-            shell.world.fail { what, _ in
+            shell.simulator.fail { what, _ in
                 what == "createMachine demo-nodes-a-1"
                     ? SlipwayError(.failed, doing: "creating the machine", cause: "no \u{1B}[31mspace", hint: "free up space") : nil
             }
@@ -140,7 +140,7 @@ import Testing
             let error = try #require(failed.first { $0["kind"] as? String == "error" })
             #expect(error["address"] as? String == "machine/demo-nodes-a-1" && error["exitCode"] as? Int == 1)
             #expect(error["cause"] as? String == "no \u{1B}[31mspace" && error["hint"] as? String == "free up space", "nothing is lost")
-            shell.world.fail(nil)
+            shell.simulator.fail(nil)
             let made = try objects(await shell.run(LifecycleTests.create + json))
             #expect(made.contains { ($0["message"] as? String)?.hasPrefix("kubectl context demo in ") == true })
             for verb in ["reconcile", "stop", "start", "delete"] {
@@ -169,8 +169,8 @@ import Testing
                     let run = await made.run(["get"] + words)
                     text += "$ slipway get \(noun)\n\(run.output)\n"
                 }
-                made.world.machine("demo-nodes-a-1") { $0.record.status = .stopped }
-                made.world.with { $0.machines["demo-control-plane-a-1"] = nil }
+                made.simulator.machine("demo-nodes-a-1") { $0.record.status = .stopped }
+                made.simulator.with { $0.machines["demo-control-plane-a-1"] = nil }
                 text += "$ slipway get machines demo\n\(await made.run("get", "machines", "demo").output)"
             }
             try Golden.expect(shell.stable(text), equals: "tables.txt")

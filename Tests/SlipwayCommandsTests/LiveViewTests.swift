@@ -143,7 +143,7 @@ import Testing
         try await Shell.withCluster { shell in
             var shell = shell
             shell.height = 24
-            shell.world.machine("demo-nodes-a-1") { machine in
+            shell.simulator.machine("demo-nodes-a-1") { machine in
                 machine.hangs = true
                 machine.record.status = .stopped
             }

@@ -40,7 +40,7 @@ import Testing
                 planned.code == 0 && planned.messages.hasSuffix("To apply it, run slipway apply \(file) --yes\n"), "\(planned.messages)")
             let preview = await shell.run("apply", file)
             #expect(preview.code == 0 && preview.output == planned.output)
-            #expect(shell.world.isEmpty)
+            #expect(shell.simulator.isEmpty)
             let applied = await shell.run("apply", file, "--yes")
             #expect(applied.code == 0, "\(applied.messages)")
             #expect(await shell.run("validate", "cluster", "demo").code == 0)
@@ -69,13 +69,13 @@ import Testing
             #expect(await shell.run("set", "cluster", "demo", "pools.nodes.count=2").code == 0)
             let file = "\(shell.folder)/demo.plan"
             #expect(await shell.run("plan", "cluster", "demo", "--out", file).code == 0)
-            shell.world.machine("demo-nodes-a-1") { $0.record.status = .stopped }
-            shell.world.changes.clear()
+            shell.simulator.machine("demo-nodes-a-1") { $0.record.status = .stopped }
+            shell.simulator.changes.clear()
             let moved = await shell.run("apply", file, "--yes")
             #expect(moved.code == 77)
             #expect(moved.messages.contains("to be done now: machine/demo-nodes-a-1#start-machine"), "\(moved.messages)")
-            #expect(shell.world.changes.all.isEmpty)
-            shell.world.machine("demo-nodes-a-1") { $0.record.status = .running }
+            #expect(shell.simulator.changes.all.isEmpty)
+            shell.simulator.machine("demo-nodes-a-1") { $0.record.status = .running }
             #expect(await shell.run("set", "cluster", "demo", "pools.nodes.count=3").code == 0)
             let other = await shell.run("apply", file, "--yes")
             #expect(other.code == 77 && other.messages.contains("the stored spec: spec.pools[nodes].count: 2 -> 3"), "\(other.messages)")
@@ -92,9 +92,9 @@ import Testing
             let planned = await shell.run("plan", "cluster", "demo", "--out", file)
             #expect(planned.code == 0, "\(planned.messages)")
             let leaving = try #require(planned.output.firstMatch(of: /demo-nodes-a-[12]/).map { String($0.0) })
-            shell.world.with { world in
-                for (uid, number) in world.networks.keys.flatMap({ uid in (1...3).map { (uid, $0) } }) {
-                    world.networks[uid]?.pods.append(
+            shell.simulator.with { simulator in
+                for (uid, number) in simulator.networks.keys.flatMap({ uid in (1...3).map { (uid, $0) } }) {
+                    simulator.networks[uid]?.pods.append(
                         PodObservation(
                             namespace: "default", name: "web-\(number)", uid: "u\(number)", node: leaving, phase: "Running", isReady: true,
                             podIP: nil, labels: [:], controller: .init(kind: "ReplicaSet", name: "web")))
@@ -112,20 +112,20 @@ import Testing
             #expect(await shell.run("set", "cluster", "demo", "pools.nodes.count=2").code == 0)
             let file = "\(shell.folder)/demo.plan"
             #expect(await shell.run("plan", "cluster", "demo", "--out", file).code == 0)
-            shell.world.with { world in
-                for (uid, network) in world.networks {
+            shell.simulator.with { simulator in
+                for (uid, network) in simulator.networks {
                     for index in network.nodes.indices where network.nodes[index].name == "demo-nodes-a-1" {
-                        world.networks[uid]?.nodes[index].unschedulable = true
+                        simulator.networks[uid]?.nodes[index].unschedulable = true
                     }
                 }
             }
-            shell.world.changes.clear()
+            shell.simulator.changes.clear()
             let run = await shell.run("apply", file, "--yes")
             #expect(run.code == 77)
             #expect(
                 run.messages.replacing(/\s+/, with: " ").contains("cluster.nodes.demo-nodes-a-1.unschedulable: false -> true"),
                 "\(run.messages)")
-            #expect(shell.world.changes.all.isEmpty)
+            #expect(shell.simulator.changes.all.isEmpty)
         }
     }
 
@@ -139,7 +139,7 @@ import Testing
             #expect(await shell.run(LifecycleTests.create).code == 0)
             let run = await shell.run("apply", file, "--yes")
             #expect(run.code == 77 && run.messages.replacing(/\s+/, with: " ").contains("another cluster of that name"))
-            #expect(shell.world.isEmpty)
+            #expect(shell.simulator.isEmpty)
         }
     }
 
@@ -168,7 +168,7 @@ import Testing
             }
             #expect(await shell.run("apply", "\(shell.folder)/none.plan").code == 66)
             #expect(await shell.run("plan", "cluster", "demo", "--out", "\(shell.folder)/no/such/folder").code == 1)
-            #expect(shell.world.isEmpty)
+            #expect(shell.simulator.isEmpty)
         }
     }
 

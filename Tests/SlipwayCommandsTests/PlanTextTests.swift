@@ -58,7 +58,7 @@ import Testing
 
             try await expectGolden(shell, ["stop", "cluster", "demo"], "stop")
 
-            shell.world.reboot()
+            shell.simulator.reboot()
             let validation = await shell.run("validate", "cluster", "demo")
             #expect(validation.code == 2)
             try Golden.expect(validation.output, equals: "validate-stopped.txt")
@@ -96,7 +96,7 @@ import Testing
             #expect(await shell.run(create + ["-v"]).output.split(separator: "\n").count > 1000)
 
             #expect(await shell.run(create + ["--yes", "--log-level", "error"]).code == 0)
-            shell.world.machine("demo-nodes-a-1") { $0.record.status = .stopped }
+            shell.simulator.machine("demo-nodes-a-1") { $0.record.status = .stopped }
             let exception = await shell.run("update", "cluster", "demo")
             #expect(exception.output.contains("  ~  start demo-nodes-a-1\n"), "\(exception.output)")
             #expect(await shell.run("set", "cluster", "demo", "pools.nodes.instanceType=local.medium").code == 0)

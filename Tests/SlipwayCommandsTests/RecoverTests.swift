@@ -13,8 +13,8 @@ import Testing
     private func withCluster(_ body: (Shell) async throws -> Void) async throws {
         try await Shell.withCluster { shell in
             // The cluster was copied into a different store, so update its tag.
-            let uid = try #require(shell.world.with { $0.networks.keys.first })
-            shell.world.network(uid) { $0.tags[Tag.store] = "file://\(shell.folder)/state" }
+            let uid = try #require(shell.simulator.with { $0.networks.keys.first })
+            shell.simulator.network(uid) { $0.tags[Tag.store] = "file://\(shell.folder)/state" }
             try await body(shell)
         }
     }
@@ -58,7 +58,7 @@ import Testing
             #expect(back.messages.contains("created the key \(shell.folder)/key"))
             #expect(!(back.output + back.messages).contains("PRIVATE KEY"))
             #expect(await shell.run("delete", "cluster", "demo", "--yes").code == 0)
-            #expect(shell.world.isEmpty)
+            #expect(shell.simulator.isEmpty)
         }
     }
 

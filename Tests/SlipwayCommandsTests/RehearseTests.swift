@@ -32,7 +32,7 @@ import Testing
             #expect(run.code == 0, "\(run.messages)")
             expectFits(run.output, width)
             try Golden.expect(run.output, equals: "rehearsals/create-\(width).txt")
-            #expect(shell.world.isEmpty && shell.world.changes.all.isEmpty && !shell.exists("state") && !shell.exists("key"))
+            #expect(shell.simulator.isEmpty && shell.simulator.changes.all.isEmpty && !shell.exists("state") && !shell.exists("key"))
         }
     }
 
@@ -68,8 +68,8 @@ import Testing
 
     @Test func existingClusterIsObservedButNotChanged() async throws {
         try await Shell.withCluster { shell in
-            let before = shell.world.with { $0 }
-            shell.world.changes.clear()
+            let before = shell.simulator.with { $0 }
+            shell.simulator.changes.clear()
             let nothing = await shell.run("rehearse", "cluster", "demo")
             #expect(nothing.code == 0 && nothing.output == "no changes: there is nothing to rehearse\n", "\(nothing.messages)")
             let grown = await shell.run(
@@ -84,14 +84,14 @@ import Testing
             #expect(Set(planned.steps.map(\.id)) == Set(update.steps.map(\.id)), "the same plan")
             let gone = await shell.run("rehearse", "cluster", "demo", "--delete")
             try Golden.expect(gone.output, equals: "rehearsals/delete-80.txt")
-            #expect(shell.world.changes.all.isEmpty && shell.world.with { $0.machines } == before.machines)
+            #expect(shell.simulator.changes.all.isEmpty && shell.simulator.with { $0.machines } == before.machines)
             #expect(await shell.run("get", "spec", "demo").output.contains("count: 1"))
         }
     }
 
     @Test func restartAfterRebootIsRehearsed() async throws {
         try await Shell.withCluster { shell in
-            shell.world.reboot()
+            shell.simulator.reboot()
             let run = try rehearsal(await shell.run("rehearse", "cluster", "demo", "-o", "json"))
             #expect(run.steps.contains { $0.action == .startMachine } && run.duration > 1)
         }

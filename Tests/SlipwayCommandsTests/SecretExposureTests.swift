@@ -84,8 +84,8 @@ import Testing
                 secrets.append(("the data key", try await dataKey(in: "elsewhere/demo/secrets.enc", of: shell)))
             }
 
-            texts.append(("scripts", shell.world.scripts.all.joined(separator: "\n")))
-            texts.append(("the simulator's change log", shell.world.changes.all.joined(separator: "\n")))
+            texts.append(("scripts", shell.simulator.scripts.all.joined(separator: "\n")))
+            texts.append(("the simulator's change log", shell.simulator.changes.all.joined(separator: "\n")))
             let needles = secrets.flatMap { secret in
                 (SecretEncodings.of(secret.bytes) + SecretEncodings.ofLines(String(decoding: secret.bytes, as: UTF8.self))).map {
                     (secret.name, $0)

@@ -17,7 +17,7 @@ import Testing
         try await Shell.with { shell in
             let created = await shell.run(Self.create)
             #expect(created.code == 0, "\(created.messages)")
-            #expect(shell.world.isEmpty, "the in-memory simulator isn't used")
+            #expect(shell.simulator.isEmpty, "the in-memory simulator isn't used")
             #expect(shell.exists("state/.simulated-world.json"))
             #expect(await shell.run("update", "cluster", "demo", "--yes").messages.contains("no changes"))
             #expect(await shell.run("validate", "cluster", "demo").output.contains("cluster demo is healthy"))
@@ -82,7 +82,7 @@ import Testing
             shell.environment["SLIPWAY_SIMULATED_KILL"] = "1000"
             let run = await shell.run(LifecycleTests.create + ["--yes"])
             #expect(run.code == 64 && run.messages.contains("$SLIPWAY_SIMULATED_KILL"), "\(run.messages)")
-            #expect(shell.world.isEmpty)
+            #expect(shell.simulator.isEmpty)
             shell.environment["SLIPWAY_SIMULATED_KILL"] = "soon"
             #expect(await shell.run(Self.create).code == 64)
         }

@@ -34,7 +34,7 @@ import Testing
             #expect(run.messages == "  \(difference)\nstored the spec of cluster demo; next: slipway update cluster demo\n")
             let again = await shell.run("set", "cluster", "demo", assignment)
             #expect(again.messages == "no changes: this is the stored spec of cluster demo\n")
-            #expect(shell.world.isEmpty)
+            #expect(shell.simulator.isEmpty)
         }
     }
 

@@ -85,7 +85,7 @@ import Testing
             let update = await there.run("update", "cluster", "demo", "--yes")
             #expect(update.code == 0 && update.messages.contains("no changes"), "\(update.messages)")
             #expect(await there.run("delete", "cluster", "demo", "--yes").code == 0)
-            #expect(shell.world.isEmpty)
+            #expect(shell.simulator.isEmpty)
         }
     }
 
@@ -283,7 +283,7 @@ import Testing
             shell.environment["SLIPWAY_KMS_KEY"] = nil
             await run("update", "cluster", "demo", "--yes", says: "no changes")
             await run("delete", "cluster", "demo", "--yes")
-            #expect(shell.world.isEmpty)
+            #expect(shell.simulator.isEmpty)
         }
     }
 
@@ -297,7 +297,7 @@ import Testing
             #expect(await shell.run("delete", "cluster", "demo", "--yes").code == 0)
             shell.environment["SLIPWAY_PASSPHRASE"] = "too short"
             let short = await shell.run(LifecycleTests.create + ["--yes"])
-            #expect(short.code != 0 && short.messages.contains("fewer than 12 characters") && shell.world.isEmpty, "\(short.messages)")
+            #expect(short.code != 0 && short.messages.contains("fewer than 12 characters") && shell.simulator.isEmpty, "\(short.messages)")
         }
     }
 
@@ -322,7 +322,7 @@ import Testing
             }
             #expect(!shell.exists("key"), "the lost key is not replaced")
             #expect(await shell.run("delete", "cluster", "demo", "--yes").code == 0, "and the cluster can be deleted")
-            #expect(shell.world.isEmpty)
+            #expect(shell.simulator.isEmpty)
         }
     }
 }

@@ -10,9 +10,9 @@ import Testing
 
 @Suite struct StatusTests {
     private func expectStatus(_ shell: Shell, _ name: String, sourceLocation: SourceLocation = #_sourceLocation) async throws {
-        shell.world.changes.clear()
+        shell.simulator.changes.clear()
         let run = await shell.run("status")
-        #expect(run.code == 0 && run.messages.isEmpty && shell.world.changes.all.isEmpty, "\(run)", sourceLocation: sourceLocation)
+        #expect(run.code == 0 && run.messages.isEmpty && shell.simulator.changes.all.isEmpty, "\(run)", sourceLocation: sourceLocation)
         expectFits(run.output, 80, sourceLocation: sourceLocation)
         try Golden.expect(shell.stable(run.output), equals: "status/\(name).txt", sourceLocation: sourceLocation)
     }
@@ -24,8 +24,8 @@ import Testing
     private func read(_ shell: Shell) async throws -> ClusterStatus {
         let context = OperationContext(
             run: shell.clock.context, store: store(shell),
-            infrastructure: { [world = shell.world] _ in
-                Infrastructure(cloud: world, hosts: world, assets: { _, _ in world.assets }, connect: { world.connect($0) })
+            infrastructure: { [simulator = shell.simulator] _ in
+                Infrastructure(cloud: simulator, hosts: simulator, assets: { _, _ in simulator.assets }, connect: { simulator.connect($0) })
             })
         return try await ReadStatus(context)("demo")
     }
@@ -69,7 +69,7 @@ import Testing
 
     @Test func clusterWithoutItsControlPlane() async throws {
         try await Shell.withCluster { shell in
-            shell.world.with { $0.machines["demo-control-plane-a-1"] = nil }
+            shell.simulator.with { $0.machines["demo-control-plane-a-1"] = nil }
             try await expectStatus(shell, "half-dead")
             let short = StatusText(status: try await read(shell), page: Page(width: 80, color: false, height: 24)).lines
             #expect(short.count < 24 && short.last?.contains("-create") == true, "\(short)")
@@ -154,7 +154,7 @@ import Testing
             let (console, text) = Console.heard()
             var watch = StatusWatch(console: console, output: output, terminal: { console.messages })
             for round in 1...3 {
-                if round == 3 { shell.world.machine("demo-nodes-a-1") { $0.record.status = .stopped } }
+                if round == 3 { shell.simulator.machine("demo-nodes-a-1") { $0.record.status = .stopped } }
                 #expect(try watch.show(try await read(shell)))
                 try await shell.clock.context.sleep(.seconds(5))
             }

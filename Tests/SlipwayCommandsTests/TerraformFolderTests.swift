@@ -23,7 +23,7 @@ import Testing
                     "  terraform -chdir='\(shell.folder)/net work' output -json cluster | slipway create cluster demo -f - --yes\n"))
             let file = "\(shell.folder)/net work/main.tf"
             let text = try String(contentsOfFile: file, encoding: .utf8)
-            #expect(text.contains(#"resource "aws_vpc" "cluster""#) && shell.world.isEmpty)
+            #expect(text.contains(#"resource "aws_vpc" "cluster""#) && shell.simulator.isEmpty)
             try (text + "changed").write(toFile: file, atomically: true, encoding: .utf8)
             #expect(await shell.run(plan).code == 0)
             #expect(try String(contentsOfFile: file, encoding: .utf8) == text)

@@ -26,7 +26,7 @@ import Testing
             #expect(run.code == 64, "\(run)")
             #expect(run.output.isEmpty)
             #expect(!run.messages.isEmpty)
-            #expect(shell.world.changes.all.isEmpty)
+            #expect(shell.simulator.changes.all.isEmpty)
         }
     }
 

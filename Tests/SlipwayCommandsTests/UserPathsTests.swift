@@ -64,7 +64,7 @@ import Testing
     /// Later steps may wait for something that the user has to install with kubectl.
     @Test func contextIsWrittenOnceTheAPIIsUp() async throws {
         try await Shell.with { shell in
-            shell.world.fail { change, _ in
+            shell.simulator.fail { change, _ in
                 change.contains("patch node") ? SlipwayError(.failed, doing: "changing the node", cause: "it is not taken") : nil
             }
             let run = await shell.run(LifecycleTests.create + ["--yes"])

@@ -57,7 +57,7 @@ import Testing
         #expect(try SpecFlags(name: "demo").read().get().cluster == SpecFlags(name: "demo", cloud: "local").read().get().cluster)
     }
 
-    /// The message that asks for `--open-to-world` suggests this combination.
+    /// The message that asks for `--open-to-simulator` suggests this combination.
     @Test func openToWorldMayBeCombinedWithFullAccessRange() throws {
         let flags = SpecFlags(name: "demo", cloud: "local", access: ["0.0.0.0/0"], openToWorld: true)
         #expect(try flags.read().get().cluster.spec.access.api.map(\.description) == ["0.0.0.0/0"])

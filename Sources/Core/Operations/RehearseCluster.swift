@@ -45,9 +45,9 @@ public struct RehearseCluster: Sendable {
                     now: context.run.now()), intent: state.etcd == .none ? .create : .update)
             state.apply(.desired(desired))
         }
-        let world = SimulatedWorld.Contents(resembling: observation, state: state)
+        let simulator = Simulator.Contents(resembling: observation, state: state)
         let rehearsal = try await RehearsePlan(
-            plan, state: state, secrets: secrets, world: world, conditions: .typical(seed: seed), start: context.run.now(),
+            plan, state: state, secrets: secrets, simulator: simulator, conditions: .typical(seed: seed), start: context.run.now(),
             parallelism: context.parallelism, store: context.store.location)()
         return (plan, rehearsal)
     }

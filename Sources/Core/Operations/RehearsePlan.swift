@@ -13,7 +13,7 @@ public struct RehearsePlan: Sendable {
     private let plan: Plan
     private let state: ClusterState
     private let secrets: [String: Secret]?
-    private let contents: SimulatedWorld.Contents
+    private let contents: Simulator.Contents
     private let conditions: Conditions
     private let start: Date
     private let parallelism: Int?
@@ -22,11 +22,11 @@ public struct RehearsePlan: Sendable {
 
     /// - Parameters:
     ///   - state: the state, with the spec that the plan is for.
-    ///   - world: the cloud's contents before the plan.
+    ///   - simulator: the cloud's contents before the plan.
     ///   - parallelism: see `OperationContext.parallelism`.
     ///   - journal: the journal to record the run in, or nil for none.
     public init(
-        _ plan: Plan, state: ClusterState, secrets: [String: Secret]?, world contents: SimulatedWorld.Contents, conditions: Conditions,
+        _ plan: Plan, state: ClusterState, secrets: [String: Secret]?, simulator contents: Simulator.Contents, conditions: Conditions,
         start: Date, parallelism: Int? = nil, store: String = "rehearsal",
         journal: (any RunJournal)? = nil
     ) {
@@ -44,11 +44,11 @@ public struct RehearsePlan: Sendable {
     /// - Throws: `RunFailure` when the plan fails on the simulated cloud.
     public func callAsFunction() async throws -> Rehearsal {
         let time = VirtualTime(start: start)
-        let world = SimulatedWorld(
+        let simulator = Simulator(
             provider: state.desired.spec.cloud.provider, versions: [state.desired.spec.kubernetesVersion].compactMap { $0 },
             run: time.context, conditions: conditions, contents: contents)
         let clients = ClusterClients(
-            Infrastructure(cloud: world, hosts: world, assets: { _, _ in world.assets }, connect: { world.connect($0) }), secrets: secrets,
+            Infrastructure(cloud: simulator, hosts: simulator, assets: { _, _ in simulator.assets }, connect: { simulator.connect($0) }), secrets: secrets,
             run: time.context)
         let events = Events()
         let engine = Engine(

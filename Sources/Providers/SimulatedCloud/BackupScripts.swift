@@ -23,8 +23,8 @@ enum BackupScripts {
 
     /// Simulates a backup script. Returns nil for any other script.
     static func answer(
-        _ script: String, on machine: inout SimulatedWorld.Machine, _ etcd: inout SimulatedEtcd,
-        _ contents: inout SimulatedWorld.Contents, isLast: Bool, _ moment: Moment
+        _ script: String, on machine: inout Simulator.Machine, _ etcd: inout SimulatedEtcd,
+        _ contents: inout Simulator.Contents, isLast: Bool, _ moment: Moment
     ) -> HostResult? {
         guard changes(script) != nil else { return nil }
         let copies = machine.files.filter { $0.key.hasPrefix("/var/lib/slipway/etcd-backups/") }
@@ -79,7 +79,7 @@ enum BackupScripts {
     }
 
     /// Simulates unpacking a backup. Like etcd, it raises the backup's revision if the version supports that.
-    private static func unpack(_ script: String, name: String, _ machine: inout SimulatedWorld.Machine) -> HostResult {
+    private static func unpack(_ script: String, name: String, _ machine: inout Simulator.Machine) -> HostResult {
         let own = name.split(separator: "-").last.flatMap { Int($0) } ?? 0
         let floor = script.firstMatch(of: /raise=\$\(\((\d+) - revision/).flatMap { Int($0.1) } ?? 0
         let raise = max(floor - own, EtcdBackup.margin)
@@ -89,7 +89,7 @@ enum BackupScripts {
     }
 }
 
-extension SimulatedWorld {
+extension Simulator {
     /// The cluster objects that etcd stores.
     public struct EtcdObjects: Codable, Sendable, Equatable {
         var nodes: [NodeObservation]
@@ -99,14 +99,14 @@ extension SimulatedWorld {
     }
 }
 
-extension SimulatedWorld.Network {
-    var objectsOfEtcd: SimulatedWorld.EtcdObjects {
-        get { SimulatedWorld.EtcdObjects(nodes: nodes, pods: pods, objects: objects, applied: appliedObjects) }
+extension Simulator.Network {
+    var objectsOfEtcd: Simulator.EtcdObjects {
+        get { Simulator.EtcdObjects(nodes: nodes, pods: pods, objects: objects, applied: appliedObjects) }
         set { (nodes, pods, objects, appliedObjects) = (newValue.nodes, newValue.pods, newValue.objects, newValue.applied) }
     }
 }
 
-extension SimulatedWorld.Machine {
+extension Simulator.Machine {
     mutating func loseEtcdData() {
         hasEtcdData = false
         etcdID = nil

@@ -1,14 +1,14 @@
 import Bootstrap
 public import ClusterModel
 
-extension SimulatedWorld.Contents {
+extension Simulator.Contents {
     /// Creates contents that match an observed cluster. A stopped or unreachable machine is assumed to be in its desired state and to
     /// respond once it is started.
     public init(resembling observation: Observation, state: ClusterState) {
         self.init()
         let cluster = state.identity
         if let seen = observation.cloud.network {
-            var network = SimulatedWorld.Network(cluster: cluster, record: seen.record, isUp: seen.isUp, tags: seen.tags)
+            var network = Simulator.Network(cluster: cluster, record: seen.record, isUp: seen.isUp, tags: seen.tags)
             network.routes = observation.cloud.routes
             network.endpointMachines = observation.cloud.endpointMachines
             network.parts = seen.parts
@@ -17,7 +17,7 @@ extension SimulatedWorld.Contents {
             networks[cluster.uid] = network
         }
         for record in observation.cloud.machines {
-            var machine = SimulatedWorld.Machine(cluster: cluster, record: record)
+            var machine = Simulator.Machine(cluster: cluster, record: record)
             if let facts = observation.hosts[record.name]?.facts {
                 if let binaries = facts.binaries {
                     machine.files[NodePaths.binariesVersion] = SimulatedFile(

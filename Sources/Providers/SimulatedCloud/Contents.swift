@@ -2,7 +2,7 @@ import Bootstrap
 public import ClusterModel
 public import Foundation
 
-extension SimulatedWorld {
+extension Simulator {
     public struct Network: Codable, Sendable, Equatable {
         public var cluster: ClusterIdentity
         public var record: NetworkRecord
@@ -126,7 +126,7 @@ extension SimulatedWorld {
         /// Binaries that reject a flag, as `VERSION/NAME`.
         public var incompatibleBinaries: [String]?
         /// The contents of etcd backups, by name.
-        var copies: [String: SimulatedWorld.EtcdObjects]?
+        var copies: [String: Simulator.EtcdObjects]?
         /// Snapshots from before each recent change, which serve lagging reads.
         var earlier: [CloudSnapshot] = []
         var index = ContentsIndex()
@@ -142,14 +142,14 @@ extension SimulatedWorld {
     }
 }
 
-extension SimulatedWorld.Contents {
-    func controlPlane(_ cluster: ClusterIdentity) -> [SimulatedWorld.Machine] { machines(.controlPlane, of: cluster) }
+extension Simulator.Contents {
+    func controlPlane(_ cluster: ClusterIdentity) -> [Simulator.Machine] { machines(.controlPlane, of: cluster) }
 
     /// Saves a snapshot of the cloud for lagging reads.
     mutating func remember(at now: Date, lag: Double) {
         guard lag > 0 else { return }
         earlier.removeAll { $0.until.addingTimeInterval(lag) <= now }
-        earlier.append(SimulatedWorld.CloudSnapshot(until: now, networks: networks, machines: machines))
+        earlier.append(Simulator.CloudSnapshot(until: now, networks: networks, machines: machines))
     }
 
     /// Returns the cluster as it was `lag` seconds ago.
@@ -170,7 +170,7 @@ extension SimulatedWorld.Contents {
     }
 }
 
-extension SimulatedWorld.Machine {
+extension Simulator.Machine {
     mutating func halt() {
         record.status = .stopped
         for service in services.keys { services[service] = "inactive" }

@@ -28,7 +28,7 @@ extension KeyedEncodingContainer {
     mutating func encode(_ index: ContentsIndex, forKey key: Key) throws {}
 }
 
-extension SimulatedWorld.Contents {
+extension Simulator.Contents {
     mutating func buildIndex() {
         guard index.special == nil else { return }
         index.special = Set(machines.filter { $0.value.record.role != .worker }.keys)
@@ -43,12 +43,12 @@ extension SimulatedWorld.Contents {
     }
 
     /// - Parameter role: Any role other than `worker`.
-    func machines(_ role: MachineRole, of cluster: ClusterIdentity) -> [SimulatedWorld.Machine] {
+    func machines(_ role: MachineRole, of cluster: ClusterIdentity) -> [Simulator.Machine] {
         (index.special ?? Set(machines.keys)).compactMap { machines[$0] }.filter { $0.record.role == role && $0.cluster == cluster }
     }
 }
 
-extension SimulatedWorld.Network {
+extension Simulator.Network {
     /// Returns a node's index or insertion point in `nodes`, which is sorted by name as in the API.
     func position(of name: String) -> Int {
         var (low, high) = (0, nodes.count)

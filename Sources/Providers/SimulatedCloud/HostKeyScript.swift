@@ -21,7 +21,7 @@ enum HostKeyScript {
     }
 }
 
-extension SimulatedWorld.Machine {
+extension Simulator.Machine {
     /// Returns the staged key, generating a deterministic one if there is none.
     mutating func stageHostKey() -> String {
         if let stagedHostKey { return stagedHostKey }

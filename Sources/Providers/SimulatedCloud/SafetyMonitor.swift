@@ -33,7 +33,7 @@ public final class SafetyMonitor: Sendable {
     /// Turns a rule off, for a test in which the user has waived it.
     public func allow(_ rule: Rule) { state.withLock { _ = $0.allowed.insert(rule) } }
 
-    func check(_ effect: String, before: SimulatedWorld.Contents, after: SimulatedWorld.Contents, _ moment: Moment) {
+    func check(_ effect: String, before: Simulator.Contents, after: Simulator.Contents, _ moment: Moment) {
         guard let plan = Plan.running, let old = before.networks[plan.cluster.uid], let new = after.networks[plan.cluster.uid],
             !plan.takesClusterDown
         else { return }
@@ -60,29 +60,29 @@ public final class SafetyMonitor: Sendable {
         }
     }
 
-    private static func works(_ name: String, in world: SimulatedWorld.Contents, _ network: SimulatedWorld.Network, _ moment: Moment)
+    private static func works(_ name: String, in simulator: Simulator.Contents, _ network: Simulator.Network, _ moment: Moment)
         -> Bool
     {
-        guard let machine = world.machines[name], let node = network.nodes.first(where: { $0.name == name }) else { return false }
+        guard let machine = simulator.machines[name], let node = network.nodes.first(where: { $0.name == name }) else { return false }
         return machine.cluster == network.cluster && machine.record.status == .running && machine.isHealthy(.kubelet, moment)
             && !node.taints.contains(DesiredNode.startupTaint)
     }
 
-    private static func isDrained(_ node: NodeObservation, _ network: SimulatedWorld.Network) -> Bool {
+    private static func isDrained(_ node: NodeObservation, _ network: Simulator.Network) -> Bool {
         node.unschedulable
             && !network.pods.contains { $0.node == node.name && !$0.isEnding && !$0.isFinished && $0.controller?.kind != "DaemonSet" }
     }
 
-    private static func recordEvictions(_ old: SimulatedWorld.Network, _ new: SimulatedWorld.Network, in state: inout State) {
+    private static func recordEvictions(_ old: Simulator.Network, _ new: Simulator.Network, in state: inout State) {
         guard new.podsMade > old.podsMade, let replacement = new.pods.last else { return }
         let evicted = old.pods.first { pod in pod.isReady && new.pods.contains { $0.uid == pod.uid && $0.isEnding } }
         if let node = evicted?.node { state.replacements[node, default: []].insert(replacement.uid) }
     }
 
     /// Returns false if the user allows deleting the old machine before its replacement exists, or if no other worker remains.
-    private static func mustWait(for machine: String, _ plan: Plan, _ world: SimulatedWorld.Contents) -> Bool {
-        guard !plan.newMachines.contains(where: { $0.replaces == machine && world.machines[$0.name] == nil }) else { return false }
+    private static func mustWait(for machine: String, _ plan: Plan, _ simulator: Simulator.Contents) -> Bool {
+        guard !plan.newMachines.contains(where: { $0.replaces == machine && simulator.machines[$0.name] == nil }) else { return false }
         let deleted = plan.targets(of: .deleteMachine)
-        return world.machines.values.contains { $0.record.role == .worker && !deleted.contains($0.record.name) }
+        return simulator.machines.values.contains { $0.record.role == .worker && !deleted.contains($0.record.name) }
     }
 }

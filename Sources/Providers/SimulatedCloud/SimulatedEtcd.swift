@@ -123,7 +123,7 @@ public struct SimulatedEtcd: Codable, Sendable, Equatable {
     }
 }
 
-extension SimulatedWorld.Contents {
+extension Simulator.Contents {
     /// Returns whether the healthy voters form a quorum.
     func hasQuorum(_ cluster: ClusterIdentity, _ moment: Moment) -> Bool {
         guard let etcd = networks[cluster.uid]?.etcd, !etcd.voters.isEmpty else { return false }

@@ -15,7 +15,7 @@ enum Accident: Sendable {
         return dice.pick([.loss(place), .loss(place), .stop(place), .hang(place), .powerFailure])
     }
 
-    func strike(_ contents: inout SimulatedWorld.Contents, hasBackup: Bool) {
+    func strike(_ contents: inout Simulator.Contents, hasBackup: Bool) {
         let all = contents.machines.keys.sorted()
         switch self {
         case .loss(let place):
@@ -31,7 +31,7 @@ enum Accident: Sendable {
     }
 }
 
-extension SimulatedWorld.Contents {
+extension Simulator.Contents {
     /// Returns whether the other machines still hold a quorum of etcd's data without this one.
     fileprivate func isDispensable(_ name: String) -> Bool {
         guard let machine = machines[name], machine.hasEtcdData, let etcd = networks[machine.cluster.uid]?.etcd else { return true }
@@ -47,7 +47,7 @@ extension RandomScenario {
         case 0..<4:
             let accident = Accident.any(&dice)
             diary.append("\(accident)")
-            stage.world.with { accident.strike(&$0, hasBackup: backups > 0) }
+            stage.simulator.with { accident.strike(&$0, hasBackup: backups > 0) }
         case 4..<7:
             guard let olderStore else { return }
             diary.append("the store was replaced by an older copy")

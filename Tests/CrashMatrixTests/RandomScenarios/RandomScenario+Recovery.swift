@@ -9,12 +9,12 @@ extension RandomScenario {
     mutating func recover() async throws -> [String] {
         diary.append("the end")
         // Power-cycle the machines that hang.
-        stage.world.with { contents in for name in contents.machines.keys { contents.machines[name]?.hangs = false } }
+        stage.simulator.with { contents in for name in contents.machines.keys { contents.machines[name]?.hangs = false } }
         var command = try await isGone ? Command.create : .update()
         for _ in 1...12 {
             // A user waits a little before retrying.
             try await stage.clock.context.sleep(.seconds(10))
-            let spec = command == .create ? Harness.lifelong(controlPlane: 1, on: stage.world.provider) : nil
+            let spec = command == .create ? Harness.lifelong(controlPlane: 1, on: stage.simulator.provider) : nil
             let (failure, backups) = await RandomScenario.end(command, spec, stage.context())
             diary.append("\(command): \(RandomScenario.text(failure))")
             try await take(backups, deletes: command.isDelete)
@@ -26,7 +26,7 @@ extension RandomScenario {
 
     /// Whether the cluster has been deleted.
     private var isGone: Bool {
-        get async throws { try await stage.store.readState("demo") == nil && stage.world.isEmpty }
+        get async throws { try await stage.store.readState("demo") == nil && stage.simulator.isEmpty }
     }
 
     private func wrongs() async throws -> [String] {

@@ -45,7 +45,7 @@ struct RandomScenario {
         let command = try await nextCommand()
         let stored = try await stage.store.readState("demo")?.desired
         var spec: Cluster?
-        if case .create = command { spec = stored ?? Harness.lifelong(controlPlane: dice.pick([1, 3]), on: stage.world.provider) }
+        if case .create = command { spec = stored ?? Harness.lifelong(controlPlane: dice.pick([1, 3]), on: stage.simulator.provider) }
         if [.update(), .roll()].contains(command), let stored, dice.chance(80) { spec = SpecMutator.change(stored, &dice) }
         let moment = Int.random(in: 1...dice.pick([8, 40, 150, 500]), using: &dice)
         switch Int.random(in: 0..<10, using: &dice) {
@@ -77,7 +77,7 @@ struct RandomScenario {
     }
 
     private mutating func perform(_ command: Command, spec: Cluster?, _ trouble: Interference = .nothing) async throws {
-        let there = Mutex<SimulatedWorld?>(nil)
+        let there = Mutex<Simulator?>(nil)
         var (inWorld, inStore): (Failpoints?, Failpoints?)
         var other: Command?
         var line = "\(command)"
@@ -99,9 +99,9 @@ struct RandomScenario {
         case .fullStore(let first): inStore = Failpoints(last: first)
         case .other(let command): other = command
         }
-        let world = SimulatedWorld(copying: stage.world, run: stage.clock.context, failpoints: inWorld)
-        there.withLock { $0 = world }
-        let now = Harness(folder: stage.folder, world: world, clock: stage.clock)
+        let simulator = Simulator(copying: stage.simulator, run: stage.clock.context, failpoints: inWorld)
+        there.withLock { $0 = simulator }
+        let now = Harness(folder: stage.folder, simulator: simulator, clock: stage.clock)
         var context = now.context(inStore)
         // This serializes steps of one kind. Different kinds still run concurrently, so a kill at the same number may hit a different step.
         context.parallelism = 1
@@ -144,7 +144,7 @@ struct RandomScenario {
 
     /// Updates the expected objects after a restore or a delete. Only data whose loss a preview announced may be missing.
     mutating func take(_ backups: [String], deletes: Bool) async throws {
-        let copies = stage.world.with { $0.copies ?? [:] }
+        let copies = stage.simulator.with { $0.copies ?? [:] }
         let state = try await stage.store.readState("demo")
         let there = try await BackupStore("demo", in: stage.store).records(uid: state?.uid).count
         if there != self.backups || deletes { olderStore = nil }
@@ -153,13 +153,13 @@ struct RandomScenario {
         guard deletes, state?.deleting != false else { return }
         notes = []
         // The next cluster of this name numbers its machines from the start.
-        if stage.world.isEmpty { stage.world.with { $0.made = [] } }
+        if stage.simulator.isEmpty { stage.simulator.with { $0.made = [] } }
     }
 
     /// Writes an object to the cluster if its API is ready.
     private mutating func write() async throws {
-        guard let url = stage.world.with({ $0.networks.values.first?.record.accessURL }) else { return }
-        let api = stage.world.connect(APIEndpoint(url: url, authority: "", certificate: "", key: Secret("")))
+        guard let url = stage.simulator.with({ $0.networks.values.first?.record.accessURL }) else { return }
+        let api = stage.simulator.connect(APIEndpoint(url: url, authority: "", certificate: "", key: Secret("")))
         guard await api.health().status == .ready else { return }
         written += 1
         try await api.apply(["kind": "ConfigMap", "metadata": ["name": .string("note-\(written)"), "namespace": "default"]])

@@ -13,7 +13,7 @@ struct APIProbe: Decodable, Sendable {
     ///   - mock: The AWS mock, if the API's name only resolves there.
     ///   - timeout: The timeout of a request, in seconds.
     static func during(
-        _ cluster: String, on harness: Harness, in world: AWSWorld? = nil, timeout: Int = 1, _ body: () async throws -> Void
+        _ cluster: String, on harness: Harness, in mock: AWSMock? = nil, timeout: Int = 1, _ body: () async throws -> Void
     ) async throws -> APIProbe {
         let stop = "\(harness.folder)/probe-\(UUID().uuidString)"
         func meanwhile(_ probe: RunningProgram) async throws {
@@ -28,8 +28,8 @@ struct APIProbe: Decodable, Sendable {
         }
         let arguments = ["-c", script, cluster, stop, "\(timeout)"]
         let result: ProgramResult
-        if let world {
-            result = try await world.run("python3", arguments) { try await meanwhile($0) }
+        if let mock {
+            result = try await mock.run("python3", arguments) { try await meanwhile($0) }
         } else {
             result = try await harness.run("python3", arguments) { try await meanwhile($0) }
         }

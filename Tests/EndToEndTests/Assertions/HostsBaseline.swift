@@ -23,27 +23,27 @@ struct HostsBaseline: Sendable {
         ps -e -o comm= | awk '/kube|etcd|containerd|socket-|pause|traffic/ { print "process", $0 }'
         """#
 
-    private let world: HostsWorld
-    private var facts: [HostsWorld.Host: Set<String>] = [:]
+    private let mock: HostsMock
+    private var facts: [HostsMock.Host: Set<String>] = [:]
 
-    init(_ world: HostsWorld) async throws {
-        self.world = world
-        for host in world.hosts { facts[host] = try await Self.snapshot(at: host, in: world) }
+    init(_ mock: HostsMock) async throws {
+        self.mock = mock
+        for host in mock.hosts { facts[host] = try await Self.snapshot(at: host, in: mock) }
     }
 
     /// Takes a new snapshot of a host that its owner has changed.
-    mutating func retake(at host: HostsWorld.Host) async throws {
-        facts[host] = try await Self.snapshot(at: host, in: world)
+    mutating func retake(at host: HostsMock.Host) async throws {
+        facts[host] = try await Self.snapshot(at: host, in: mock)
     }
 
-    func expectUnchanged(_ hosts: [HostsWorld.Host]) async throws {
+    func expectUnchanged(_ hosts: [HostsMock.Host]) async throws {
         for host in hosts {
             let before = try unwrap(facts[host], "\(host.rawValue) has no snapshot")
             var differences: [String] = []
             // The kernel removes resources asynchronously.
             _ = try await until(within: .seconds(15), "\(host.rawValue) is unchanged:\n\(differences.joined(separator: "\n"))") {
                 () async throws -> Bool? in
-                let now = try await Self.snapshot(at: host, in: world)
+                let now = try await Self.snapshot(at: host, in: mock)
                 let gone = before.subtracting(now).sorted().map { "- \($0)" }
                 let new = now.subtracting(before).sorted().map { "+ \($0)" }
                 differences = gone + new
@@ -52,7 +52,7 @@ struct HostsBaseline: Sendable {
         }
     }
 
-    private static func snapshot(at host: HostsWorld.Host, in world: HostsWorld) async throws -> Set<String> {
-        Set(try await world.on(host, script).split(separator: "\n").map(String.init))
+    private static func snapshot(at host: HostsMock.Host, in mock: HostsMock) async throws -> Set<String> {
+        Set(try await mock.on(host, script).split(separator: "\n").map(String.init))
     }
 }

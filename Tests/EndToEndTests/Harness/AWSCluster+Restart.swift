@@ -15,7 +15,7 @@ extension AWSCluster {
         for machine in controlPlane {
             try await store.slipway("ssh", Self.name, machine, "--", "echo >> /etc/kubernetes/audit-policy.yaml").expect(0)
         }
-        let probe = try await APIProbe.during(Self.name, on: harness, in: world, timeout: 15) {
+        let probe = try await APIProbe.during(Self.name, on: harness, in: mock, timeout: 15) {
             try await store.slipway("update", "cluster", Self.name, "--yes").expect(0)
         }
         let after = try await starts()

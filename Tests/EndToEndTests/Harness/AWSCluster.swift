@@ -9,7 +9,7 @@ struct AWSCluster: Sendable {
     private static let workers = TestDepth.isLong ? 3 : 2
 
     let store: Store
-    let world: AWSWorld
+    let mock: AWSMock
 
     var harness: Harness { store.harness }
 
@@ -138,7 +138,7 @@ struct AWSCluster: Sendable {
         let old = try await machines("control-plane")
         try await store.slipway("set", "cluster", Self.name, "spec.controlPlane.instanceType=t3.large").expect(0)
         // A slow response on a busy host isn't a failure. A deleted machine never responds.
-        let probe = try await APIProbe.during(Self.name, on: harness, in: world, timeout: 15) {
+        let probe = try await APIProbe.during(Self.name, on: harness, in: mock, timeout: 15) {
             try await store.slipway("rolling-update", "cluster", Self.name, "--yes").expect(0)
         }
         try check(probe.failed == 0, "\(probe.failed) requests to the API failed")
@@ -151,8 +151,8 @@ struct AWSCluster: Sendable {
     /// Calls `body` with the address of a load balancer for the traffic's Service. It is deleted with the cluster.
     private func withLoadBalancer<Result>(_ body: (String) async throws -> Result) async throws -> Result {
         var result: Result?
-        try await world.run(
-            try AWSWorld.python, ["-B", AWSWorld.serviceController, Self.name, "\(Traffic.nodePort)"],
+        try await mock.run(
+            try AWSMock.python, ["-B", AWSMock.serviceController, Self.name, "\(Traffic.nodePort)"],
             environment: ["AWS_DEFAULT_REGION": "us-east-1"]
         ) { controller in
             let address = try await until("the Service's load balancer has healthy targets") { () async throws -> String? in
@@ -198,7 +198,7 @@ struct AWSCluster: Sendable {
         let tried = losses.enumerated().filter { $0.offset % every == 0 }.map(\.element)
         for loss in tried {
             try await python(Self.remove(loss))
-            try await world.post("flush")
+            try await mock.post("flush")
             let report = try await store.validate(Self.name)
             try check(report.problems.contains { $0.cause.contains(loss[5]) }, "the loss of '\(loss[5])' is not reported:\(report.text)")
             try await store.slipway("update", "cluster", Self.name, "--yes").expect(0)
@@ -266,18 +266,18 @@ struct AWSCluster: Sendable {
             """
     }
 
-    private func calls() async throws -> Int { try await world.query("calls", as: [String: Int].self).values.reduce(0, +) }
+    private func calls() async throws -> Int { try await mock.query("calls", as: [String: Int].self).values.reduce(0, +) }
 
     private func mutatingCalls() async throws -> Int {
-        AWSCalls.changing(try await world.query("calls", as: [String: Int].self)).values.reduce(0, +)
+        AWSCalls.changing(try await mock.query("calls", as: [String: Int].self)).values.reduce(0, +)
     }
 
     /// Runs a Python script with an `ec2` client, to read or change the account independently of Slipway.
     @discardableResult
     func python(_ script: String) async throws -> String {
         let head = "import boto3\nec2 = boto3.client('ec2')\n"
-        return try await world.run(
-            try AWSWorld.python, ["-c", head + script], environment: ["AWS_DEFAULT_REGION": "us-east-1"]
+        return try await mock.run(
+            try AWSMock.python, ["-c", head + script], environment: ["AWS_DEFAULT_REGION": "us-east-1"]
         ).expect(0).output
     }
 
@@ -285,6 +285,6 @@ struct AWSCluster: Sendable {
     func listing() async throws -> String {
         let tests = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../..").standardizedFileURL
         let script = tests.appending(path: "AWSCloudTests/account.py").path
-        return try await world.run(try AWSWorld.python, [script, "http://127.0.0.1:\(world.ready.port)"]).expect(0).output
+        return try await mock.run(try AWSMock.python, [script, "http://127.0.0.1:\(mock.ready.port)"]).expect(0).output
     }
 }

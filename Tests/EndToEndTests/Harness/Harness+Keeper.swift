@@ -17,7 +17,7 @@ extension Harness {
     /// Runs `body` while `slipway serve --yes` is running. Fails if any keeper pass fails, even if a later one succeeds, and prints the
     /// keeper's log on failure.
     /// - Parameter mock: The mock hosts, to run the keeper on their operator's network.
-    func withKeeper(store: String, in world: HostsWorld? = nil, _ body: (RunningProgram) async throws -> Void) async throws {
+    func withKeeper(store: String, in mock: HostsMock? = nil, _ body: (RunningProgram) async throws -> Void) async throws {
         let serve: [String] = [binary, "serve", "--yes", "--sockets", sockets, "-o", "json"]
         let arguments: [String] = ["-c", Self.tether, "\(getpid())"] + serve
         let variables: [String: String] = ["SLIPWAY_STATE": store]
@@ -29,8 +29,8 @@ extension Harness {
             keeper.send(SIGTERM)
         }
         do {
-            if let world {
-                try await world.run(at: .operatorsDesk, "sh", arguments, environment: variables) { try await runScenario($0) }.expect(0)
+            if let mock {
+                try await mock.run(at: .operatorsDesk, "sh", arguments, environment: variables) { try await runScenario($0) }.expect(0)
             } else {
                 try await run("sh", arguments, environment: variables) { try await runScenario($0) }.expect(0)
             }

@@ -3,12 +3,12 @@ import Foundation
 
 /// A cluster on the mock hosts, with Slipway running on the operator's network.
 struct HostsCluster: Sendable {
-    typealias Host = HostsWorld.Host
+    typealias Host = HostsMock.Host
 
-    let world: HostsWorld
+    let mock: HostsMock
     var name = "house"
 
-    var harness: Harness { world.harness }
+    var harness: Harness { mock.harness }
     var store: String { "\(harness.folder)/state-\(name)" }
     var specFile: String { "\(harness.folder)/\(name).yaml" }
 
@@ -23,11 +23,11 @@ struct HostsCluster: Sendable {
         func list(_ hosts: [Host]) throws -> String {
             try hosts.map { host -> String in
                 if host == unpinned { return "{address: \(host.address)}" }
-                return "{address: \(host.address), hostKey: \"\(try world.fingerprint(host))\"}"
+                return "{address: \(host.address), hostKey: \"\(try mock.fingerprint(host))\"}"
             }.joined(separator: ", ")
         }
         let version = try String(contentsOfFile: "\(harness.mirror)/stable.txt", encoding: .utf8).filter { $0.isNumber || $0 == "." }
-        let jumpKey = try world.jumpFingerprint
+        let jumpKey = try mock.jumpFingerprint
         let (first, nodes) = (try list(controlPlane), try list(workers))
         let size: String = maximum.map { "min: \(count), max: \($0)" } ?? "count: \(count)"
         let spec = """
@@ -41,8 +41,8 @@ struct HostsCluster: Sendable {
                 hosts:
                   login:
                     user: ops
-                    identity: "\(world.keyFile)"
-                    via: [{address: \(HostsWorld.jumpAddress), user: \(HostsWorld.jumpUser), hostKey: "\(jumpKey)"}]
+                    identity: "\(mock.keyFile)"
+                    via: [{address: \(HostsMock.jumpAddress), user: \(HostsMock.jumpUser), hostKey: "\(jumpKey)"}]
               controlPlane: {count: \(controlPlaneCount), hosts: [\(first)]}
               pools:
                 - {name: nodes, \(size), hosts: [\(nodes)]}
@@ -61,13 +61,13 @@ struct HostsCluster: Sendable {
     func slipway(
         _ arguments: String..., passwordFile: String? = nil, meanwhile: (RunningProgram) async throws -> Void = { _ in }
     ) async throws -> ProgramResult {
-        let before = try world.logins
-        var result = try await world.run(
+        let before = try mock.logins
+        var result = try await mock.run(
             at: .operatorsDesk, harness.binary, arguments,
-            environment: ["SLIPWAY_STATE": store, "SLIPWAY_SUDO_PASSWORD_FILE": passwordFile ?? world.passwordFile], meanwhile: meanwhile)
+            environment: ["SLIPWAY_STATE": store, "SLIPWAY_SUDO_PASSWORD_FILE": passwordFile ?? mock.passwordFile], meanwhile: meanwhile)
         result.command = "slipway \(arguments.joined(separator: " "))"
         harness.say("\(text(result.seconds))  \(result.status)  \(result.command.replacing("\(harness.folder)/", with: ""))")
-        let logins = try world.logins - before
+        let logins = try mock.logins - before
         try check(logins <= 3, "\(result.command) logged in to the jump host \(logins) times:\(result.lastWords)")
         return result
     }
@@ -75,7 +75,7 @@ struct HostsCluster: Sendable {
     /// Runs `kubectl` with the exported kubeconfig on the router, which can reach the hosts.
     @discardableResult
     func kubectl(_ arguments: String..., input: String = "") async throws -> String {
-        try await world.run(at: .router, "kubectl", ["--context", name] + arguments, input: Array(input.utf8))
+        try await mock.run(at: .router, "kubectl", ["--context", name] + arguments, input: Array(input.utf8))
             .expect(0).output.trimmingCharacters(in: .whitespacesAndNewlines)
     }
 
@@ -138,7 +138,7 @@ struct HostsCluster: Sendable {
 extension HostReport {
     /// Returns a check's errors for `host`, or for all hosts if it is nil.
     /// - Throws: If there are none.
-    func expectErrors(of kind: String, at host: HostsWorld.Host?) throws -> [Finding] {
+    func expectErrors(of kind: String, at host: HostsMock.Host?) throws -> [Finding] {
         let asked = hosts.filter { host == nil || "\($0.address)" == host?.address }
         let found = asked.flatMap(\.errors).filter { $0.check == kind }
         try check(!found.isEmpty, "no error of the check '\(kind)' is at \(host?.rawValue ?? "any host"):\n\(hosts)")

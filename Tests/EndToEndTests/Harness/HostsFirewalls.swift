@@ -4,12 +4,12 @@ struct HostsFirewalls: Sendable {
     private static let controlPlane = "10.77.1.8/29"
     private static let python = ["python3-minimal", "python3.11-minimal", "libpython3.11-minimal", "libpython3.11-stdlib"]
 
-    let world: HostsWorld
+    let mock: HostsMock
 
     /// Enables ufw, allowing only SSH.
-    func enableUFW(on host: HostsWorld.Host) async throws {
-        try await world.unpack(["ufw"] + Self.python, on: host)
-        try await world.on(
+    func enableUFW(on host: HostsMock.Host) async throws {
+        try await mock.unpack(["ufw"] + Self.python, on: host)
+        try await mock.on(
             host,
             """
             install -m 640 /usr/share/ufw/iptables/*.rules /usr/share/ufw/ufw.conf /etc/ufw
@@ -21,8 +21,8 @@ struct HostsFirewalls: Sendable {
     }
 
     /// Opens exactly the ports that docs/start/hosts.md lists for a control plane host.
-    func openUFW(on host: HostsWorld.Host) async throws {
-        try await world.on(
+    func openUFW(on host: HostsMock.Host) async throws {
+        try await mock.on(
             host,
             """
             ufw allow proto udp from \(Self.network) to any port 8472
@@ -32,13 +32,13 @@ struct HostsFirewalls: Sendable {
     }
 
     /// Enables firewalld with Debian's defaults, which allow SSH. Root doesn't need polkit.
-    func enableFirewalld(on host: HostsWorld.Host) async throws {
+    func enableFirewalld(on host: HostsMock.Host) async throws {
         let packages: [String] = [
             "firewalld", "python3-firewall", "python3-nftables", "python3-jsonschema", "python3-attr", "python3-pyrsistent",
             "python3-dbus", "python3-gi", "gir1.2-glib-2.0", "libgirepository-1.0-1",
         ]
-        try await world.unpack(packages + Self.python, on: host)
-        try await world.on(
+        try await mock.unpack(packages + Self.python, on: host)
+        try await mock.on(
             host,
             """
             systemctl try-reload-or-restart dbus.service
@@ -51,8 +51,8 @@ struct HostsFirewalls: Sendable {
     /// - Parameters:
     ///   - both: Extra rules for the `input` and `forward` chains.
     ///   - forward: Extra rules for the `forward` chain only.
-    func loadNftables(on host: HostsWorld.Host, both: String = "", forward: String = "") async throws {
-        try await world.on(
+    func loadNftables(on host: HostsMock.Host, both: String = "", forward: String = "") async throws {
+        try await mock.on(
             host,
             """
             nft -f - <<'RULES'

@@ -15,22 +15,22 @@ struct OrdinaryUser: Sendable {
         exec chroot "$root" "$@"
         """
 
-    let world: HostsWorld
+    let mock: HostsMock
     /// Outside the harness's folder, which only root can enter.
     let home: String
     /// The root file system that the user's commands see. Nil for this machine's.
     let root: String?
 
-    static func with(_ world: HostsWorld, root: String? = nil, _ body: (OrdinaryUser) async throws -> Void) async throws {
-        let user = OrdinaryUser(world: world, home: "/var/tmp/slipway-user-\(UUID().uuidString)", root: root)
-        try await world.harness.run("install", ["-d", "-m", "700", "-o", id, "-g", id, user.home]).expect(0)
+    static func with(_ mock: HostsMock, root: String? = nil, _ body: (OrdinaryUser) async throws -> Void) async throws {
+        let user = OrdinaryUser(mock: mock, home: "/var/tmp/slipway-user-\(UUID().uuidString)", root: root)
+        try await mock.harness.run("install", ["-d", "-m", "700", "-o", id, "-g", id, user.home]).expect(0)
         defer { try? FileManager.default.removeItem(atPath: user.home) }
         try await body(user)
     }
 
     /// Copies a file into the home folder.
     func receive(_ path: String, as name: String) async throws {
-        try await world.harness.run("install", ["-m", "600", "-o", Self.id, "-g", Self.id, path, "\(home)/\(name)"]).expect(0)
+        try await mock.harness.run("install", ["-m", "600", "-o", Self.id, "-g", Self.id, path, "\(home)/\(name)"]).expect(0)
     }
 
     /// Runs a command in the home folder, on the operator's network.
@@ -41,24 +41,24 @@ struct OrdinaryUser: Sendable {
             "env", "--ignore-environment", "--chdir", home, "HOME=\(home)", "PATH=/usr/bin:/bin",
         ]
         let inRoot: [String] = root.map { ["unshare", "--mount", "sh", "-euc", Self.enter, "enter", $0, home, Setup.mirror] } ?? []
-        var result = try await world.run(at: .operatorsDesk, "env", inRoot + asUser + command)
+        var result = try await mock.run(at: .operatorsDesk, "env", inRoot + asUser + command)
         result.command = command.joined(separator: " ")
-        world.harness.say("\(text(result.seconds))  \(result.status)  \(result.command)")
+        mock.harness.say("\(text(result.seconds))  \(result.status)  \(result.command)")
         return result
     }
 
     /// The hosts that `createRollAndDeleteCluster` needs.
-    static let hosts: [HostsWorld.Host] = [.cp1, .w1, .w3]
+    static let hosts: [HostsMock.Host] = [.cp1, .w1, .w3]
 
     func createRollAndDeleteCluster(with slipway: String) async throws {
-        let cluster = HostsCluster(world: world)
-        let found = try await HostsBaseline(world)
+        let cluster = HostsCluster(mock: mock)
+        let found = try await HostsBaseline(mock)
         try cluster.writeSpec(controlPlane: [.cp1], workers: [.w1, .w3], count: 1, controlPlaneCount: 1)
         let spec = try String(contentsOfFile: cluster.specFile, encoding: .utf8)
-            .replacing(world.keyFile, with: "\(home)/identity").replacing(world.harness.mirror, with: Setup.mirror)
+            .replacing(mock.keyFile, with: "\(home)/identity").replacing(mock.harness.mirror, with: Setup.mirror)
         try Data(spec.utf8).write(to: URL(filePath: cluster.specFile))
         try await receive(cluster.specFile, as: "cluster.yaml")
-        try await receive(world.keyFile, as: "identity")
+        try await receive(mock.keyFile, as: "identity")
 
         try await run(slipway, "create", "cluster", cluster.name, "-f", "cluster.yaml", "--yes").expect(0)
         for path in [".cache/slipway", ".config/slipway/key", ".kube/config", "state"] {
@@ -72,13 +72,13 @@ struct OrdinaryUser: Sendable {
         try check(new != old, "\(old) was not replaced")
         try await run(slipway, "validate", "cluster", cluster.name, "--wait", "5m").expect(0)
         try await run(slipway, "delete", "cluster", cluster.name, "--yes").expect(0)
-        try await found.expectUnchanged(world.hosts)
+        try await found.expectUnchanged(mock.hosts)
     }
 
     private struct Machines: Decodable { var items: [Store.Machine] }
 
     private func worker(of cluster: String, _ slipway: String) async throws -> String {
         let machines = try await run(slipway, "get", "machines", cluster, "-o", "json").expect(0).json(Machines.self).items
-        return try unwrap(machines.first { $0.address != HostsWorld.Host.cp1.address }, "the cluster has no worker").name
+        return try unwrap(machines.first { $0.address != HostsMock.Host.cp1.address }, "the cluster has no worker").name
     }
 }

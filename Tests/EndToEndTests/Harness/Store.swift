@@ -7,14 +7,14 @@ struct Store: Sendable {
     let harness: Harness
     let name: String
     /// The AWS mock, if the clusters run on it. Programs then use its API and resolve its names.
-    var world: AWSWorld?
+    var mock: AWSMock?
     /// Environment variables that override all others, for example to use a bucket instead of the folder.
     var variables: [String: String] = [:]
 
-    init(harness: Harness, name: String, world: AWSWorld? = nil) {
+    init(harness: Harness, name: String, mock: AWSMock? = nil) {
         self.harness = harness
         self.name = name
-        self.world = world
+        self.mock = mock
     }
 
     /// Runs a program from PATH where it can reach the clusters.
@@ -22,8 +22,8 @@ struct Store: Sendable {
         _ program: String, _ arguments: [String], input: [UInt8] = [], limit: Duration = defaultTimeout,
         meanwhile: (RunningProgram) async throws -> Void = { _ in }
     ) async throws -> ProgramResult {
-        if let world {
-            return try await world.run(
+        if let mock {
+            return try await mock.run(
                 program, arguments, input: input, environment: environment, limit: limit, meanwhile: meanwhile)
         }
         return try await harness.run(program, arguments, input: input, environment: environment, limit: limit, meanwhile: meanwhile)
@@ -32,7 +32,7 @@ struct Store: Sendable {
     var path: String { "\(harness.folder)/\(name)" }
     var environment: [String: String] {
         // On AWS, Slipway only has the permissions of the documented policy.
-        let usual: [String: String] = ["SLIPWAY_STATE": path].merging(world == nil ? [:] : ["AWS_ACCESS_KEY_ID": S3Server.operatorKey]) {
+        let usual: [String: String] = ["SLIPWAY_STATE": path].merging(mock == nil ? [:] : ["AWS_ACCESS_KEY_ID": S3Server.operatorKey]) {
             $1
         }
         return usual.merging(variables) { $1 }

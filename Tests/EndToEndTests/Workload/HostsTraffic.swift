@@ -26,7 +26,7 @@ struct HostsTraffic: Sendable {
     }
 
     /// Checks that pods on the two hosts reach each other, both directly and through the Service.
-    func expectPodsReachEachOther(on first: HostsWorld.Host, _ second: HostsWorld.Host) async throws {
+    func expectPodsReachEachOther(on first: HostsMock.Host, _ second: HostsMock.Host) async throws {
         let service = try await cluster.kubectl("get", "service", "web", "-o", "jsonpath={.spec.clusterIP}")
         for (from, to) in [(first, second), (second, first)] {
             var answers = ""
@@ -48,7 +48,7 @@ struct HostsTraffic: Sendable {
         }
     }
 
-    private func pod(on host: HostsWorld.Host) async throws -> Pod? {
+    private func pod(on host: HostsMock.Host) async throws -> Pod? {
         let lines = try await cluster.kubectl(
             "get", "pods", "-l", "app=web", "-o",
             #"jsonpath={range .items[*]}{.status.hostIP} {.metadata.name} {.status.podIP}{"\n"}{end}"#)
@@ -63,14 +63,14 @@ struct HostsTraffic: Sendable {
 
     /// Sends requests continuously while `body` runs, and checks that none fails.
     /// - Parameter gate: The host whose node port gets the requests. `body` must not disrupt it, as there is no load balancer.
-    func expectNoFailure(through gate: HostsWorld.Host, _ body: () async throws -> Void) async throws {
+    func expectNoFailure(through gate: HostsMock.Host, _ body: () async throws -> Void) async throws {
         let url = "http://\(gate.address):\(Traffic.nodePort)/"
         _ = try await until(within: .seconds(120), "\(url) answers") { () async throws -> Bool? in
-            let answer = try await cluster.world.run(at: .router, "curl", ["--silent", "--fail", "--max-time", "3", url])
+            let answer = try await cluster.mock.run(at: .router, "curl", ["--silent", "--fail", "--max-time", "3", url])
             return answer.status == 0 ? true : nil
         }
         let arguments = ["load", gate.address, "\(Traffic.nodePort)", "8", "70"]
-        let load = try await cluster.world.run(at: .router, server.program, arguments) { client in
+        let load = try await cluster.mock.run(at: .router, server.program, arguments) { client in
             _ = try await until("the client sends requests") { () -> Bool? in client.output.isEmpty ? nil : true }
             try await body()
             client.send(SIGTERM)

@@ -47,7 +47,7 @@ struct Traffic: Sendable {
     ) async throws -> (requests: [Request], fewestAvailable: Int) {
         let gate = try unwrap(
             try await store.machines(cluster).first { $0.name.contains("-\(clients)-") }, "the pool \(clients) has no machine")
-        guard store.world == nil else {
+        guard store.mock == nil else {
             // Send from this host, which is outside all of the mock's networks.
             let address = try unwrap(gate.accessAddress, "\(gate.name) has no public address")
             return try await during(["env"], gate: address, loadBalancer: loadBalancer, body)

@@ -8,13 +8,13 @@ import Testing
 /// Tests clusters that use up their pod range, which can't be changed.
 @Suite struct PodRangeTests {
     /// Returns a converged cluster with room for eight machines.
-    private static func converged(workers: Int, controlPlane: Int = 1) throws -> World {
+    private static func converged(workers: Int, controlPlane: Int = 1) throws -> ModelCluster {
         var cluster = Fixtures.cluster(workers: workers)
         cluster.spec.network.podCIDR = Fixtures.cidr("10.244.0.0/21")
         cluster.spec.controlPlane.count = controlPlane
-        var world = World(cluster)
-        try world.converge()
-        return world
+        var model = ModelCluster(cluster)
+        try model.converge()
+        return model
     }
 
     private static let updates: [UpdateSpec] = [
@@ -23,7 +23,7 @@ import Testing
     ]
 
     /// Applies up to `steps` steps in a random legal order, as if the run were then killed.
-    private func execute(_ plan: Plan, _ world: inout World, steps: Int, _ generator: inout SeededGenerator) throws {
+    private func execute(_ plan: Plan, _ model: inout ModelCluster, steps: Int, _ generator: inout SeededGenerator) throws {
         var schedule = try Schedule(plan, limits: EngineLimits(parallelism: 256))
         var running: [Step] = []
         for _ in 0..<steps {
@@ -33,12 +33,12 @@ import Testing
                 return
             }
             let step = running.remove(at: Int.random(in: running.indices, using: &generator))
-            world.perform(step)
+            model.perform(step)
             schedule.finish(step.id, .done)
-            let machines = world.state.machines.values
+            let machines = model.state.machines.values
             #expect(Set(machines.map(\.podCIDR)).count == machines.count, "two machines with one range after \(step.id)")
-            for (range, machine) in world.observation.cloud.routes {
-                #expect(world.state.machines[machine].map { "\($0.podCIDR)" } == range, "after \(step.id)")
+            for (range, machine) in model.observation.cloud.routes {
+                #expect(model.state.machines[machine].map { "\($0.podCIDR)" } == range, "after \(step.id)")
             }
         }
     }
@@ -47,66 +47,66 @@ import Testing
     @Test(arguments: 0..<16) func newMachineReusesTheRangeOfADeletedOne(seed: UInt64) throws {
         var generator = SeededGenerator(seed: seed)
         let update = Self.updates[Int(seed) % Self.updates.count]
-        var world = try Self.converged(workers: update.maxSurge == .count(0) ? 7 : 6)
-        world.desired.spec.pools[0].instanceType = "local.medium"
-        world.desired.spec.pools[0].update = update
+        var model = try Self.converged(workers: update.maxSurge == .count(0) ? 7 : 6)
+        model.desired.spec.pools[0].instanceType = "local.medium"
+        model.desired.spec.pools[0].update = update
         for _ in 0..<60 {
-            let plan = try Planner.roll(world.input, .differing)
+            let plan = try Planner.roll(model.input, .differing)
             guard !plan.isEmpty else { break }
-            try execute(plan, &world, steps: Int.random(in: 1...60, using: &generator), &generator)
+            try execute(plan, &model, steps: Int.random(in: 1...60, using: &generator), &generator)
         }
-        #expect(try Planner.roll(world.input, .differing).isEmpty)
-        let pool = world.state.machines.values.filter { $0.role == .worker }
-        #expect(pool.count == world.desired.spec.pools[0].count && pool.allSatisfy { $0.instanceType == "local.medium" })
-        #expect(world.observation.cloud.routes.count == world.state.machines.count)
+        #expect(try Planner.roll(model.input, .differing).isEmpty)
+        let pool = model.state.machines.values.filter { $0.role == .worker }
+        #expect(pool.count == model.desired.spec.pools[0].count && pool.allSatisfy { $0.instanceType == "local.medium" })
+        #expect(model.observation.cloud.routes.count == model.state.machines.count)
     }
 
     @Test func controlPlaneIsRolledWithOneFreeRange() throws {
-        var world = try Self.converged(workers: 4, controlPlane: 3)
-        world.desired.spec.controlPlane.instanceType = "local.medium"
-        world.desired.spec.pools[0].instanceType = "local.medium"
+        var model = try Self.converged(workers: 4, controlPlane: 3)
+        model.desired.spec.controlPlane.instanceType = "local.medium"
+        model.desired.spec.pools[0].instanceType = "local.medium"
         var generator = SeededGenerator(seed: 1)
-        try execute(try Planner.roll(world.input, .differing), &world, steps: .max, &generator)
-        #expect(world.state.machines.count == 7 && world.state.machines.values.allSatisfy { $0.instanceType == "local.medium" })
+        try execute(try Planner.roll(model.input, .differing), &model, steps: .max, &generator)
+        #expect(model.state.machines.count == 7 && model.state.machines.values.allSatisfy { $0.instanceType == "local.medium" })
     }
 
     /// The lost machine's own range is the only one available for its replacement.
     @Test func lostMachineIsReplacedWithoutAFreeRange() throws {
-        var world = try Self.converged(workers: 7)
-        let lost = try #require(world.state.machines["demo-nodes-a-3"])
-        lose(lost.name, in: &world)
-        let plan = try world.plan()
+        var model = try Self.converged(workers: 7)
+        let lost = try #require(model.state.machines["demo-nodes-a-3"])
+        lose(lost.name, in: &model)
+        let plan = try model.plan()
         let new = try #require(plan.newMachines.first)
         #expect(plan.newMachines.count == 1 && new.podCIDR == lost.podCIDR)
         let create = try #require(plan.steps.first { $0.action.name == .createMachine })
         #expect(create.after.contains("machine/\(lost.name)#delete-machine"))
         var generator = SeededGenerator(seed: 1)
-        try execute(plan, &world, steps: .max, &generator)
-        #expect(try world.plan().isEmpty && world.observation.cloud.routes["\(new.podCIDR)"] == new.name)
+        try execute(plan, &model, steps: .max, &generator)
+        #expect(try model.plan().isEmpty && model.observation.cloud.routes["\(new.podCIDR)"] == new.name)
     }
 
-    private func lose(_ name: String, in world: inout World) {
-        world.observation.cloud.machines.removeAll { $0.name == name }
-        world.observation.hosts[name] = nil
+    private func lose(_ name: String, in model: inout ModelCluster) {
+        model.observation.cloud.machines.removeAll { $0.name == name }
+        model.observation.hosts[name] = nil
     }
 
     @Test func replacementsLeaveARangeForALostMachine() throws {
-        var world = try Self.converged(workers: 3, controlPlane: 3)
-        lose("demo-nodes-a-3", in: &world)
-        let before = Set(world.state.machines.keys)
+        var model = try Self.converged(workers: 3, controlPlane: 3)
+        lose("demo-nodes-a-3", in: &model)
+        let before = Set(model.state.machines.keys)
         var generator = SeededGenerator(seed: 1)
-        try execute(try Planner.roll(world.input, .all), &world, steps: .max, &generator)
-        #expect(world.state.machines.count == 6 && before.isDisjoint(with: world.state.machines.keys))
+        try execute(try Planner.roll(model.input, .all), &model, steps: .max, &generator)
+        #expect(model.state.machines.count == 6 && before.isDisjoint(with: model.state.machines.keys))
     }
 
     @Test func controlPlaneNodeReusesTheRangeOfALostWorker() throws {
-        var world = try Self.converged(workers: 6)
-        lose("demo-nodes-a-3", in: &world)
-        world.desired.spec.controlPlane.count = 3
-        world.desired.spec.pools[0].count = 4
+        var model = try Self.converged(workers: 6)
+        lose("demo-nodes-a-3", in: &model)
+        model.desired.spec.controlPlane.count = 3
+        model.desired.spec.pools[0].count = 4
         var generator = SeededGenerator(seed: 1)
-        try execute(try world.plan(), &world, steps: .max, &generator)
-        #expect(try world.plan().isEmpty && world.state.machines.count == 7)
+        try execute(try model.plan(), &model, steps: .max, &generator)
+        #expect(try model.plan().isEmpty && model.state.machines.count == 7)
     }
 
     // MARK: Refusals
@@ -123,51 +123,51 @@ import Testing
     }
 
     @Test func rollWithoutAFreeRangeNeedsZeroSurge() throws {
-        var world = try Self.converged(workers: 7)
-        world.desired.spec.pools[0].instanceType = "local.medium"
-        let error = try refusal { try Planner.roll(world.input, .differing) }
+        var model = try Self.converged(workers: 7)
+        model.desired.spec.pools[0].instanceType = "local.medium"
+        let error = try refusal { try Planner.roll(model.input, .differing) }
         #expect(error.cause == "10.244.0.0/21 has no free /24 left")
         #expect(error.hint?.hasSuffix("spec.pools[nodes].update.maxSurge: 0") == true)
-        world.desired.spec.pools[0].update.maxSurge = .count(0)
-        #expect(try Planner.roll(world.input, .differing).newMachines.count == 7)
+        model.desired.spec.pools[0].update.maxSurge = .count(0)
+        #expect(try Planner.roll(model.input, .differing).newMachines.count == 7)
     }
 
     @Test func removingAWorkerFreesARangeForTheControlPlane() throws {
-        var world = try Self.converged(workers: 5, controlPlane: 3)
-        world.desired.spec.controlPlane.instanceType = "local.medium"
-        let error = try refusal { try Planner.roll(world.input, .differing) }
+        var model = try Self.converged(workers: 5, controlPlane: 3)
+        model.desired.spec.controlPlane.instanceType = "local.medium"
+        let error = try refusal { try Planner.roll(model.input, .differing) }
         #expect(error.hint?.hasPrefix("free a pod range first: lower spec.pools[].count") == true)
-        world.desired.spec.pools[0].count = 4
-        try world.converge()
-        #expect(try Planner.roll(world.input, .differing).newMachines.count == 3)
+        model.desired.spec.pools[0].count = 4
+        try model.converge()
+        #expect(try Planner.roll(model.input, .differing).newMachines.count == 3)
     }
 
     @Test func tooManyNewMachinesMustBeAddedInSteps() throws {
-        var world = try Self.converged(workers: 4)
-        world.desired.spec.pools.append(PoolSpec(name: "large", zones: ["local-a"], count: 4, instanceType: "local.medium"))
-        world.desired.spec.pools[0].count = 0
-        let error = try refusal { try world.plan() }
+        var model = try Self.converged(workers: 4)
+        model.desired.spec.pools.append(PoolSpec(name: "large", zones: ["local-a"], count: 4, instanceType: "local.medium"))
+        model.desired.spec.pools[0].count = 0
+        let error = try refusal { try model.plan() }
         #expect(error.cause == "10.244.0.0/21 has a free /24 for only 3 of the new machines")
         #expect(error.hint?.hasSuffix("change spec.pools[].count in several steps") == true)
-        world.desired.spec.pools[0].count = 1
-        world.desired.spec.pools[1].count = 3
-        try world.converge()
-        world.desired.spec.pools[0].count = 0
-        world.desired.spec.pools[1].count = 4
-        try world.converge()
-        #expect(world.state.machines.values.filter { $0.role == .worker }.map(\.pool) == ["large", "large", "large", "large"])
+        model.desired.spec.pools[0].count = 1
+        model.desired.spec.pools[1].count = 3
+        try model.converge()
+        model.desired.spec.pools[0].count = 0
+        model.desired.spec.pools[1].count = 4
+        try model.converge()
+        #expect(model.state.machines.values.filter { $0.role == .worker }.map(\.pool) == ["large", "large", "large", "large"])
     }
 
     @Test func outdatedPoolMustShrinkAtItsOldSizeToFreeRanges() throws {
-        var world = try Self.converged(workers: 5, controlPlane: 3)
-        world.desired.spec.controlPlane.instanceType = "local.medium"
-        world.desired.spec.pools[0].instanceType = "local.medium"
-        world.desired.spec.pools[0].count = 2
-        let error = try refusal { try Planner.roll(world.input, .differing) }
+        var model = try Self.converged(workers: 5, controlPlane: 3)
+        model.desired.spec.controlPlane.instanceType = "local.medium"
+        model.desired.spec.pools[0].instanceType = "local.medium"
+        model.desired.spec.pools[0].count = 2
+        let error = try refusal { try Planner.roll(model.input, .differing) }
         #expect(error.hint?.hasPrefix("set spec.pools[nodes].instanceType back") == true)
-        world.desired.spec.pools[0].instanceType = "local.small"
-        try world.converge()
-        world.desired.spec.pools[0].instanceType = "local.medium"
-        #expect(try Planner.roll(world.input, .differing).newMachines.count == 5)
+        model.desired.spec.pools[0].instanceType = "local.small"
+        try model.converge()
+        model.desired.spec.pools[0].instanceType = "local.medium"
+        #expect(try Planner.roll(model.input, .differing).newMachines.count == 5)
     }
 }

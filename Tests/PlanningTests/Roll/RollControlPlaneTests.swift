@@ -10,18 +10,18 @@ import Testing
     private static let replacements = ["demo-control-plane-a-4", "demo-control-plane-b-5", "demo-control-plane-c-6"]
 
     /// Returns a converged cluster whose spec then changes the control plane's instance type.
-    private func outdated(workers: Int = 1) throws -> World {
+    private func outdated(workers: Int = 1) throws -> ModelCluster {
         var cluster = Fixtures.cluster(workers: workers)
         cluster.spec.controlPlane.count = 3
         cluster.spec.controlPlane.zones = ["local-a", "local-b", "local-c"]
-        var world = World(cluster)
-        try world.converge()
-        world.desired.spec.controlPlane.instanceType = "local.medium"
-        return world
+        var model = ModelCluster(cluster)
+        try model.converge()
+        model.desired.spec.controlPlane.instanceType = "local.medium"
+        return model
     }
 
-    private func controlPlane(_ world: World) -> [String] {
-        world.state.machines.values.filter { $0.role == .controlPlane }.map(\.name).sorted()
+    private func controlPlane(_ model: ModelCluster) -> [String] {
+        model.state.machines.values.filter { $0.role == .controlPlane }.map(\.name).sorted()
     }
 
     @Test func updateOnlyWarnsThatARollIsNeeded() throws {
@@ -60,18 +60,18 @@ import Testing
         let start = try outdated()
         let count = try Planner.roll(start.input, .differing).steps.count
         for cut in 0...count {
-            var world = start
-            for step in try Planner.roll(world.input, .differing).steps.prefix(cut) { world.perform(step) }
-            for step in try Planner.roll(world.input, .differing).steps {
-                world.perform(step)
-                #expect((3...4).contains(world.etcdMembers.count), "interrupted after \(cut), at \(step.id): \(world.etcdMembers)")
+            var model = start
+            for step in try Planner.roll(model.input, .differing).steps.prefix(cut) { model.perform(step) }
+            for step in try Planner.roll(model.input, .differing).steps {
+                model.perform(step)
+                #expect((3...4).contains(model.etcdMembers.count), "interrupted after \(cut), at \(step.id): \(model.etcdMembers)")
             }
-            #expect(controlPlane(world) == Self.replacements, "interrupted after \(cut) steps")
-            #expect(world.etcdMembers.sorted() == Self.replacements, "interrupted after \(cut) steps")
-            #expect(try Planner.roll(world.input, .differing).isEmpty)
-            let update = try world.plan()
+            #expect(controlPlane(model) == Self.replacements, "interrupted after \(cut) steps")
+            #expect(model.etcdMembers.sorted() == Self.replacements, "interrupted after \(cut) steps")
+            #expect(try Planner.roll(model.input, .differing).isEmpty)
+            let update = try model.plan()
             #expect(update.isEmpty && update.warnings.isEmpty)
-            #expect(world.observation.cluster.nodes.allSatisfy { !$0.isMarkedByRoll })
+            #expect(model.observation.cluster.nodes.allSatisfy { !$0.isMarkedByRoll })
         }
     }
 
@@ -82,16 +82,16 @@ import Testing
         let asked = RollSelection.machine(Self.controlPlane[1])
         let count = try Planner.roll(start.input, asked).steps.count
         for cut in 0..<count {
-            var world = start
-            for step in try Planner.roll(world.input, asked).steps.prefix(cut) { world.perform(step) }
+            var model = start
+            for step in try Planner.roll(model.input, asked).steps.prefix(cut) { model.perform(step) }
             // If the machine is already deleted, an update does the rest.
-            guard world.state.machines[Self.controlPlane[1]] != nil else { continue }
-            for step in try Planner.roll(world.input, asked).steps { world.perform(step) }
-            let left = controlPlane(world)
+            guard model.state.machines[Self.controlPlane[1]] != nil else { continue }
+            for step in try Planner.roll(model.input, asked).steps { model.perform(step) }
+            let left = controlPlane(model)
             #expect(
                 left.count == 3 && left.contains(Self.controlPlane[0]) && left.contains(Self.controlPlane[2]),
                 "interrupted after \(cut): \(left)")
-            #expect(world.state.highWater[MachineRole.controlPlanePool] == 4, "interrupted after \(cut)")
+            #expect(model.state.highWater[MachineRole.controlPlanePool] == 4, "interrupted after \(cut)")
         }
     }
 
@@ -100,49 +100,49 @@ import Testing
         let start = try outdated()
         let count = try Planner.roll(start.input, .differing).steps.count
         for cut in 0...count {
-            var world = start
-            for step in try Planner.roll(world.input, .differing).steps.prefix(cut) { world.perform(step) }
-            try world.converge()
-            #expect(controlPlane(world).count == 3 && world.etcdMembers.sorted() == controlPlane(world), "interrupted after \(cut) steps")
-            #expect(try world.plan().isEmpty, "interrupted after \(cut) steps")
-            #expect(world.observation.cluster.nodes.allSatisfy { !$0.isMarkedByRoll })
+            var model = start
+            for step in try Planner.roll(model.input, .differing).steps.prefix(cut) { model.perform(step) }
+            try model.converge()
+            #expect(controlPlane(model).count == 3 && model.etcdMembers.sorted() == controlPlane(model), "interrupted after \(cut) steps")
+            #expect(try model.plan().isEmpty, "interrupted after \(cut) steps")
+            #expect(model.observation.cluster.nodes.allSatisfy { !$0.isMarkedByRoll })
         }
     }
 
     @Test func upToDateNodeCanBeSelected() throws {
-        var world = try outdated()
-        world.desired.spec.controlPlane.instanceType = "local.small"
-        let plan = try Planner.roll(world.input, .machine(Self.controlPlane[1]))
+        var model = try outdated()
+        model.desired.spec.controlPlane.instanceType = "local.small"
+        let plan = try Planner.roll(model.input, .machine(Self.controlPlane[1]))
         #expect(plan.newMachines.map(\.name) == ["demo-control-plane-b-4"])
         #expect(plan.steps.filter { $0.action.name == .deleteMachine }.map(\.address.name) == [Self.controlPlane[1]])
     }
 
     @Test func poolsAreRolledAfterTheControlPlane() throws {
-        var world = try outdated(workers: 2)
-        world.desired.spec.pools[0].instanceType = "local.medium"
-        let plan = try Planner.roll(world.input, .differing)
+        var model = try outdated(workers: 2)
+        model.desired.spec.pools[0].instanceType = "local.medium"
+        let plan = try Planner.roll(model.input, .differing)
         let first = try #require(plan.steps.first { $0.action.name == .createMachine && $0.address.name.contains("nodes") })
         #expect(first.after.contains("machine/\(Self.controlPlane[2])#delete-machine"))
-        let onlyControlPlane = try Planner.roll(world.input, .pool(MachineRole.controlPlanePool))
+        let onlyControlPlane = try Planner.roll(model.input, .pool(MachineRole.controlPlanePool))
         #expect(!onlyControlPlane.steps.contains { $0.address.name.contains("nodes") })
-        let onlyWorkers = try Planner.roll(world.input, .pool("nodes"))
+        let onlyWorkers = try Planner.roll(model.input, .pool("nodes"))
         #expect(!onlyWorkers.steps.contains { $0.address.name.contains("control-plane") })
     }
 
     @Test func lostNodeIsReplacedBeforeAnyIsRolled() throws {
-        var world = try outdated()
-        world.observation.cloud.machines.removeAll { $0.name == Self.controlPlane[0] }
-        world.observation.hosts[Self.controlPlane[0]] = nil
-        let plan = try Planner.roll(world.input, .differing)
+        var model = try outdated()
+        model.observation.cloud.machines.removeAll { $0.name == Self.controlPlane[0] }
+        model.observation.hosts[Self.controlPlane[0]] = nil
+        let plan = try Planner.roll(model.input, .differing)
         #expect(plan.steps.filter { $0.action.name == .leaveEtcd }.map(\.address.name) == [Self.controlPlane[0]])
         #expect(plan.newMachines.map(\.name) == [Self.replacements[0]])
     }
 
     @Test func unreachableNodeLeavesEtcdAndIsStoppedThroughTheCloud() throws {
-        var world = try outdated()
-        world.observation.hosts[Self.controlPlane[0]] = .unreachable(reason: "no answer")
-        world.node(Self.controlPlane[0]) { $0.conditions = [.init(type: "Ready", status: "Unknown")] }
-        let ids = try Planner.roll(world.input, .differing).steps.map(\.id)
+        var model = try outdated()
+        model.observation.hosts[Self.controlPlane[0]] = .unreachable(reason: "no answer")
+        model.node(Self.controlPlane[0]) { $0.conditions = [.init(type: "Ready", status: "Unknown")] }
+        let ids = try Planner.roll(model.input, .differing).steps.map(\.id)
         #expect(!ids.contains("node/\(Self.controlPlane[0])#drain-node"))
         let leave = try #require(ids.firstIndex(of: "etcd/\(Self.controlPlane[0])#leave-etcd"))
         let stop = try #require(ids.firstIndex(of: "machine/\(Self.controlPlane[0])#stop-machine"))
@@ -151,42 +151,42 @@ import Testing
 
     /// Both SSH and the API check fail. The API would have shown that the node is healthy.
     @Test(arguments: 1...2) func unreachableNodeIsNotPresumedDeadWhileAPIIsDown(silent: Int) throws {
-        var world = try outdated()
-        world.desired.spec.controlPlane.instanceType = "local.small"
-        world.desired.spec.controlPlane.count = 3 - silent
-        var blind = world
+        var model = try outdated()
+        model.desired.spec.controlPlane.instanceType = "local.small"
+        model.desired.spec.controlPlane.count = 3 - silent
+        var blind = model
         for name in Self.controlPlane.suffix(silent) { blind.observation.hosts[name] = .unreachable(reason: "no answer") }
         blind.observation.cluster = ClusterObservation(api: APIHealth(status: .notReady))
         let first = try blind.plan()
         let removals: Set<Action.Name> = [.leaveEtcd, .stopMachine, .deleteMachine]
         #expect(first.isDeferred && !first.steps.contains { removals.contains($0.action.name) }, "\(first.steps.map(\.id))")
         for step in first.steps { blind.perform(step) }
-        blind.observation = world.observation
+        blind.observation = model.observation
         try blind.converge()
         #expect(controlPlane(blind) == Self.controlPlane.suffix(3 - silent), "the oldest are removed")
     }
 
     /// Happens when a run is interrupted between stopping a machine and removing its member. Removing a member needs a quorum.
     @Test func stoppedMemberNeededForQuorumIsStartedBeforeItLeaves() throws {
-        var world = try outdated()
-        world.desired.spec.controlPlane.instanceType = "local.small"
-        world.desired.spec.controlPlane.count = 1
-        for index in world.observation.cloud.machines.indices
-        where Self.controlPlane.dropLast().contains(world.observation.cloud.machines[index].name) {
-            world.observation.cloud.machines[index].status = .stopped
-            world.observation.hosts[world.observation.cloud.machines[index].name] = nil
+        var model = try outdated()
+        model.desired.spec.controlPlane.instanceType = "local.small"
+        model.desired.spec.controlPlane.count = 1
+        for index in model.observation.cloud.machines.indices
+        where Self.controlPlane.dropLast().contains(model.observation.cloud.machines[index].name) {
+            model.observation.cloud.machines[index].status = .stopped
+            model.observation.hosts[model.observation.cloud.machines[index].name] = nil
         }
-        world.change(Self.controlPlane[2]) { $0.etcd = nil }
-        let plan = try world.plan()
+        model.change(Self.controlPlane[2]) { $0.etcd = nil }
+        let plan = try model.plan()
         #expect(plan.steps.filter { $0.action.name == .startMachine }.map(\.address.name).sorted() == Self.controlPlane.dropLast())
         #expect(!plan.steps.contains { $0.action.name == .leaveEtcd })
     }
 
     /// A new node that never became ready leaves etcd before it's deleted, because a stopped member counts against the quorum.
     @Test func abandonedNewNodeLeavesEtcdFirst() throws {
-        var world = try outdated()
-        for step in try Planner.roll(world.input, .differing).steps.prefix(6) { world.perform(step) }
-        let plan = Planner.giveUp(world.input, made: [Self.replacements[0]])
+        var model = try outdated()
+        for step in try Planner.roll(model.input, .differing).steps.prefix(6) { model.perform(step) }
+        let plan = Planner.giveUp(model.input, made: [Self.replacements[0]])
         #expect(
             plan.steps.map(\.action.name) == [.leaveEtcd, .stopMachine, .deleteNode, .deleteRoute, .deleteMachine],
             "\(plan.steps.map(\.id))")

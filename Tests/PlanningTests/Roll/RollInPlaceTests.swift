@@ -9,19 +9,19 @@ import Testing
 @Suite struct RollInPlaceTests {
     private static let first = "demo-control-plane-a-1"
 
-    private func pool(_ workers: Int, unavailable: CountOrPercent = .count(0)) throws -> World {
+    private func pool(_ workers: Int, unavailable: CountOrPercent = .count(0)) throws -> ModelCluster {
         try RollTests.outdated(workers, UpdateSpec(maxUnavailable: unavailable, strategy: .inPlace))
     }
 
-    private func controlPlane(_ count: Int) throws -> World {
+    private func controlPlane(_ count: Int) throws -> ModelCluster {
         var cluster = Fixtures.cluster(workers: 1)
         cluster.spec.controlPlane.count = count
         cluster.spec.controlPlane.zones = ["local-a"]
-        var world = World(cluster)
-        try world.converge()
-        world.desired.spec.controlPlane.instanceType = "local.medium"
-        if count > 1 { world.desired.spec.controlPlane.update = ControlPlaneUpdateSpec(strategy: .inPlace) }
-        return world
+        var model = ModelCluster(cluster)
+        try model.converge()
+        model.desired.spec.controlPlane.instanceType = "local.medium"
+        if count > 1 { model.desired.spec.controlPlane.update = ControlPlaneUpdateSpec(strategy: .inPlace) }
+        return model
     }
 
     private func chain(_ name: String, _ plan: Plan) -> [String] {
@@ -58,25 +58,25 @@ import Testing
     }
 
     @Test func singleControlPlaneNodeIsChangedInPlaceWithDowntimeWarning() throws {
-        let world = try controlPlane(1)
-        let update = try world.plan()
+        let model = try controlPlane(1)
+        let update = try model.plan()
         #expect(update.isEmpty && update.warnings.count == 1 && update.needsRoll == true)
         #expect(update.warnings.first?.contains("the API does not answer while") == true)
-        let plan = try Planner.roll(world.input, .differing)
+        let plan = try Planner.roll(model.input, .differing)
         #expect(plan.newMachines.isEmpty && plan.warnings.contains { $0.contains("the API does not answer while") })
         #expect(chain(Self.first, plan).contains("resize-machine"))
         #expect(!plan.steps.contains { $0.action.name == .handOverEtcd })
     }
 
     @Test func singleControlPlaneNodeIsReplacedOnlyWithReplaceStrategy() throws {
-        var world = try controlPlane(1)
-        world.desired.spec.controlPlane.instanceType = "local.small"
-        let error = #expect(throws: SlipwayError.self) { try Planner.roll(world.input, .machine(Self.first)) }
+        var model = try controlPlane(1)
+        model.desired.spec.controlPlane.instanceType = "local.small"
+        let error = #expect(throws: SlipwayError.self) { try Planner.roll(model.input, .machine(Self.first)) }
         #expect(error?.code == .refused && error?.hint?.contains("update.strategy: replace") == true)
-        let all = try Planner.roll(world.input, .all)
+        let all = try Planner.roll(model.input, .all)
         #expect(!all.steps.contains { $0.address.name == Self.first } && all.warnings.contains { $0.contains("left as it is") })
-        world.desired.spec.controlPlane.update = ControlPlaneUpdateSpec(strategy: .replace)
-        let plan = try Planner.roll(world.input, .machine(Self.first))
+        model.desired.spec.controlPlane.update = ControlPlaneUpdateSpec(strategy: .replace)
+        let plan = try Planner.roll(model.input, .machine(Self.first))
         #expect(plan.newMachines.map(\.replaces) == [Self.first])
     }
 
@@ -94,9 +94,9 @@ import Testing
     }
 
     @Test func zoneChangeStillReplacesMachines() throws {
-        var world = try pool(2)
-        world.desired.spec.pools[0].zones = ["local-b"]
-        let plan = try Planner.roll(world.input, .differing)
+        var model = try pool(2)
+        model.desired.spec.pools[0].zones = ["local-b"]
+        let plan = try Planner.roll(model.input, .differing)
         #expect(plan.newMachines.count == 2)
     }
 
@@ -106,18 +106,18 @@ import Testing
         let names = start.state.machines.keys.sorted()
         let count = try Planner.roll(start.input, .differing).steps.count
         for cut in 0...count {
-            var world = start
-            for step in try Planner.roll(world.input, .differing).steps.prefix(cut) { world.perform(step) }
-            for step in try Planner.roll(world.input, .differing).steps { world.perform(step) }
-            let left = try Planner.roll(world.input, .differing)
+            var model = start
+            for step in try Planner.roll(model.input, .differing).steps.prefix(cut) { model.perform(step) }
+            for step in try Planner.roll(model.input, .differing).steps { model.perform(step) }
+            let left = try Planner.roll(model.input, .differing)
             #expect(left.isEmpty && left.warnings.isEmpty, "interrupted after \(cut) steps: \(left.steps.map(\.id)) \(left.warnings)")
-            #expect(try world.plan().isEmpty, "interrupted after \(cut) steps")
-            #expect(world.state.machines.keys.sorted() == names)
+            #expect(try model.plan().isEmpty, "interrupted after \(cut) steps")
+            #expect(model.state.machines.keys.sorted() == names)
             let role = changed == 0 ? MachineRole.worker : .controlPlane
             #expect(
-                world.state.machines.values.allSatisfy { $0.role != role || $0.instanceType == "local.medium" }, "interrupted after \(cut)")
-            #expect(world.observation.cloud.machines.allSatisfy { $0.status == .running })
-            #expect(world.observation.cluster.nodes.allSatisfy { !$0.isMarkedByRoll && !$0.unschedulable })
+                model.state.machines.values.allSatisfy { $0.role != role || $0.instanceType == "local.medium" }, "interrupted after \(cut)")
+            #expect(model.observation.cloud.machines.allSatisfy { $0.status == .running })
+            #expect(model.observation.cluster.nodes.allSatisfy { !$0.isMarkedByRoll && !$0.unschedulable })
         }
     }
 }

@@ -10,16 +10,16 @@ import Testing
 /// machines must end up replaced.
 @Suite struct RollScheduleTests {
     private struct Replay {
-        var world: World
+        var model: ModelCluster
         let pool: PoolSpec
         let maxMachines: Int
         let fewestServing: Int
         var broken: Set<String> = []
         var generator: SeededGenerator
 
-        init(_ world: World, seed: UInt64) throws {
-            self.world = world
-            pool = world.desired.spec.pools[0]
+        init(_ model: ModelCluster, seed: UInt64) throws {
+            self.model = model
+            pool = model.desired.spec.pools[0]
             let budget = try RollBudget(pool.update, count: pool.count, unhealthy: 0, pool: pool.name, cluster: "demo")
             maxMachines = pool.count + budget.surge
             fewestServing = pool.count - budget.allowed
@@ -27,17 +27,17 @@ import Testing
         }
 
         var serving: Int {
-            let (machines, name) = (world.state.machines, pool.name)
-            return world.observation.cluster.nodes.count { !$0.unschedulable && machines[$0.name]?.design.pool == name && $0.isReady }
+            let (machines, name) = (model.state.machines, pool.name)
+            return model.observation.cluster.nodes.count { !$0.unschedulable && machines[$0.name]?.design.pool == name && $0.isReady }
         }
 
         /// Stands in for the driver's check before a cordon, which `CordonTests` covers. This suite only tests the plan's guards.
         func mayCordon(_ step: Step) -> Bool {
-            let nodes = world.observation.cluster.nodes
+            let nodes = model.observation.cluster.nodes
             guard let node = nodes.first(where: { $0.name == step.address.name }), node.isReady, !node.unschedulable else { return true }
             for case .poolAvailable(_, let least) in step.guards {
                 let ready = nodes.filter {
-                    $0.name != step.address.name && $0.isReady && !$0.unschedulable && world.state.machines[$0.name]?.pool == pool.name
+                    $0.name != step.address.name && $0.isReady && !$0.unschedulable && model.state.machines[$0.name]?.pool == pool.name
                 }
                 if ready.count < least { return false }
             }
@@ -54,7 +54,7 @@ import Testing
                 let started = schedule.next()
                 creating += started.count { $0.action.name == .createMachine }
                 running += started
-                let machines = world.state.machines.values.count { $0.design.pool == pool.name }
+                let machines = model.state.machines.values.count { $0.design.pool == pool.name }
                 #expect(machines + creating <= maxMachines, "surge")
                 guard !running.isEmpty else { break }
                 let step = running.remove(at: Int.random(in: running.indices, using: &generator))
@@ -65,7 +65,7 @@ import Testing
                     continue
                 }
                 let before = step.action.name == .cordonNode ? serving : nil
-                world.perform(step)
+                model.perform(step)
                 if let before, before > serving {
                     #expect(serving >= fewestServing, "availability")
                 }
@@ -78,15 +78,15 @@ import Testing
         }
 
         private mutating func breakOne() {
-            guard let victim = world.observation.cluster.nodes.filter({ $0.name.contains("nodes") }).randomElement(using: &generator) else {
+            guard let victim = model.observation.cluster.nodes.filter({ $0.name.contains("nodes") }).randomElement(using: &generator) else {
                 return
             }
             broken.insert(victim.name)
-            world.node(victim.name) { $0.conditions = [.init(type: "Ready", status: "Unknown")] }
+            model.node(victim.name) { $0.conditions = [.init(type: "Ready", status: "Unknown")] }
         }
 
         mutating func fix() {
-            for name in broken { world.node(name) { $0.conditions = [.init(type: "Ready", status: "True")] } }
+            for name in broken { model.node(name) { $0.conditions = [.init(type: "Ready", status: "True")] } }
             broken = []
         }
     }
@@ -102,57 +102,57 @@ import Testing
         return UpdateSpec(maxSurge: choice.0, maxUnavailable: choice.1)
     }
 
-    private func expectAllNew(_ world: World, zones: [String: Int]) {
-        let machines = world.state.machines.values.filter { $0.pool == "nodes" }
+    private func expectAllNew(_ model: ModelCluster, zones: [String: Int]) {
+        let machines = model.state.machines.values.filter { $0.pool == "nodes" }
         #expect(machines.allSatisfy { $0.instanceType == "local.medium" })
         #expect(Dictionary(grouping: machines, by: \.zone).mapValues(\.count) == zones, "each zone keeps its machine count")
-        #expect(!world.observation.cluster.nodes.contains { $0.unschedulable || $0.isMarkedByRoll })
-        #expect(world.observation.cloud.routes.count == world.state.machines.count)
+        #expect(!model.observation.cluster.nodes.contains { $0.unschedulable || $0.isMarkedByRoll })
+        #expect(model.observation.cloud.routes.count == model.state.machines.count)
     }
 
     @Test(arguments: 0..<60) func noLegalScheduleExceedsTheBudget(seed: UInt64) throws {
         var generator = SeededGenerator(seed: seed)
         let count = Self.sizes[Int(seed) % Self.sizes.count]
-        let world = try RollTests.outdated(count, zones: ["local-a", "local-b", "local-c"], update(&generator))
-        let zones = Dictionary(grouping: world.state.machines.values.filter { $0.pool == "nodes" }, by: \.zone).mapValues(\.count)
-        var replay = try Replay(world, seed: seed)
-        #expect(try replay.run(try Planner.roll(world.input, .differing), failing: false))
-        expectAllNew(replay.world, zones: zones)
-        #expect(try Planner.roll(replay.world.input, .differing).isEmpty)
+        let model = try RollTests.outdated(count, zones: ["local-a", "local-b", "local-c"], update(&generator))
+        let zones = Dictionary(grouping: model.state.machines.values.filter { $0.pool == "nodes" }, by: \.zone).mapValues(\.count)
+        var replay = try Replay(model, seed: seed)
+        #expect(try replay.run(try Planner.roll(model.input, .differing), failing: false))
+        expectAllNew(replay.model, zones: zones)
+        #expect(try Planner.roll(replay.model.input, .differing).isEmpty)
     }
 
     @Test(arguments: 0..<60) func nodeFailuresStopTheRollWithinTheBudget(seed: UInt64) throws {
         var generator = SeededGenerator(seed: seed &+ 1000)
         let count = Self.sizes[Int(seed) % Self.sizes.count]
-        let world = try RollTests.outdated(count, zones: ["local-a", "local-b"], update(&generator))
-        var replay = try Replay(world, seed: seed)
-        _ = try replay.run(try Planner.roll(world.input, .differing), failing: true)
+        let model = try RollTests.outdated(count, zones: ["local-a", "local-b"], update(&generator))
+        var replay = try Replay(model, seed: seed)
+        _ = try replay.run(try Planner.roll(model.input, .differing), failing: true)
         // Once the nodes are fixed, rerunning the command ends like an undisturbed roll.
         for _ in 0..<3 {
             replay.fix()
-            let plan = try Planner.roll(replay.world.input, .differing)
+            let plan = try Planner.roll(replay.model.input, .differing)
             if plan.isEmpty { break }
             _ = try replay.run(plan, failing: false)
         }
-        #expect(try Planner.roll(replay.world.input, .differing).isEmpty)
-        #expect(replay.world.state.machines.values.count { $0.pool == "nodes" } == count)
-        #expect(replay.world.state.machines.values.allSatisfy { $0.pool != "nodes" || $0.instanceType == "local.medium" })
+        #expect(try Planner.roll(replay.model.input, .differing).isEmpty)
+        #expect(replay.model.state.machines.values.count { $0.pool == "nodes" } == count)
+        #expect(replay.model.state.machines.values.allSatisfy { $0.pool != "nodes" || $0.instanceType == "local.medium" })
     }
 
     @Test func thousandMachinesAreRolledWithinTheBudget() throws {
-        let world = try RollTests.outdated(1000, zones: ["local-a", "local-b"], UpdateSpec(maxSurge: .percent(10)))
-        let plan = try Planner.roll(world.input, .differing)
+        let model = try RollTests.outdated(1000, zones: ["local-a", "local-b"], UpdateSpec(maxSurge: .percent(10)))
+        let plan = try Planner.roll(model.input, .differing)
         #expect(plan.steps.count { $0.action.name == .createMachine } == 1000)
         #expect(plan.tokens.contains(TokenGrant(.surge(pool: "nodes"), count: 100)))
     }
 
     @Test func poolsAreRolledConcurrently() throws {
-        var world = World(Fixtures.cluster(workers: 2))
-        world.desired.spec.pools.append(PoolSpec(name: "other", zones: ["local-a"], count: 2, instanceType: "local.small"))
-        world.state.desired = world.desired
-        try world.converge()
-        for index in 0..<2 { world.desired.spec.pools[index].instanceType = "local.medium" }
-        var schedule = try Schedule(Planner.roll(world.input, .differing), limits: .standard)
+        var model = ModelCluster(Fixtures.cluster(workers: 2))
+        model.desired.spec.pools.append(PoolSpec(name: "other", zones: ["local-a"], count: 2, instanceType: "local.small"))
+        model.state.desired = model.desired
+        try model.converge()
+        for index in 0..<2 { model.desired.spec.pools[index].instanceType = "local.medium" }
+        var schedule = try Schedule(Planner.roll(model.input, .differing), limits: .standard)
         let first = schedule.next().filter { $0.action.name == .createMachine }
         #expect(Set(first.map { $0.address.name.contains("other") }) == [false, true])
     }

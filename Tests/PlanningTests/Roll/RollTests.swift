@@ -8,14 +8,14 @@ import Testing
 
 @Suite struct RollTests {
     /// Returns a converged cluster whose spec then changes the pool's instance type.
-    static func outdated(_ workers: Int, zones: [String] = ["local-a"], _ update: UpdateSpec = UpdateSpec()) throws -> World {
-        var world = World(Fixtures.cluster(workers: workers, zones: zones))
-        world.desired.spec.network.podCIDR = Fixtures.cidr("10.0.0.0/8")
-        world.state.desired = world.desired
-        try world.converge()
-        world.desired.spec.pools[0].instanceType = "local.medium"
-        world.desired.spec.pools[0].update = update
-        return world
+    static func outdated(_ workers: Int, zones: [String] = ["local-a"], _ update: UpdateSpec = UpdateSpec()) throws -> ModelCluster {
+        var model = ModelCluster(Fixtures.cluster(workers: workers, zones: zones))
+        model.desired.spec.network.podCIDR = Fixtures.cidr("10.0.0.0/8")
+        model.state.desired = model.desired
+        try model.converge()
+        model.desired.spec.pools[0].instanceType = "local.medium"
+        model.desired.spec.pools[0].update = update
+        return model
     }
 
     private func order(_ plan: Plan, _ first: String, _ second: String) throws -> Bool {
@@ -24,8 +24,8 @@ import Testing
     }
 
     @Test func updateOnlyWarnsThatARollIsNeeded() throws {
-        let world = try Self.outdated(2)
-        let plan = try world.plan()
+        let model = try Self.outdated(2)
+        let plan = try model.plan()
         #expect(plan.isEmpty)
         #expect(plan.warnings.count == 1)
         #expect(plan.warnings[0].contains("demo-nodes-a-1, demo-nodes-a-2: instanceType: local.small -> local.medium"))
@@ -34,15 +34,15 @@ import Testing
 
     /// A taint that keeps pods off an unhealthy machine would also keep them off its replacement.
     @Test func customLabelsCarryOverButTaintsDoNot() throws {
-        var world = try Self.outdated(1)
+        var model = try Self.outdated(1)
         let taint = Taint(key: "bad-disk", value: "true", effect: .noSchedule)
-        world.node("demo-nodes-a-1") { node in
+        model.node("demo-nodes-a-1") { node in
             node.labels["disk"] = "ssd"
             node.labels["kubernetes.io/hostname"] = node.name
             node.labels[DesiredNode.unbalancedLabel] = DesiredNode.leavingValue
             node.taints.append(taint)
         }
-        let plan = try Planner.roll(world.input, .differing)
+        let plan = try Planner.roll(model.input, .differing)
         let kept = plan.steps.compactMap { step in if case .cluster(.admitNode(let design)) = step.action { design.kept } else { nil } }
         #expect(kept == [CustomNodeMetadata(labels: ["disk": "ssd"])])
         #expect(plan.notes?.contains("kept from demo-nodes-a-1: label disk=ssd") == true, "\(plan.notes ?? [])")
@@ -68,32 +68,32 @@ import Testing
 
     /// An instance type can be changed in place, but a new image still needs a new machine.
     @Test func imageOrVolumeChangeReplacesMachinesEvenWithInPlaceStrategy() throws {
-        var world = World(Fixtures.cluster(workers: 1))
-        world.desired.spec.cloud = CloudSpec(provider: .aws, aws: AWSCloudSpec(region: "eu-central-1"))
-        world.state.desired = world.desired
-        world.desired.spec.pools[0].update.strategy = .inPlace
-        try world.converge()
-        #expect(try Planner.roll(world.input, .differing).isEmpty)
+        var model = ModelCluster(Fixtures.cluster(workers: 1))
+        model.desired.spec.cloud = CloudSpec(provider: .aws, aws: AWSCloudSpec(region: "eu-central-1"))
+        model.state.desired = model.desired
+        model.desired.spec.pools[0].update.strategy = .inPlace
+        try model.converge()
+        #expect(try Planner.roll(model.input, .differing).isEmpty)
 
-        world.desired.spec.cloud.aws?.image = AWSImage("ami-0123456789abcdef0")
-        world.desired.spec.pools[0].instanceType = "local.medium"
-        let update = try world.plan()
+        model.desired.spec.cloud.aws?.image = AWSImage("ami-0123456789abcdef0")
+        model.desired.spec.pools[0].instanceType = "local.medium"
+        let update = try model.plan()
         #expect(update.isEmpty)
         #expect(update.warnings.contains { $0.contains("slipway rolling-update cluster demo") }, "\(update.warnings)")
-        let plan = try Planner.roll(world.input, .pool("nodes"))
+        let plan = try Planner.roll(model.input, .pool("nodes"))
         #expect(plan.newMachines.map(\.replaces) == ["demo-nodes-a-1"])
         #expect(!plan.steps.contains { $0.action.name == .resizeMachine })
-        world.desired.spec.pools[0].instanceType = "local.small"
-        let cordon = try #require(try Planner.roll(world.input, .pool("nodes")).steps.first { $0.action.name == .cordonNode })
+        model.desired.spec.pools[0].instanceType = "local.small"
+        let cordon = try #require(try Planner.roll(model.input, .pool("nodes")).steps.first { $0.action.name == .cordonNode })
         #expect(cordon.reason == Reason("image", old: "the default", new: "ami-0123456789abcdef0"))
-        world.desired.spec.cloud.aws?.image = nil
-        world.desired.spec.cloud.aws?.volumeSize = 40
-        let larger = try #require(try Planner.roll(world.input, .pool("nodes")).steps.first { $0.action.name == .cordonNode })
+        model.desired.spec.cloud.aws?.image = nil
+        model.desired.spec.cloud.aws?.volumeSize = 40
+        let larger = try #require(try Planner.roll(model.input, .pool("nodes")).steps.first { $0.action.name == .cordonNode })
         #expect(larger.reason == Reason("volumeSize", old: "20 GiB", new: "40 GiB"))
 
         // A machine with no recorded image and volume size is not assumed to be outdated.
-        for name in world.state.machines.keys { world.state.machines[name]?.make = nil }
-        #expect(try Planner.roll(world.input, .differing).isEmpty)
+        for name in model.state.machines.keys { model.state.machines[name]?.make = nil }
+        #expect(try Planner.roll(model.input, .differing).isEmpty)
     }
 
     @Test func userIsPromptedOncePerMachine() throws {
@@ -107,11 +107,11 @@ import Testing
         #expect(first.questions == ["node/demo-nodes-a-1#cordon-node": "replace demo-nodes-a-1 by demo-nodes-a-2?"])
         let inPlace = try Planner.roll(Self.outdated(1, UpdateSpec(strategy: .inPlace)).input, .differing)
         #expect(inPlace.questions == ["node/demo-nodes-a-1#cordon-node": "stop demo-nodes-a-1 and change it?"])
-        var smaller = World(Fixtures.cluster(workers: 2))
+        var smaller = ModelCluster(Fixtures.cluster(workers: 2))
         try smaller.converge()
         smaller.desired.spec.pools[0].count = 1
         #expect(try smaller.plan().questions == ["node/demo-nodes-a-2#cordon-node": "remove demo-nodes-a-2?"])
-        #expect(try World().plan().questions.isEmpty)
+        #expect(try ModelCluster().plan().questions.isEmpty)
     }
 
     @Test func canaryIsValidatedBeforeOtherMachinesAreCreated() throws {
@@ -127,22 +127,22 @@ import Testing
     /// After an interruption, a healthy new machine already exists. No second canary is needed, and the surplus machine is an old one, not
     /// the new one.
     @Test func machineFromAnInterruptedRollCounts() throws {
-        var world = try Self.outdated(3)
-        for step in try Planner.roll(world.input, .differing).steps where step.address.name.contains("demo-nodes-a-4") {
-            world.perform(step)
+        var model = try Self.outdated(3)
+        for step in try Planner.roll(model.input, .differing).steps where step.address.name.contains("demo-nodes-a-4") {
+            model.perform(step)
         }
-        let plan = try Planner.roll(world.input, .differing)
+        let plan = try Planner.roll(model.input, .differing)
         #expect(plan.steps.count { $0.action.name == .createMachine } == 2)
         #expect(plan.steps.count { $0.action.name == .deleteMachine } == 3)
         #expect(!plan.steps.contains { $0.action.name == .validateNode })
-        let update = try world.plan()
+        let update = try model.plan()
         #expect(update.steps.filter { $0.action.name == .deleteMachine }.map(\.address.name) == ["demo-nodes-a-3"])
     }
 
     @Test func notReadyMachineIsReplacedFirst() throws {
-        var world = try Self.outdated(3)
-        world.node("demo-nodes-a-3") { $0.conditions = [.init(type: "Ready", status: "Unknown")] }
-        let plan = try Planner.roll(world.input, .differing)
+        var model = try Self.outdated(3)
+        model.node("demo-nodes-a-3") { $0.conditions = [.init(type: "Ready", status: "Unknown")] }
+        let plan = try Planner.roll(model.input, .differing)
         let first = plan.steps.first { $0.action.name == .createMachine }
         guard case .cloud(.createMachine(let design))? = first?.action else {
             Issue.record("no machine is created")
@@ -152,15 +152,15 @@ import Testing
     }
 
     @Test func remainingUnhealthyMachinesUseUpTheBudget() throws {
-        var world = try Self.outdated(3, UpdateSpec(maxSurge: .count(0), maxUnavailable: .count(1)))
-        world.desired.spec.pools[0].zones = ["local-a"]
-        let resized = try #require(world.observation.cloud.machines.firstIndex { $0.name == "demo-nodes-a-2" })
-        world.observation.cloud.machines[resized].instanceType = "local.medium"
-        world.node("demo-nodes-a-2") { $0.conditions = [.init(type: "Ready", status: "False")] }
-        let error = #expect(throws: SlipwayError.self) { try Planner.roll(world.input, .differing) }
+        var model = try Self.outdated(3, UpdateSpec(maxSurge: .count(0), maxUnavailable: .count(1)))
+        model.desired.spec.pools[0].zones = ["local-a"]
+        let resized = try #require(model.observation.cloud.machines.firstIndex { $0.name == "demo-nodes-a-2" })
+        model.observation.cloud.machines[resized].instanceType = "local.medium"
+        model.node("demo-nodes-a-2") { $0.conditions = [.init(type: "Ready", status: "False")] }
+        let error = #expect(throws: SlipwayError.self) { try Planner.roll(model.input, .differing) }
         #expect(error?.code == .refused)
-        world.desired.spec.pools[0].update.maxSurge = .count(1)
-        #expect(try !Planner.roll(world.input, .differing).isEmpty)
+        model.desired.spec.pools[0].update.maxSurge = .count(1)
+        #expect(try !Planner.roll(model.input, .differing).isEmpty)
     }
 
     @Test func percentagesRoundLikeKubernetesButNeverToZeroBudget() throws {
@@ -186,65 +186,65 @@ import Testing
     }
 
     @Test func oneMachineOrAllCanBeSelected() throws {
-        var world = World(Fixtures.cluster(workers: 2))
-        try world.converge()
-        #expect(try Planner.roll(world.input, .differing).isEmpty)
-        let one = try Planner.roll(world.input, .machine("demo-nodes-a-2"))
+        var model = ModelCluster(Fixtures.cluster(workers: 2))
+        try model.converge()
+        #expect(try Planner.roll(model.input, .differing).isEmpty)
+        let one = try Planner.roll(model.input, .machine("demo-nodes-a-2"))
         #expect(one.steps.filter { $0.action.name == .deleteMachine }.map(\.address.name) == ["demo-nodes-a-2"])
-        #expect(try Planner.roll(world.input, .all).steps.count { $0.action.name == .deleteMachine } == 2)
+        #expect(try Planner.roll(model.input, .all).steps.count { $0.action.name == .deleteMachine } == 2)
         for selection in [RollSelection.pool("none"), .machine("none")] {
-            #expect(#expect(throws: SlipwayError.self) { try Planner.roll(world.input, selection) }?.code == .notFound)
+            #expect(#expect(throws: SlipwayError.self) { try Planner.roll(model.input, selection) }?.code == .notFound)
         }
     }
 
     // MARK: Scaling down, repair
 
     @Test func scaleDownRemovesLeastLoadedMachineOfFullestZone() throws {
-        var world = World(Fixtures.cluster(workers: 3, zones: ["local-a", "local-b"]))
-        try world.converge()
+        var model = ModelCluster(Fixtures.cluster(workers: 3, zones: ["local-a", "local-b"]))
+        try model.converge()
         // Zone a has 1 and 3; 3 has more pods.
         let pods = ["demo-nodes-a-3", "demo-nodes-a-3", "demo-nodes-a-1"].enumerated().map { index, node in
             PodObservation(
                 namespace: "x", name: "p\(index)", uid: "\(index)", node: node, phase: "Running", isReady: true, podIP: nil, labels: [:],
                 controller: .init(kind: "ReplicaSet", name: "p"))
         }
-        world.observation.cluster.workload = .init(pods: pods, budgets: [])
-        world.desired.spec.pools[0].count = 2
-        let plan = try world.plan()
+        model.observation.cluster.workload = .init(pods: pods, budgets: [])
+        model.desired.spec.pools[0].count = 2
+        let plan = try model.plan()
         #expect(
             plan.steps.map(\.id) == [
                 "node/demo-nodes-a-1#cordon-node", "node/demo-nodes-a-1#drain-node", "service/demo-nodes-a-1/node#stop-services",
                 "node/demo-nodes-a-1#delete-node", "route/demo-nodes-a-1#delete-route", "machine/demo-nodes-a-1#delete-machine",
             ])
         #expect(plan.steps[0].reason == Reason("spec.pools[nodes].count", old: "3", new: "2"))
-        for step in plan.steps { world.perform(step) }
-        #expect(try world.plan().isEmpty)
+        for step in plan.steps { model.perform(step) }
+        #expect(try model.plan().isEmpty)
     }
 
     @Test func removedPoolIsDrainedOneMachineAtATime() throws {
-        var world = World(Fixtures.cluster(workers: 2))
-        try world.converge()
-        world.desired.spec.pools = []
-        let plan = try world.plan()
+        var model = ModelCluster(Fixtures.cluster(workers: 2))
+        try model.converge()
+        model.desired.spec.pools = []
+        let plan = try model.plan()
         #expect(plan.steps.count { $0.action.name == .drainNode } == 2)
         #expect(plan.tokens.contains(TokenGrant(.surge(pool: "nodes"), count: 1)))
-        for step in plan.steps { world.perform(step) }
-        #expect(world.state.machines.keys.sorted() == ["demo-control-plane-a-1"])
-        #expect(try world.plan().isEmpty)
+        for step in plan.steps { model.perform(step) }
+        #expect(model.state.machines.keys.sorted() == ["demo-control-plane-a-1"])
+        #expect(try model.plan().isEmpty)
     }
 
     @Test(arguments: [false, true]) func lostWorkerIsReplacedUnderANewName(_ isTerminated: Bool) throws {
-        var world = World(Fixtures.cluster(workers: 2))
-        try world.converge()
+        var model = ModelCluster(Fixtures.cluster(workers: 2))
+        try model.converge()
         let lost = "demo-nodes-a-1"
         if isTerminated {
-            let index = try #require(world.observation.cloud.machines.firstIndex { $0.name == lost })
-            world.observation.cloud.machines[index].status = .terminated
+            let index = try #require(model.observation.cloud.machines.firstIndex { $0.name == lost })
+            model.observation.cloud.machines[index].status = .terminated
         } else {
-            world.observation.cloud.machines.removeAll { $0.name == lost }
+            model.observation.cloud.machines.removeAll { $0.name == lost }
         }
-        world.observation.hosts[lost] = nil
-        for plan in [try world.plan(), try Planner.repair(world.input)] {
+        model.observation.hosts[lost] = nil
+        for plan in [try model.plan(), try Planner.repair(model.input)] {
             #expect(!plan.steps.contains { $0.action.name == .drainNode })
             let created = plan.steps.first { $0.action.name == .createMachine }
             guard case .cloud(.createMachine(let design))? = created?.action else {
@@ -253,57 +253,57 @@ import Testing
             }
             #expect(design.name == "demo-nodes-a-3" && design.replaces == lost)
         }
-        try world.converge()
-        #expect(world.state.machines.keys.sorted() == ["demo-control-plane-a-1", "demo-nodes-a-2", "demo-nodes-a-3"])
-        #expect(try world.plan().isEmpty)
+        try model.converge()
+        #expect(model.state.machines.keys.sorted() == ["demo-control-plane-a-1", "demo-nodes-a-2", "demo-nodes-a-3"])
+        #expect(try model.plan().isEmpty)
     }
 
     @Test func repairDoesNotResizePools() throws {
-        var world = World(Fixtures.cluster(workers: 2))
-        try world.converge()
+        var model = ModelCluster(Fixtures.cluster(workers: 2))
+        try model.converge()
         for count in [1, 4] {
-            world.desired.spec.pools[0].count = count
-            #expect(try Planner.repair(world.input).isEmpty)
+            model.desired.spec.pools[0].count = count
+            #expect(try Planner.repair(model.input).isEmpty)
         }
     }
 
     @Test func rollFailsIfAMachineStatusIsUnknown() throws {
-        var world = try Self.outdated(2)
-        let index = try #require(world.observation.cloud.machines.firstIndex { $0.name == "demo-nodes-a-1" })
-        world.observation.cloud.machines[index].status = .unknown
-        let error = #expect(throws: SlipwayError.self) { try Planner.roll(world.input, .differing) }
+        var model = try Self.outdated(2)
+        let index = try #require(model.observation.cloud.machines.firstIndex { $0.name == "demo-nodes-a-1" })
+        model.observation.cloud.machines[index].status = .unknown
+        let error = #expect(throws: SlipwayError.self) { try Planner.roll(model.input, .differing) }
         #expect(error?.code == .unreachable)
     }
 
     @Test func leftoverRollMarkersAreRemovedFromRemainingNodes() throws {
-        var world = World(Fixtures.cluster(workers: 2))
-        try world.converge()
-        world.node("demo-nodes-a-1") { node in
+        var model = ModelCluster(Fixtures.cluster(workers: 2))
+        try model.converge()
+        model.node("demo-nodes-a-1") { node in
             node.unschedulable = true
             node.annotations[DesiredNode.cordonAnnotation] = "run"
         }
         // A cordon that the user set must be left alone.
-        world.node("demo-nodes-a-2") { $0.unschedulable = true }
-        let plan = try world.plan()
+        model.node("demo-nodes-a-2") { $0.unschedulable = true }
+        let plan = try model.plan()
         #expect(plan.steps.map(\.id) == ["node/demo-nodes-a-1#uncordon-node"])
-        world.node("demo-nodes-a-2") { $0.labels[DesiredNode.unbalancedLabel] = DesiredNode.leavingValue }
-        #expect(try world.plan().steps.map(\.id) == ["node/demo-nodes-a-1#uncordon-node", "node/demo-nodes-a-2#uncordon-node"])
+        model.node("demo-nodes-a-2") { $0.labels[DesiredNode.unbalancedLabel] = DesiredNode.leavingValue }
+        #expect(try model.plan().steps.map(\.id) == ["node/demo-nodes-a-1#uncordon-node", "node/demo-nodes-a-2#uncordon-node"])
     }
 
     @Test func forecastListsMovedBlockedAndLostPods() throws {
-        var world = try Self.outdated(1)
+        var model = try Self.outdated(1)
         func pod(_ name: String, _ controller: String?, emptyDir: Bool = false) -> PodObservation {
             PodObservation(
                 namespace: "shop", name: name, uid: name, node: "demo-nodes-a-1", phase: "Running", isReady: true, podIP: nil,
                 labels: ["app": "web"], controller: controller.map { .init(kind: $0, name: "web") }, usesEmptyDir: emptyDir)
         }
-        world.observation.cluster.workload = .init(
+        model.observation.cluster.workload = .init(
             pods: [pod("web-1", "ReplicaSet"), pod("bare", nil), pod("log", "DaemonSet"), pod("cache", "ReplicaSet", emptyDir: true)],
             budgets: [
                 DisruptionBudget(
                     namespace: "shop", name: "web", selector: LabelSelector(matchLabels: ["app": "web"]), disruptionsAllowed: 0)
             ])
-        let plan = try Planner.roll(world.input, .differing)
+        let plan = try Planner.roll(model.input, .differing)
         let notes = try #require(plan.notes).joined(separator: "\n")
         #expect(notes.contains("1 of 1 machines replaced; instanceType: local.small -> local.medium"))
         #expect(notes.contains("demo-nodes-a-1: 1 pod moves: shop/web-1"))
@@ -312,11 +312,11 @@ import Testing
         #expect(
             warnings.contains("pod shop/bare on demo-nodes-a-1: no controller will re-create it; the drain needs --delete-unmanaged-pods"))
         #expect(warnings.contains("shop/cache") && !warnings.contains("shop/log"))
-        #expect(Planner.refusedPods(plan, workload: world.observation.cluster.workload).map(\.pod.name) == ["bare", "cache"])
+        #expect(Planner.refusedPods(plan, workload: model.observation.cluster.workload).map(\.pod.name) == ["bare", "cache"])
     }
 
     @Test func forecastListsVolumesThatCannotMove() throws {
-        var world = try Self.outdated(1)
+        var model = try Self.outdated(1)
         let database = PodObservation(
             namespace: "shop", name: "db-0", uid: "db", node: "demo-nodes-a-1", phase: "Running", isReady: true, podIP: nil, labels: [:],
             controller: .init(kind: "StatefulSet", name: "db"), claims: ["data"])
@@ -324,7 +324,7 @@ import Testing
             BoundVolume(namespace: "shop", claim: claim, nodes: nodes, isOfMachine: isOfMachine)
         }
         let (worker, other) = ("demo-nodes-a-1", "demo-control-plane-a-1")
-        world.observation.cluster.workload = .init(
+        model.observation.cluster.workload = .init(
             pods: [database], budgets: [],
             boundVolumes: [
                 volume("data", [worker], isOfMachine: true), volume("zonal", [worker]), volume("elsewhere", [other, worker]),
@@ -333,9 +333,9 @@ import Testing
         let own =
             "the volume of claim shop/data is on demo-nodes-a-1 itself, and its data is deleted with the machine; "
             + "shop/db-0 cannot start elsewhere"
-        #expect(try Planner.roll(world.input, .differing).warnings == [own], "the new machine is in the same zone")
-        world.desired.spec.pools = []
+        #expect(try Planner.roll(model.input, .differing).warnings == [own], "the new machine is in the same zone")
+        model.desired.spec.pools = []
         #expect(
-            try world.plan().warnings == [own, "the volume of claim shop/zonal stays in zone local-a, where no machine is left"])
+            try model.plan().warnings == [own, "the volume of claim shop/zonal stays in zone local-a, where no machine is left"])
     }
 }

@@ -12,19 +12,19 @@ import Testing
     enum MachineFault: CaseIterable {
         case withoutLogin, deadKubelet, silent
 
-        func strike(_ machine: String, _ world: inout World) {
-            if self != .deadKubelet { world.observation.hosts[machine] = .unreachable(reason: "no answer") }
-            if self != .withoutLogin { world.node(machine) { $0.conditions = [.init(type: "Ready", status: "Unknown")] } }
+        func strike(_ machine: String, _ model: inout ModelCluster) {
+            if self != .deadKubelet { model.observation.hosts[machine] = .unreachable(reason: "no answer") }
+            if self != .withoutLogin { model.node(machine) { $0.conditions = [.init(type: "Ready", status: "Unknown")] } }
         }
     }
 
-    private func converged(workers: Int = 2, controlPlane: Int = 1) throws -> World {
+    private func converged(workers: Int = 2, controlPlane: Int = 1) throws -> ModelCluster {
         var cluster = Fixtures.cluster(workers: workers)
         cluster.spec.controlPlane.count = controlPlane
         if controlPlane > 1 { cluster.spec.controlPlane.zones = ["local-a", "local-b", "local-c"] }
-        var world = World(cluster)
-        try world.converge()
-        return world
+        var model = ModelCluster(cluster)
+        try model.converge()
+        return model
     }
 
     private func actions(on machine: String, _ plan: Plan) -> [Action.Name] {
@@ -44,17 +44,17 @@ import Testing
 
     /// Stopping through the cloud needs no login, and terminates the containers before Kubernetes starts the same pods elsewhere.
     @Test(arguments: [MachineFault.withoutLogin, .deadKubelet]) func workerIsDrainedAndStoppedThroughTheCloud(_ sickness: MachineFault) throws {
-        var world = try converged()
-        sickness.strike(Self.worker, &world)
-        let plan = try Planner.roll(world.input, .machine(Self.worker))
+        var model = try converged()
+        sickness.strike(Self.worker, &model)
+        let plan = try Planner.roll(model.input, .machine(Self.worker))
         #expect(
             actions(on: Self.worker, plan) == [
                 .taintNode, .cordonNode, .drainNode, .stopMachine, .deleteNode, .deleteRoute, .deleteMachine,
             ])
         #expect(try ancestors(of: "node/\(Self.worker)#delete-node", plan).contains("machine/\(Self.worker)#stop-machine"))
-        for step in plan.steps { world.perform(step) }
-        #expect(world.state.machines[Self.worker] == nil)
-        #expect(try world.plan().isEmpty)
+        for step in plan.steps { model.perform(step) }
+        #expect(model.state.machines[Self.worker] == nil)
+        #expect(try model.plan().isEmpty)
         // The steps are the same when the machine gets no replacement.
         var smaller = try converged()
         sickness.strike(Self.worker, &smaller)
@@ -66,39 +66,39 @@ import Testing
     }
 
     @Test func controlPlaneNodeIsReplacedWithoutLoggingIn() throws {
-        var world = try converged(controlPlane: 3)
+        var model = try converged(controlPlane: 3)
         let sick = Self.controlPlane[1]
-        MachineFault.withoutLogin.strike(sick, &world)
-        let plan = try Planner.roll(world.input, .machine(sick))
+        MachineFault.withoutLogin.strike(sick, &model)
+        let plan = try Planner.roll(model.input, .machine(sick))
         #expect(
             actions(on: sick, plan) == [.cordonNode, .drainNode, .leaveEtcd, .stopMachine, .deleteNode, .deleteRoute, .deleteMachine])
         #expect(try ancestors(of: "node/\(sick)#cordon-node", plan).contains("node/demo-control-plane-b-4#validate-node"))
-        for step in plan.steps { world.perform(step) }
-        #expect(world.etcdMembers.sorted() == ["demo-control-plane-a-1", "demo-control-plane-b-4", "demo-control-plane-c-3"])
-        #expect(try world.plan().isEmpty)
+        for step in plan.steps { model.perform(step) }
+        #expect(model.etcdMembers.sorted() == ["demo-control-plane-a-1", "demo-control-plane-b-4", "demo-control-plane-c-3"])
+        #expect(try model.plan().isEmpty)
     }
 
     /// Etcd accepts no new member while an existing one is down, even if the rest of that machine is healthy.
     @Test func brokenEtcdMemberLeavesBeforeItsSuccessorJoins() throws {
-        var world = try converged(controlPlane: 3)
+        var model = try converged(controlPlane: 3)
         let sick = Self.controlPlane[1]
-        world.change(sick) { facts in
+        model.change(sick) { facts in
             facts.services[.etcd] = "failed"
             facts.etcd = nil
         }
-        let plan = try Planner.roll(world.input, .machine(sick))
+        let plan = try Planner.roll(model.input, .machine(sick))
         #expect(try ancestors(of: "etcd/demo-control-plane-b-4#join-etcd", plan).contains("etcd/\(sick)#leave-etcd"))
         #expect(!actions(on: sick, plan).contains(.startServices), "a machine that will be deleted is not fixed")
-        for step in plan.steps { world.perform(step) }
-        #expect(world.etcdMembers.count == 3 && !world.etcdMembers.contains(sick))
-        #expect(try world.plan().isEmpty)
+        for step in plan.steps { model.perform(step) }
+        #expect(model.etcdMembers.count == 3 && !model.etcdMembers.contains(sick))
+        #expect(try model.plan().isEmpty)
     }
 
     @Test(arguments: MachineFault.allCases) func unhealthyMachineDoesNotBlockReplacingAnother(_ sickness: MachineFault) throws {
-        var world = try converged(workers: 3)
-        sickness.strike(Self.worker, &world)
+        var model = try converged(workers: 3)
+        sickness.strike(Self.worker, &model)
         let other = "demo-nodes-a-2"
-        let plan = try Planner.roll(world.input, .machine(other))
+        let plan = try Planner.roll(model.input, .machine(other))
         let before = try ancestors(of: "machine/\(other)#delete-machine", plan)
         #expect(before.contains("node/demo-nodes-a-4#admit-node"))
         #expect(!before.contains { $0.contains("/\(Self.worker)#") || $0.contains("/\(Self.worker)/") }, "\(before.sorted())")

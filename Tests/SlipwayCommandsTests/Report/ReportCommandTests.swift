@@ -20,7 +20,7 @@ import Testing
             let runs = try await shell.stateStore.runs("demo").map { "runs/\($0).jsonl" }
             let fixed = ["report.html", "summary.txt", "spec.yaml", "state.json", "observation.json", "validation.txt", "validation.json"]
             #expect(Set(report.files.keys) == Set(fixed + runs + ["journals/\(controlPlane).log", "journals/\(worker).log"]))
-            #expect(shell.world.changes.all.isEmpty)
+            #expect(shell.simulator.changes.all.isEmpty)
 
             // Nothing in a cluster without secrets in its spec or logs should be redacted.
             #expect(await shell.run("get", "spec", "demo").output == report.files["spec.yaml"])
@@ -50,7 +50,7 @@ import Testing
             let existing = try shell.write("mine", to: "existing")
             try FileManager.default.createSymbolicLink(atPath: "\(shell.folder)/link", withDestinationPath: "target")
             for path in [existing, "\(shell.folder)/link"] { #expect(await shell.run("report", "demo", "--out", path).code == 73) }
-            #expect(shell.world.scripts.all.isEmpty, "it should fail before collecting anything")
+            #expect(shell.simulator.scripts.all.isEmpty, "it should fail before collecting anything")
 
             let racing = shell.answeringJournals { _, _ in HostResult(printing: try shell.write("mine", to: "late")) }
             #expect(await racing.run("report", "demo", "--out", "\(shell.folder)/late", "--max-journals", "1").code == 73)
@@ -72,7 +72,7 @@ import Testing
 
     @Test func deadMachineDoesNotHideTheOthers() async throws {
         try await Shell.withCluster { shell in
-            shell.world.machine(controlPlane) { machine in
+            shell.simulator.machine(controlPlane) { machine in
                 machine.hangs = true
                 machine.services[.apiserver] = "failed"
             }
@@ -87,9 +87,9 @@ import Testing
     @Test func doesNotContactStoppedMachines() async throws {
         try await Shell.withCluster { shell in
             await shell.expectDone("stop", "cluster", "demo", "--yes")
-            shell.world.scripts.clear()
+            shell.simulator.scripts.clear()
             let report = try await shell.report()
-            #expect(shell.world.scripts.all.isEmpty)
+            #expect(shell.simulator.scripts.all.isEmpty)
             #expect(try report.text("summary.txt").contains("journals of 2 machines: not running"))
             #expect(try report.text("report.html").contains("2 stopped"))
         }
@@ -136,7 +136,7 @@ import Testing
 
     @Test func prefersTheJournalsOfUnhealthyMachines() async throws {
         try await Shell.withCluster { shell in
-            shell.world.machine(worker) { $0.services[.kubelet] = "failed" }
+            shell.simulator.machine(worker) { $0.services[.kubelet] = "failed" }
             let report = try await shell.report("--max-journals", "1")
             #expect(report.journals == ["journals/\(worker).log"])
             #expect(report.run.messages.contains("journal of \(controlPlane): over the limit of 1"))
@@ -204,7 +204,7 @@ import Testing
             let harmless = "client-key=, client-cert-auth = true --client-cert-auth=true end"
             let leak = (values + values.map { Data($0.utf8).base64EncodedString() } + [harmless]).joined(separator: "\n")
             try shell.writeRunLog("3000-update", [RunEvent(.stepStarted, "m", at: 0), RunEvent(.stepFailed, "m", at: 1, message: leak)])
-            shell.world.machine("demo-nodes-a-1") { $0.services[.kubelet] = manifestValue }
+            shell.simulator.machine("demo-nodes-a-1") { $0.services[.kubelet] = manifestValue }
             let leaking = shell.answeringJournals { machine, _ in
                 guard machine == "demo-nodes-a-1" else { throw SlipwayError(.failed, doing: "connecting", cause: leak) }
                 return HostResult(printing: leak)
@@ -225,9 +225,9 @@ import Testing
     }
 
     private func collect(_ shell: Shell, cloud: (any Cloud)? = nil, journalTime: Duration = .seconds(120)) async throws -> ClusterReport {
-        let world = shell.world
+        let simulator = shell.simulator
         let infrastructure = Infrastructure(
-            cloud: cloud ?? world, hosts: shell.hosts ?? world, assets: { _, _ in world.assets }, connect: { world.connect($0) })
+            cloud: cloud ?? simulator, hosts: shell.hosts ?? simulator, assets: { _, _ in simulator.assets }, connect: { simulator.connect($0) })
         var limits = CollectReport.Limits()
         limits.journalTime = journalTime
         let context = OperationContext(run: shell.clock.context, store: shell.stateStore, infrastructure: { _ in infrastructure })

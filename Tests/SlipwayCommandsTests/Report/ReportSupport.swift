@@ -36,7 +36,7 @@ extension Shell {
     /// Answers requests for journals with `answer`. The simulated machines handle everything else.
     func answeringJournals(_ answer: @escaping @Sendable (_ machine: String, _ script: String) async throws -> HostResult) -> Shell {
         var shell = self
-        shell.hosts = JournalHosts(world: world, answer: answer)
+        shell.hosts = JournalHosts(simulator: simulator, answer: answer)
         return shell
     }
 
@@ -53,16 +53,16 @@ extension Shell {
 }
 
 private struct JournalHosts: HostAccess {
-    let world: SimulatedWorld
+    let simulator: Simulator
     let answer: @Sendable (String, String) async throws -> HostResult
 
     func run(_ script: String, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
-        guard script.contains("section()") else { return try await world.run(script, on: host, input: input, timeout: timeout) }
+        guard script.contains("section()") else { return try await simulator.run(script, on: host, input: input, timeout: timeout) }
         return try await answer(host.machine, script)
     }
 
     func upload(_ content: HostFileContent, to path: String, mode: UInt16, on host: HostEndpoint, timeout: Duration) async throws {
-        try await world.upload(content, to: path, mode: mode, on: host, timeout: timeout)
+        try await simulator.upload(content, to: path, mode: mode, on: host, timeout: timeout)
     }
 
     func close() async {}

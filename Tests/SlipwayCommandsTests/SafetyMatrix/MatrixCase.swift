@@ -38,27 +38,27 @@ struct MatrixCase: Sendable, CustomStringConvertible {
             if change != .none { try #require(await shell.run("replace", "-f", file).code == 0) }
 
             var found: [String] = []
-            let before = shell.world.with { $0 }
+            let before = shell.simulator.with { $0 }
             let backupsBefore = backups(in: shell)
-            shell.world.changes.clear()
+            shell.simulator.changes.clear()
             let line = await arguments(machine: machine, file: file, in: shell)
             let preview = [.backup, .serve].contains(command) ? nil : await shell.run(line + ["-o", "json"])
-            if !shell.world.changes.all.isEmpty { found.append("preview: it changed the cluster") }
+            if !shell.simulator.changes.all.isEmpty { found.append("preview: it changed the cluster") }
             let applied = line + (command == .backup ? [] : ["--yes"])
             let run = command == .serve ? await shell.runKeeper() : await shell.run(applied)
             let hasNewBackup = !Set(backups(in: shell)).isSubset(of: backupsBefore)
 
             if [preview?.code, run.code].contains(70) { found.append("bug: \(run.messages.suffix(300))") }
             if situation == .healthy, run.code == 1 { found.append("outcome: it failed on a healthy cluster: \(run.messages.suffix(300))") }
-            if situation.isStale, !shell.world.changes.all.isEmpty || hasNewBackup {
+            if situation.isStale, !shell.simulator.changes.all.isEmpty || hasNewBackup {
                 // Deleting the older cluster only removes its leftovers from the store.
-                let isHarmless = situation == .olderCluster && shell.world.with { $0 } == before
+                let isHarmless = situation == .olderCluster && shell.simulator.with { $0 } == before
                 if !isHarmless { found.append("admission: a stale store was used") }
             }
             if await !shell.run("get", "backups", "demo", "-o", "json").output.contains(backup) {
                 found.append("backups: the earlier backup is no longer listed")
             }
-            if run.code == 0, run.messages.contains("no changes"), command != .upgrade, !shell.world.changes.all.isEmpty,
+            if run.code == 0, run.messages.contains("no changes"), command != .upgrade, !shell.simulator.changes.all.isEmpty,
                 !run.messages.contains("finished")
             {
                 found.append("no changes: the cluster changed anyway")
@@ -68,7 +68,7 @@ struct MatrixCase: Sendable, CustomStringConvertible {
             found += capacityViolations(in: shell)
             found += blocking(machine: machine, run: run, in: shell)
             found += try await outcomeViolations(of: applied, machine: machine, run: run, in: shell)
-            return found + (shell.world.monitor?.violations.prefix(1) ?? [])
+            return found + (shell.simulator.monitor?.violations.prefix(1) ?? [])
         }
     }
 
@@ -101,7 +101,7 @@ struct MatrixCase: Sendable, CustomStringConvertible {
         guard plan?["forecast"]?["unknown"]?.elements.isEmpty != false else { return [] }
         let steps = plan?["steps"]?.elements.compactMap { $0["id"]?.text } ?? []
         let later = plan?["forecast"]?["disruptions"]?.elements.compactMap { $0["machine"]?.text } ?? []
-        let disrupted = shell.world.changes.all.compactMap { $0.wholeMatch(of: /(?:stop|delete)Machine (.*)/).map { String($0.1) } }
+        let disrupted = shell.simulator.changes.all.compactMap { $0.wholeMatch(of: /(?:stop|delete)Machine (.*)/).map { String($0.1) } }
         return disrupted.filter { name in
             !later.contains(name) && !steps.contains { $0 == "machine/\(name)#stop-machine" || $0 == "machine/\(name)#delete-machine" }
         }.prefix(1).map { "preview: it didn't show \($0)" }
@@ -110,7 +110,7 @@ struct MatrixCase: Sendable, CustomStringConvertible {
     /// Only commands that roll machines install a new release, and they take a backup first.
     private func releaseViolations(in shell: Shell, hasNewBackup: Bool) -> [String] {
         let new = "\(MatrixCluster.releases[1])"
-        guard situation != .onlyPreviewed, shell.world.with({ $0.machines.values.contains { $0.kubeletRelease == new } }) else { return [] }
+        guard situation != .onlyPreviewed, shell.simulator.with({ $0.machines.values.contains { $0.kubeletRelease == new } }) else { return [] }
         guard ["rolling-update", "reconcile", "upgrade"].contains(command.verb) else { return ["release: this command installed it"] }
         return hasNewBackup ? [] : ["release: it was installed without a backup"]
     }
@@ -132,22 +132,22 @@ struct MatrixCase: Sendable, CustomStringConvertible {
         let replaces =
             command == .rollMachine && change == .none
             || [.upgrade, .rollAll].contains(command) && change != .sizeInPlace && !isMovingTheOnlyControlPlaneNode
-        if situation.isLasting, hasAPI, makesMachines, replaces, run.code != 0 || shell.world.with({ $0.machines[machine] != nil }) {
+        if situation.isLasting, hasAPI, makesMachines, replaces, run.code != 0 || shell.simulator.with({ $0.machines[machine] != nil }) {
             found.append("blocked: \(machine) wasn't replaced (exit code \(run.code))")
         }
         if command == .serve, change == .none, makesMachines, [.workerGone, .workerStopped, .workerHung].contains(situation) {
-            let working = shell.world.with { $0.machines.values.filter { $0.record.status == .running && !$0.hangs }.map(\.record.role) }
+            let working = shell.simulator.with { $0.machines.values.filter { $0.record.status == .running && !$0.hangs }.map(\.record.role) }
             if working.count(where: { $0 == .worker }) != MatrixCluster.workerCount { found.append("blocked: \(machine) wasn't repaired") }
         }
         if situation == .workerKubeletBroken, [.roll, .reconcile].contains(command), [.size, .sizeInPlace, .release].contains(change) {
-            let others = shell.world.with { $0.machines.values.filter { $0.record.role == .worker && $0.record.name != machine } }
+            let others = shell.simulator.with { $0.machines.values.filter { $0.record.role == .worker && $0.record.name != machine } }
             let isDone = others.allSatisfy {
                 change == .release ? $0.kubeletRelease == "\(MatrixCluster.releases[1])" : $0.record.instanceType == cluster.sizes.large
             }
             if !isDone { found.append("blocked: the other workers weren't rolled: \(run.messages.suffix(300))") }
         }
         if situation.isLasting, hasAPI, change == .more, [.update, .roll, .reconcile].contains(command) {
-            let admitted = shell.world.with { $0.networks.values.flatMap(\.nodes) }.filter { !$0.taints.contains(DesiredNode.startupTaint) }
+            let admitted = shell.simulator.with { $0.networks.values.flatMap(\.nodes) }.filter { !$0.taints.contains(DesiredNode.startupTaint) }
             if admitted.count <= cluster.controlPlaneCount + MatrixCluster.workerCount { found.append("blocked: no new worker joined") }
         }
         if situation.isLasting, !hasAPI, change == .controlPlaneSize, [.roll, .reconcile].contains(command),
@@ -184,7 +184,7 @@ struct MatrixCase: Sendable, CustomStringConvertible {
             }
             followed += advice
             if answer.messages.contains("systemctl poweroff") {
-                try await shell.world.stopMachine(ClusterIdentity(name: "demo", uid: try shell.uid), name: machine)
+                try await shell.simulator.stopMachine(ClusterIdentity(name: "demo", uid: try shell.uid), name: machine)
             }
             for command in advice { answer = await shell.run(command.map { $0 == "NAME" ? machine : $0 }) }
             let wasFollowed = answer.code == 0

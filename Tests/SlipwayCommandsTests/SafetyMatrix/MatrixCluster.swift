@@ -61,12 +61,12 @@ struct MatrixCluster: Sendable, Hashable, CustomStringConvertible {
 
     private static let created = Dictionary(uniqueKeysWithValues: all.map { cluster in (cluster, Task { try await cluster.create() }) })
 
-    private func create() async throws -> (world: SimulatedWorld, files: FolderCopy) {
-        try await Shell.with(world: SimulatedWorld(provider: provider, versions: Self.releases)) { shell in
+    private func create() async throws -> (simulator: Simulator, files: FolderCopy) {
+        try await Shell.with(simulator: Simulator(provider: provider, versions: Self.releases)) { shell in
             try await shell.require("create -f", try shell.write(spec(), to: "demo.yaml"), "--yes")
-            shell.world.network(try shell.uid) { $0.deploy("web", replicas: Self.workerCount) }
+            shell.simulator.network(try shell.uid) { $0.deploy("web", replicas: Self.workerCount) }
             try await shell.require("backup")
-            return (SimulatedWorld(copying: shell.world), try FolderCopy(of: shell.folder))
+            return (Simulator(copying: shell.simulator), try FolderCopy(of: shell.folder))
         }
     }
 
@@ -80,8 +80,8 @@ struct MatrixCluster: Sendable, Hashable, CustomStringConvertible {
         let clock = TestClock(start: TestClock().now + 3600)
         // The clock's random numbers count up, and must not repeat the uid of the original.
         for _ in 0..<100 { _ = clock.context.randomHex(8) }
-        let world = SimulatedWorld(copying: original.world, run: clock.context, monitor: SafetyMonitor())
-        var shell = Shell(folder: folder, world: world, clock: clock)
+        let simulator = Simulator(copying: original.simulator, run: clock.context, monitor: SafetyMonitor())
+        var shell = Shell(folder: folder, simulator: simulator, clock: clock)
         shell.width = 120
         shell.parser = .shared
         return try await body(shell)
@@ -102,6 +102,6 @@ extension Shell {
     }
 
     func machines(_ role: MachineRole) -> [MachineRecord] {
-        world.with { $0.machines.values.map(\.record) }.filter { $0.role == role }.sorted { $0.name < $1.name }
+        simulator.with { $0.machines.values.map(\.record) }.filter { $0.role == role }.sorted { $0.name < $1.name }
     }
 }

@@ -27,20 +27,20 @@ enum MatrixSituation: String, CaseIterable {
 
     /// - Parameter machine: the one that breaks.
     func arrange(_ cluster: MatrixCluster, machine: String, in shell: Shell) async throws {
-        let world = shell.world
+        let simulator = shell.simulator
         switch self {
         case .healthy: break
-        case .workerGone, .controlPlaneGone: world.with { $0.machines[machine] = nil }
-        case .workerStopped: try await world.stopMachine(ClusterIdentity(name: "demo", uid: try shell.uid), name: machine)
-        case .workerHung, .controlPlaneHung: Self.hang(machine, in: world)
+        case .workerGone, .controlPlaneGone: simulator.with { $0.machines[machine] = nil }
+        case .workerStopped: try await simulator.stopMachine(ClusterIdentity(name: "demo", uid: try shell.uid), name: machine)
+        case .workerHung, .controlPlaneHung: Self.hang(machine, in: simulator)
         case .workerRecovers:
-            Self.hang(machine, in: world)
-            world.fail { call, _ in
-                if call.hasPrefix("createMachine") { Self.hang(machine, in: world, false) }
+            Self.hang(machine, in: simulator)
+            simulator.fail { call, _ in
+                if call.hasPrefix("createMachine") { Self.hang(machine, in: simulator, false) }
                 return nil
             }
-        case .workerKubeletBroken, .controlPlaneKubeletBroken: world.machine(machine) { $0.healthyAt[.kubelet] = .distantFuture }
-        case .apiServerBroken: world.machine(machine) { $0.healthyAt[.apiserver] = .distantFuture }
+        case .workerKubeletBroken, .controlPlaneKubeletBroken: simulator.machine(machine) { $0.healthyAt[.kubelet] = .distantFuture }
+        case .apiServerBroken: simulator.machine(machine) { $0.healthyAt[.apiserver] = .distantFuture }
         case .olderStore:
             try await Self.keepingStore(of: shell) {
                 try await shell.require("update -f", try shell.write(cluster.spec(workers: 4), to: "newer.yaml"), "--yes")
@@ -69,10 +69,10 @@ enum MatrixSituation: String, CaseIterable {
         }
     }
 
-    private static func hang(_ name: String, in world: SimulatedWorld, _ hangs: Bool = true) {
-        guard world.with({ $0.machines[name] != nil }) else { return }
-        let isSilentHost = hangs && world.provider.traits.borrowsHosts
-        world.machine(name) { machine in
+    private static func hang(_ name: String, in simulator: Simulator, _ hangs: Bool = true) {
+        guard simulator.with({ $0.machines[name] != nil }) else { return }
+        let isSilentHost = hangs && simulator.provider.traits.borrowsHosts
+        simulator.machine(name) { machine in
             machine.hangs = hangs
             machine.record.isSilent = isSilentHost ? true : nil
             for service in [NodeService.kubelet, .apiserver, .etcd] { machine.healthyAt[service] = hangs ? .distantFuture : nil }

@@ -13,7 +13,7 @@ import Testing
     private func with(_ cluster: MatrixCluster = local, _ body: (Shell) async throws -> Void) async throws {
         try await cluster.withCopy { shell in
             try await body(shell)
-            #expect(shell.world.monitor?.violations == [])
+            #expect(shell.simulator.monitor?.violations == [])
         }
     }
 
@@ -41,7 +41,7 @@ import Testing
             let file = try shell.write(spec, to: "tainted.yaml")
             await expect(77, "update -f \(file) --yes", shell, says: "--skip-pod-wait")
             #expect(shell.machines(.worker).contains { $0.tags[Tag.pool] == "nodes" })
-            shell.world.monitor?.allow(.podsRunAgain)
+            shell.simulator.monitor?.allow(.podsRunAgain)
             await expect(0, "update --yes --skip-pod-wait", shell)
             #expect(shell.machines(.worker).allSatisfy { $0.tags[Tag.pool] == "workers" })
         }
@@ -49,7 +49,7 @@ import Testing
 
     @Test func forcedDrainOverridesABudget() async throws {
         try await with { shell in
-            shell.world.network(try shell.uid) { $0.deploy("database", replicas: 1, minAvailable: 1) }
+            shell.simulator.network(try shell.uid) { $0.deploy("database", replicas: 1, minAvailable: 1) }
             await expect(77, "rolling-update --all --yes --drain-timeout 10s", shell, says: "--force-drain")
             await expect(0, "rolling-update --all --yes --drain-timeout 10s --force-drain", shell, says: "deleting it")
             await expect(0, "validate", shell)
@@ -60,7 +60,7 @@ import Testing
         try await with { shell in
             try await shell.require("set pools.nodes.count=1 pools.nodes.instanceType=local.large")
             try await shell.require("rolling-update --yes")
-            let order = shell.world.changes.all.compactMap { $0.hasPrefix("api evict") ? "e" : $0.hasPrefix("deleteMachine") ? "D" : nil }
+            let order = shell.simulator.changes.all.compactMap { $0.hasPrefix("api evict") ? "e" : $0.hasPrefix("deleteMachine") ? "D" : nil }
             let text = order.joined()
             #expect(text.wholeMatch(of: /(e+D){3}/) != nil, "\(text)")
         }
@@ -68,7 +68,7 @@ import Testing
 
     @Test func scaleDownPrefersTheUnreachableMachine() async throws {
         try await with { shell in
-            shell.world.machine("demo-nodes-a-1") { $0.hangs = true }
+            shell.simulator.machine("demo-nodes-a-1") { $0.hangs = true }
             try await shell.require("set pools.nodes.count=2")
             try await shell.require("update --yes")
             #expect(shell.machines(.worker).map(\.name) == ["demo-nodes-a-2", "demo-nodes-a-3"])
@@ -88,7 +88,7 @@ import Testing
 
     @Test func commandWithoutDrainFlagsSuggestsOneWithThem() async throws {
         try await with { shell in
-            shell.world.network(try shell.uid) { $0.deploy("database", replicas: 3, minAvailable: 3) }
+            shell.simulator.network(try shell.uid) { $0.deploy("database", replicas: 3, minAvailable: 3) }
             for line in ["backup", "set pools.nodes.count=2 pools.nodes.update.drainTimeout=10s"] { try await shell.require(line) }
             await expect(77, "restore --yes", shell, says: "slipway update cluster demo --yes --force-drain")
             await expect(0, "update --yes --force-drain", shell)
@@ -140,12 +140,12 @@ import Testing
         let cluster = MatrixCluster(provider: .aws, controlPlaneCount: 3)
         try await with(cluster) { shell in
             func hasZone() -> Bool {
-                shell.world.with { $0.networks.values.first?.parts }?.contains {
+                shell.simulator.with { $0.networks.values.first?.parts }?.contains {
                     $0.key.contains("balancer") && $0.value.contains("us-east-1a")
                 } == true
             }
             try await shell.require("update -f", try shell.write(cluster.spec(.controlPlaneZone), to: "zones.yaml"), "--yes")
-            #expect(hasZone(), "\(shell.world.with { $0.networks.values.first?.parts } ?? [:])")
+            #expect(hasZone(), "\(shell.simulator.with { $0.networks.values.first?.parts } ?? [:])")
             try await shell.require("rolling-update --yes")
             #expect(!hasZone())
             await expect(0, "update", shell, says: "no changes")
@@ -155,8 +155,8 @@ import Testing
     @Test func missingAWSRouteIsSetOnceItsMachineRuns() async throws {
         try await with(MatrixCluster(provider: .aws, controlPlaneCount: 1)) { shell in
             try await shell.require("stop --yes")
-            shell.world.network(try shell.uid) { $0.routes = [:] }
-            shell.world.fail { call, _ in
+            shell.simulator.network(try shell.uid) { $0.routes = [:] }
+            shell.simulator.fail { call, _ in
                 let isStopped = shell.machines(.worker).contains { call == "setRoute \($0.name)" && $0.status == .stopped }
                 return isStopped ? SlipwayError(.failed, doing: call, cause: "IncorrectInstanceState") : nil
             }
@@ -196,7 +196,7 @@ import Testing
     @Test(arguments: ["rolling-update", "reconcile"]) func everyRollChecksForRemovedAPIs(_ command: String) async throws {
         try await with { shell in
             let labels = #"group="policy",removed_release="1.\#(Self.new.minor)",resource="things",subresource="",version="v1beta1""#
-            shell.world.network(try shell.uid) { $0.metrics = "apiserver_requested_deprecated_apis{\(labels)} 1\n" }
+            shell.simulator.network(try shell.uid) { $0.metrics = "apiserver_requested_deprecated_apis{\(labels)} 1\n" }
             try await shell.require("set kubernetesVersion=\(Self.new)")
             for flag in ["", "--yes"] { await expect(77, "\(command) \(flag)", shell, says: "--break-clients") }
             await expect(0, "\(command) --yes --break-clients", shell, says: "has everything as it was")
@@ -205,14 +205,14 @@ import Testing
 
     @Test func resumedUpgradeDoesNotStartTheNextRelease() async throws {
         let releases = SupportedVersions.tested.suffix(3).map(\.version)
-        try await Shell.with(world: SimulatedWorld(versions: releases)) { shell in
+        try await Shell.with(simulator: Simulator(versions: releases)) { shell in
             try await shell.require("create --assets /m --node-count 0 --kubernetes-version \(releases[0]) --yes")
-            shell.world.fail { [world = shell.world] call, _ in
-                guard call.hasPrefix("api apply"), !world.changes.all("deleteMachine").isEmpty else { return nil }
+            shell.simulator.fail { [simulator = shell.simulator] call, _ in
+                guard call.hasPrefix("api apply"), !simulator.changes.all("deleteMachine").isEmpty else { return nil }
                 return SlipwayError(.failed, doing: "acting", cause: "killed")
             }
             await expect(1, "upgrade --yes", shell)
-            shell.world.fail(nil)
+            shell.simulator.fail(nil)
             try await shell.require("upgrade --yes")
             #expect(try await state(shell).desired.spec.kubernetesVersion == releases[1])
             try await shell.require("upgrade --yes")
@@ -223,7 +223,7 @@ import Testing
     @Test func restoreAfterDeleteKeepsTheReleaseOfItsData() async throws {
         try await with { shell in
             for line in ["set kubernetesVersion=\(Self.new)", "backup", "delete --yes", "restore --yes"] { try await shell.require(line) }
-            #expect(shell.world.with { Set($0.machines.values.map(\.kubeletRelease)) } == ["\(Self.old)"])
+            #expect(shell.simulator.with { Set($0.machines.values.map(\.kubeletRelease)) } == ["\(Self.old)"])
         }
     }
 
@@ -243,7 +243,7 @@ import Testing
             let uid = try shell.uid
             await expect(66, "delete -f \(shell.folder)/demo.yaml --uid 77c34dff --yes", shell, says: "was left alone")
             await expect(77, "delete --cloud \(provider == .aws ? "local" : "aws") --yes", shell)
-            #expect(try await state(shell).uid == uid && shell.world.changes.all.isEmpty)
+            #expect(try await state(shell).uid == uid && shell.simulator.changes.all.isEmpty)
         }
     }
 
@@ -263,16 +263,16 @@ import Testing
     {
         try await with { shell in
             try await situation.arrange(Self.local, machine: "", in: shell)
-            shell.world.changes.clear()
+            shell.simulator.changes.clear()
             #expect(await shell.run("state", "move", "demo", "--to", "\(shell.folder)/third").code == 77)
-            #expect(try await state(shell).movingTo == nil && shell.world.changes.all.isEmpty)
+            #expect(try await state(shell).movingTo == nil && shell.simulator.changes.all.isEmpty)
         }
     }
 
     @Test func recoveryWithoutABundleNeedsTheNewerSpec() async throws {
         try await with { shell in
             try await MatrixSituation.olderSpec.arrange(Self.local, machine: "", in: shell)
-            shell.world.machine("demo-control-plane-a-1") { ($0.recoveryKit.value, $0.recoveryDigest) = (nil, nil) }
+            shell.simulator.machine("demo-control-plane-a-1") { ($0.recoveryKit.value, $0.recoveryDigest) = (nil, nil) }
             await expect(77, "update --recover --yes", shell, says: "-f FILE")
             let file = try shell.write(Self.local.spec() + "\n  deletionProtection: true", to: "newer.yaml")
             await expect(0, "update --recover -f \(file) --yes", shell, says: "the spec as given")
@@ -332,7 +332,7 @@ import Testing
             let secrets = try await store.readSecrets("demo")
             for line in ["delete --yes", "restore --yes"] { try await shell.require(line) }
             #expect(try await store.readSecrets("demo") == secrets)
-            #expect(!shell.world.changes.all("api delete ConfigMap/extension-apiserver-authentication").isEmpty)
+            #expect(!shell.simulator.changes.all("api delete ConfigMap/extension-apiserver-authentication").isEmpty)
         }
     }
 

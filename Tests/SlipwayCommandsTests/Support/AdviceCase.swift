@@ -23,7 +23,7 @@ struct AdviceCase: Sendable, CustomTestStringConvertible {
     var commands: [String]
     var end = End.healthy()
     /// The simulator to start with, or nil for the one of `Shell.withCluster`.
-    var world: (@Sendable () -> SimulatedWorld)?
+    var simulator: (@Sendable () -> Simulator)?
     /// Sets up the situation, and returns the command line that prints the advice.
     var happen: @Sendable (Shell) async throws -> [String]
 }
@@ -36,7 +36,7 @@ extension Shell {
         shell.width = 120
         var command = try await situation.happen(shell)
         var answer = await shell.run(command)
-        let machines = shell.world.with { Set($0.machines.keys) }
+        let machines = shell.simulator.with { Set($0.machines.keys) }
         var printed = answer.output + answer.messages
         let restores = situation.commands.contains { $0.hasPrefix("restore") }
         #expect(restores || !printed.contains("slipway restore"), "a restore would lose everything written since the backup")
@@ -44,9 +44,9 @@ extension Shell {
             command = try #require(Self.command(beginning, after: command, in: printed), "\(beginning): \(printed)")
             if !command.contains("--yes"), !["set", "get"].contains(command[0]) {
                 // Preview the command before applying it.
-                shell.world.changes.clear()
+                shell.simulator.changes.clear()
                 answer = await shell.run(command)
-                #expect(shell.world.changes.all.isEmpty && [0, 77].contains(answer.code), "\(command): \(answer)")
+                #expect(shell.simulator.changes.all.isEmpty && [0, 77].contains(answer.code), "\(command): \(answer)")
                 command.append("--yes")
             }
             answer = await shell.run(command)
@@ -60,10 +60,10 @@ extension Shell {
                 let validated = await shell.run("validate", "cluster", cluster)
                 #expect(validated.code == 0, "\(validated.output)")
             }
-            let lost = shell.world.with { machines.subtracting($0.machines.keys) }
+            let lost = shell.simulator.with { machines.subtracting($0.machines.keys) }
             #expect(lost == without, "no other machine may be lost")
         case .gone:
-            #expect(shell.world.isEmpty)
+            #expect(shell.simulator.isEmpty)
             #expect(await !shell.run("get", "clusters").output.contains("demo"))
         }
     }
@@ -79,14 +79,14 @@ extension Shell {
     }
 
     /// The uid of the only cluster.
-    var uid: String { get throws { try #require(world.with { $0.networks.keys.first }) } }
+    var uid: String { get throws { try #require(simulator.with { $0.networks.keys.first }) } }
 
     /// Runs a command, and makes it fail at the simulator calls that contain `fragment`.
     func cut(at fragment: String, _ command: String...) async {
-        world.fail { what, _ in what.contains(fragment) ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil }
+        simulator.fail { what, _ in what.contains(fragment) ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil }
         let answer = await run(command)
         #expect(answer.code != 0, "\(command) was not interrupted")
-        world.fail(nil)
+        simulator.fail(nil)
     }
 
     func expectDone(_ command: String..., sourceLocation: SourceLocation = #_sourceLocation) async {

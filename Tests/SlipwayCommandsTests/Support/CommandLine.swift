@@ -12,7 +12,7 @@ import Testing
 /// Runs command lines in-process, with a temporary folder and an in-memory simulator.
 struct Shell: Sendable {
     let folder: String
-    let world: SimulatedWorld
+    let simulator: Simulator
     let clock: TestClock
     var width = 80
     var color = false
@@ -35,8 +35,8 @@ struct Shell: Sendable {
         var messages: String
     }
 
-    /// - Parameter world: the simulator that the shell starts with a copy of.
-    static func with<Result>(world: SimulatedWorld = SimulatedWorld(), _ body: (Shell) async throws -> Result) async throws -> Result {
+    /// - Parameter simulator: the simulator that the shell starts with a copy of.
+    static func with<Result>(simulator: Simulator = Simulator(), _ body: (Shell) async throws -> Result) async throws -> Result {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent("slipway-commands-\(UUID().uuidString)").path
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(atPath: folder) }
@@ -44,14 +44,14 @@ struct Shell: Sendable {
         let monitor = SafetyMonitor()
         defer { #expect(monitor.violations == []) }
         return try await body(
-            Shell(folder: folder, world: SimulatedWorld(copying: world, run: clock.context, monitor: monitor), clock: clock))
+            Shell(folder: folder, simulator: Simulator(copying: simulator, run: clock.context, monitor: monitor), clock: clock))
     }
 
     /// Runs `body` with the cluster demo, of one control plane node and one worker. `LifecycleTests.create` creates it once, and each test gets
     /// a copy.
     static func withCluster<Result>(_ body: (Shell) async throws -> Result) async throws -> Result {
         let created = try await created.value
-        return try await with(world: SimulatedWorld(copying: created.world)) { shell in
+        return try await with(simulator: Simulator(copying: created.simulator)) { shell in
             try created.files.write(to: shell.folder)
             return try await body(shell)
         }
@@ -61,14 +61,14 @@ struct Shell: Sendable {
         try await with { shell in
             let run = await shell.run(LifecycleTests.create + ["--yes"])
             try #require(run.code == 0, "\(run.messages)")
-            return (world: SimulatedWorld(copying: shell.world), files: try FolderCopy(of: shell.folder))
+            return (simulator: Simulator(copying: shell.simulator), files: try FolderCopy(of: shell.folder))
         }
     }
 
-    init(folder: String, world: SimulatedWorld, clock: TestClock) {
+    init(folder: String, simulator: Simulator, clock: TestClock) {
         self.folder = folder
         self.clock = clock
-        self.world = world
+        self.simulator = simulator
         environment = [
             "HOME": folder, "SLIPWAY_STATE": "\(folder)/state", "SLIPWAY_KEY_FILE": "\(folder)/key", "KUBECONFIG": "\(folder)/kube/config",
         ]
@@ -91,8 +91,8 @@ struct Shell: Sendable {
             answer: { typed.withLock { $0.isEmpty ? nil : $0.removeFirst() } },
             promptSecret: { _ in hidden.withLock { $0.isEmpty ? nil : $0.removeFirst() } }, handlesSignals: false,
             run: clock.context, terminal: { page },
-            infrastructure: { [world, hosts] _, _ in
-                Infrastructure(cloud: world, hosts: hosts ?? world, assets: { _, _ in world.assets }, connect: { world.connect($0) })
+            infrastructure: { [simulator, hosts] _, _ in
+                Infrastructure(cloud: simulator, hosts: hosts ?? simulator, assets: { _, _ in simulator.assets }, connect: { simulator.connect($0) })
             }, stage: { try Simulation.stage($0, $1) })
         let code =
             if let parser { await SlipwayMain.main(arguments, in: surroundings, parse: parser.parse) } else {

@@ -29,10 +29,10 @@ public enum Simulation {
             }
             // Simulated hosts offer every tested release, for upgrade tests. The other provider only offers the release that tests boot.
             let releases = SupportedVersions.tested.prefix(place.provider == .simulatedHosts ? .max : 1)
-            // A `WorldFile` caches what its simulator has read and can't be shared, and a keeper requests a new simulator in each round.
-            let file = WorldFile(path: path)
-            let world = SimulatedWorld(provider: place.provider, versions: releases.map(\.version), failpoints: failpoints, file: file)
-            return Infrastructure(cloud: world, hosts: world, assets: { _, _ in world.assets }, connect: { world.connect($0) })
+            // A `SimulatorFile` caches what its simulator has read and can't be shared, and a keeper requests a new simulator in each round.
+            let file = SimulatorFile(path: path)
+            let simulator = Simulator(provider: place.provider, versions: releases.map(\.version), failpoints: failpoints, file: file)
+            return Infrastructure(cloud: simulator, hosts: simulator, assets: { _, _ in simulator.assets }, connect: { simulator.connect($0) })
         }
     }
 

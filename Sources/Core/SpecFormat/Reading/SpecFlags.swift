@@ -19,7 +19,7 @@ public struct SpecFlags: Sendable, Equatable {
     public var kubernetesVersion: String?
     /// `--access`: ranges that may reach both API and SSH.
     public var access: [String]?
-    /// `--open-to-world`: access from everywhere.
+    /// `--open-to-simulator`: access from everywhere.
     public var openToWorld: Bool
     /// `--assets`
     public var assets: String?
@@ -106,7 +106,7 @@ private struct FlagReader {
     }
 
     private mutating func readAccess(_ given: SpecFlags) {
-        // Allow `--access 0.0.0.0/0` together with `--open-to-world`, because an error message asks for that flag.
+        // Allow `--access 0.0.0.0/0` together with `--open-to-simulator`, because an error message asks for that flag.
         let isAgreed = given.access?.contains("0.0.0.0/0") == true
         let texts = given.openToWorld && !isAgreed ? ["0.0.0.0/0"] : given.access
         guard let texts else { return }

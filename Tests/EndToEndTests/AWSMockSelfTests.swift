@@ -5,15 +5,15 @@ import Testing
 
 /// Tests the AWS mock itself. If it allowed traffic that it should block, the other tests would prove nothing.
 @Suite(
-    "AWSWorldTests", .serialized, .harness("aws-world"),
-    .enabled(if: AWSWorld.mayRun, Comment(rawValue: AWSWorld.missing ?? "")))
-struct AWSWorldTests {
+    "AWSMockSelfTests", .serialized, .harness("aws-world"),
+    .enabled(if: AWSMock.mayRun, Comment(rawValue: AWSMock.missing ?? "")))
+struct AWSMockSelfTests {
     @Test("machines, groups, routes, addresses, load balancers and faults follow the API calls")
     func mockPassesItsSelfTest() async throws {
         try await withHarness { harness in
             let environment = ["PATH": "/usr/sbin:/usr/bin:/sbin:/bin"]
             let result = try await harness.run(
-                try AWSWorld.python, ["-B", AWSWorld.selftest], environment: environment)
+                try AWSMock.python, ["-B", AWSMock.selftest], environment: environment)
             for line in result.output.split(separator: "\n") { harness.say(String(line)) }
             let failed = result.output.split(separator: "\n").filter { $0.hasPrefix("FAILED") }.joined(separator: "\n")
             try check(failed.isEmpty, failed)
@@ -26,14 +26,14 @@ struct AWSWorldTests {
     @Test("killing the mock stops its machines, and the next one removes the rest")
     func killedMockLeavesNothingBehind() async throws {
         try await withHarness { harness in
-            let killed = try await AWSWorld.start(harness)
+            let killed = try await AWSMock.start(harness)
             do {
                 let client = """
                     import boto3
                     ec2 = boto3.client("ec2")
                     ec2.run_instances(ImageId="ami-12345678", InstanceType="t3.small", MinCount=1, MaxCount=1)
                     """
-                try await killed.run(try AWSWorld.python, ["-c", client], environment: ["AWS_DEFAULT_REGION": "us-east-1"]).expect(0)
+                try await killed.run(try AWSMock.python, ["-c", client], environment: ["AWS_DEFAULT_REGION": "us-east-1"]).expect(0)
                 try await killed.settle()
                 try check(!Self.machines().isEmpty, "no machine runs")
             } catch {
@@ -42,11 +42,11 @@ struct AWSWorldTests {
             }
             killed.kill()
             _ = try await until("the mock's machines have stopped") { Self.machines().isEmpty ? true : nil }
-            try await AWSWorld.with(harness) { world in
-                let machines = try await world.query("machines", as: [String: Machine].self)
+            try await AWSMock.with(harness) { mock in
+                let machines = try await mock.query("machines", as: [String: Machine].self)
                 try check(machines.isEmpty, "the next mock starts with \(machines)")
             }
-            try check(!FileManager.default.fileExists(atPath: AWSWorld.folder), "\(AWSWorld.folder) is still there")
+            try check(!FileManager.default.fileExists(atPath: AWSMock.folder), "\(AWSMock.folder) is still there")
         }
     }
 

@@ -1,7 +1,7 @@
 import Bootstrap
 public import ClusterModel
 
-extension SimulatedWorld: CloudWithDefaults, LoadBalancerService {
+extension Simulator: CloudWithDefaults, LoadBalancerService {
     public var loadBalancerService: (any LoadBalancerService)? { sharesAPIAddress || provider.traits.borrowsHosts ? nil : self }
     public var volumeService: (any VolumeService)? { nil }
     public var issuerService: (any IssuerService)? { nil }
@@ -60,7 +60,7 @@ extension SimulatedWorld: CloudWithDefaults, LoadBalancerService {
                 contents.networks[request.cluster.uid] = known
                 return known.record
             }
-            guard let range = request.cidr ?? contents.freeRange else { throw SimulatedWorld.missing("free range") }
+            guard let range = request.cidr ?? contents.freeRange else { throw Simulator.missing("free range") }
             var record = NetworkRecord(
                 id: "net-\(request.cluster.uid)", cidr: range, gateway: range.address(at: 1) ?? range.base,
                 apiAddress: "\(range.address(at: 2) ?? range.base)")
@@ -80,7 +80,7 @@ extension SimulatedWorld: CloudWithDefaults, LoadBalancerService {
 
     public func tagNetwork(_ cluster: ClusterIdentity, tags: [String: String]) async throws {
         try await change(.tagNetwork, "tagNetwork \(tags.keys.sorted().joined(separator: " "))") { contents in
-            guard contents.networks[cluster.uid] != nil else { throw SimulatedWorld.missing("network of \(cluster.name)") }
+            guard contents.networks[cluster.uid] != nil else { throw Simulator.missing("network of \(cluster.name)") }
             contents.networks[cluster.uid]?.tags.merge(tags) { $1 }
         }
     }
@@ -97,7 +97,7 @@ extension SimulatedWorld: CloudWithDefaults, LoadBalancerService {
     public func createMachine(_ request: MachineRequest) async throws -> MachineRecord {
         try await change(.createMachine, "createMachine \(request.name)") { contents in
             guard let network = contents.networks[request.cluster.uid], network.isUp else {
-                throw SimulatedWorld.missing("network of \(request.cluster.name)")
+                throw Simulator.missing("network of \(request.cluster.name)")
             }
             if let there = try contents.answer(to: request) { return there }
             if request.market == .spot, isSoldOut(request.instanceType, in: request.zone) {
@@ -111,7 +111,7 @@ extension SimulatedWorld: CloudWithDefaults, LoadBalancerService {
                 Int($0.base.rawValue >> 8) % network.record.cidr.count
             }
             guard let address = network.record.cidr.address(at: 11 + (share ?? 100 + contents.machines.count)) else {
-                throw SimulatedWorld.missing("free address")
+                throw Simulator.missing("free address")
             }
             let record = MachineRecord(
                 name: request.name, providerID: "\(provider.rawValue):///\(request.cluster.uid)/\(key)", zone: request.zone,
@@ -133,7 +133,7 @@ extension SimulatedWorld: CloudWithDefaults, LoadBalancerService {
 
     public func startMachine(_ cluster: ClusterIdentity, name: String) async throws -> MachineRecord {
         try await change(.startMachine, "startMachine \(name)") { contents in
-            guard var machine = contents.machines[name] else { throw SimulatedWorld.missing("machine \(name)") }
+            guard var machine = contents.machines[name] else { throw Simulator.missing("machine \(name)") }
             if machine.record.status != .running { machine.boot(moment) }
             contents.machines[name] = machine
             contents.touch(name)
@@ -152,7 +152,7 @@ extension SimulatedWorld: CloudWithDefaults, LoadBalancerService {
 
     public func resizeMachine(_ cluster: ClusterIdentity, name: String, instanceType: String) async throws {
         try await change(.resizeMachine, "resizeMachine \(name)") { contents in
-            guard let machine = contents.machines[name] else { throw SimulatedWorld.missing("machine \(name)") }
+            guard let machine = contents.machines[name] else { throw Simulator.missing("machine \(name)") }
             guard machine.record.status != .running || machine.record.instanceType == instanceType else {
                 throw SlipwayError(.refused, doing: "changing the machine's size", cause: "it runs")
             }
@@ -174,7 +174,7 @@ extension SimulatedWorld: CloudWithDefaults, LoadBalancerService {
 
     public func tagMachine(_ cluster: ClusterIdentity, name: String, tags: [String: String]) async throws {
         try await change(.tagMachine, "tagMachine \(name) \(tags.keys.sorted().joined(separator: " "))") { contents in
-            guard contents.machines[name]?.cluster == cluster else { throw SimulatedWorld.missing("machine \(name)") }
+            guard contents.machines[name]?.cluster == cluster else { throw Simulator.missing("machine \(name)") }
             contents.machines[name]?.record.tags.merge(tags) { $1 }
         }
     }
@@ -183,9 +183,9 @@ extension SimulatedWorld: CloudWithDefaults, LoadBalancerService {
 
         try await change(.joinEndpoint, "joinEndpoint \(machine)") { contents in
             guard let members = contents.networks[cluster.uid]?.endpointMachines else {
-                throw SimulatedWorld.missing("endpoint of \(cluster.name)")
+                throw Simulator.missing("endpoint of \(cluster.name)")
             }
-            guard contents.machines[machine]?.cluster == cluster else { throw SimulatedWorld.missing("machine \(machine)") }
+            guard contents.machines[machine]?.cluster == cluster else { throw Simulator.missing("machine \(machine)") }
             contents.networks[cluster.uid]?.endpointMachines = Set(members).union([machine]).sorted()
         }
     }
@@ -206,7 +206,7 @@ extension SimulatedWorld: CloudWithDefaults, LoadBalancerService {
 
     public func setRoute(_ cluster: ClusterIdentity, podCIDR: IPv4CIDR, machine: String) async throws {
         try await change(.setRoute, "setRoute \(machine)") { contents in
-            guard contents.networks[cluster.uid] != nil else { throw SimulatedWorld.missing("network of \(cluster.name)") }
+            guard contents.networks[cluster.uid] != nil else { throw Simulator.missing("network of \(cluster.name)") }
             contents.networks[cluster.uid]?.routes["\(podCIDR)"] = machine
         }
     }
@@ -229,7 +229,7 @@ extension SimulatedWorld: CloudWithDefaults, LoadBalancerService {
     }
 }
 
-extension SimulatedWorld.Contents {
+extension Simulator.Contents {
     /// Returns the keys of the machines with this name.
     fileprivate func keys(of name: String, _ cluster: ClusterIdentity) -> [String] {
         Array(sequence(first: name) { $0 + "+" }.prefix { machines[$0]?.cluster == cluster })

@@ -8,7 +8,7 @@ import Synchronization
 ///
 /// It keeps its state in memory or in a file, runs on any clock, and takes its latencies and faults from `conditions`. As in a real cloud,
 /// machines are identified by their request tokens and clusters by their UIDs.
-public final class SimulatedWorld: Sendable {
+public final class Simulator: Sendable {
     /// Every mutating call, in order.
     public let changes = CallHistory()
     /// Every read-only call, in order.
@@ -35,7 +35,7 @@ public final class SimulatedWorld: Sendable {
     let run: RunContext
     let failpoints: Failpoints?
     private let dice: SeededRandom
-    private let file: WorldFile?
+    private let file: SimulatorFile?
     private let contents: Mutex<Contents>
     private let counts = Mutex<[SimulatedWork: Int]>([:])
     /// The reasons why add-ons can't work here, by add-on name.
@@ -56,7 +56,7 @@ public final class SimulatedWorld: Sendable {
         provider: CloudProvider = .local, sharesAPIAddress: Bool? = nil, hostKeysAreSeeds: Bool? = nil, isIsolated: Bool = false,
         account: String? = "the simulated account", versions: [KubernetesVersion] = SupportedVersions.tested.prefix(1).map(\.version),
         run: RunContext = .live,
-        conditions: Conditions = .instant, failpoints: Failpoints? = nil, file: WorldFile? = nil, contents: Contents = Contents(),
+        conditions: Conditions = .instant, failpoints: Failpoints? = nil, file: SimulatorFile? = nil, contents: Contents = Contents(),
         monitor: SafetyMonitor? = nil
     ) {
         self.provider = provider
@@ -76,7 +76,7 @@ public final class SimulatedWorld: Sendable {
 
     /// Creates an independent copy of another simulator's current state.
     public convenience init(
-        copying other: SimulatedWorld, run: RunContext? = nil, conditions: Conditions? = nil, failpoints: Failpoints? = nil,
+        copying other: Simulator, run: RunContext? = nil, conditions: Conditions? = nil, failpoints: Failpoints? = nil,
         monitor: SafetyMonitor? = nil
     ) {
         self.init(

@@ -2,15 +2,15 @@ import Bootstrap
 import ClusterModel
 import Foundation
 
-extension SimulatedWorld {
+extension Simulator {
     /// A fault of a machine whose units all stay active.
     public enum HiddenFault: String, Codable, Sendable {
         case frozenScheduler, unreachablePods, noServiceRules, closedKubeletPort
     }
 }
 
-extension SimulatedWorld.Machine {
-    func has(_ fault: SimulatedWorld.HiddenFault) -> Bool { faults?.contains(fault) == true }
+extension Simulator.Machine {
+    func has(_ fault: Simulator.HiddenFault) -> Bool { faults?.contains(fault) == true }
 }
 
 /// Simulates the scripts of `MachineProbe` and `PodProbe`.
@@ -19,22 +19,22 @@ enum ProbeScripts {
         MachineProbe.isProbe(script) || script.hasPrefix(PodProbe.listenerMarker) || script.hasPrefix(PodProbe.clientMarker)
     }
 
-    static func answer(_ script: String, on machine: SimulatedWorld.Machine, _ contents: SimulatedWorld.Contents, _ moment: Moment)
+    static func answer(_ script: String, on machine: Simulator.Machine, _ contents: Simulator.Contents, _ moment: Moment)
         -> HostResult
     {
         var lines: [String] = []
         if MachineProbe.isProbe(script) {
             lines = results(script, on: machine, contents, moment)
         } else if script.hasPrefix(PodProbe.listenerMarker) {
-            lines = [DNSProbe.answer(SimulatedWorld.Network.testServiceAddress)]
-        } else if machine.has(.noServiceRules), script.has("TCP4:\(SimulatedWorld.Network.testServiceAddress):") {
+            lines = [DNSProbe.answer(Simulator.Network.testServiceAddress)]
+        } else if machine.has(.noServiceRules), script.has("TCP4:\(Simulator.Network.testServiceAddress):") {
             return HostResult(exitStatus: 1, output: [], errorOutput: [])
         }
         return HostResult(exitStatus: 0, output: Array(lines.map { $0 + "\n" }.joined().utf8), errorOutput: [])
     }
 
     private static func results(
-        _ script: String, on machine: SimulatedWorld.Machine, _ contents: SimulatedWorld.Contents, _ moment: Moment
+        _ script: String, on machine: Simulator.Machine, _ contents: Simulator.Contents, _ moment: Moment
     ) -> [String] {
         func list(_ variable: String) -> [String] {
             (script.text(after: "\n\(variable)=")?.text(beforeAnyOf: "\n") ?? "").filter { $0 != "'" }.words(between: " ")
@@ -55,7 +55,7 @@ enum ProbeScripts {
     }
 }
 
-extension SimulatedWorld.Contents {
+extension Simulator.Contents {
     /// Returns a component's leader lease, which is fresh while any control plane machine runs that component.
     func lease(of service: NodeService, in cluster: ClusterIdentity, _ moment: Moment) -> JSONValue {
         let hasLeader = controlPlane(cluster).contains {
@@ -65,7 +65,7 @@ extension SimulatedWorld.Contents {
     }
 }
 
-extension SimulatedWorld.Network {
+extension Simulator.Network {
     /// The address of every Service that doesn't specify one.
     static let testServiceAddress = IPv4Address(rawValue: 0x0A60_0063)
 

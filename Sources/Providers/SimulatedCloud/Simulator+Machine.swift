@@ -2,7 +2,7 @@ import Bootstrap
 import ClusterModel
 import Foundation
 
-extension SimulatedWorld.Machine {
+extension Simulator.Machine {
     func text(_ path: String) -> String { files[path]?.text ?? "" }
 
     /// The fully installed Kubernetes version, or an empty string if there is none yet.
@@ -129,7 +129,7 @@ extension SimulatedWorld.Machine {
     }
 }
 
-extension SimulatedWorld.Contents {
+extension Simulator.Contents {
     /// Returns whether a packet to a pod bridge arrives.
     func reaches(_ address: IPv4Address, of cluster: ClusterIdentity, _ moment: Moment) -> Bool {
         let range = IPv4Address(rawValue: address.rawValue & ~UInt32(0) << (32 - NetworkSpec.machinePodPrefix))

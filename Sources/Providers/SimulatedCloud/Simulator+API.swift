@@ -2,16 +2,16 @@ import Addons
 import Bootstrap
 public import ClusterModel
 
-extension SimulatedWorld {
+extension Simulator {
     /// Returns a client for the cluster whose network has the endpoint's address.
     public func connect(_ endpoint: APIEndpoint) -> any ClusterAccess {
-        SimulatedAPI(world: self, url: endpoint.url, addresses: [(endpoint.url, endpoint.connectsTo)] + endpoint.others)
+        SimulatedAPI(simulator: self, url: endpoint.url, addresses: [(endpoint.url, endpoint.connectsTo)] + endpoint.others)
     }
 }
 
 /// A simulated cluster's API. It responds while a control plane node runs an API server and etcd.
 private struct SimulatedAPI: ClusterAccess {
-    let world: SimulatedWorld
+    let simulator: Simulator
     let url: String
     /// The addresses that the client tries.
     let addresses: [(url: String, connectsTo: IPv4Address?)]
@@ -21,8 +21,8 @@ private struct SimulatedAPI: ClusterAccess {
     }
 
     /// Returns the cluster's UID, or nil while its API is unreachable.
-    private func uid(_ contents: SimulatedWorld.Contents) -> String? {
-        let moment = world.moment
+    private func uid(_ contents: Simulator.Contents) -> String? {
+        let moment = simulator.moment
         for network in contents.networks.values where network.isUp {
             let members = contents.controlPlane(network.cluster).filter { $0.record.status == .running }
             // A control plane node's API server is reachable at the node's own address, even if no machine holds the cluster's.
@@ -44,25 +44,25 @@ private struct SimulatedAPI: ClusterAccess {
     }
 
     private func reading<Result: Sendable>(
-        _ what: String, _ body: @Sendable (SimulatedWorld.Network) throws -> Result
+        _ what: String, _ body: @Sendable (Simulator.Network) throws -> Result
     ) async throws -> Result {
-        try await world.read(.apiRead, "api \(what)") { contents in
+        try await simulator.read(.apiRead, "api \(what)") { contents in
             guard let uid = uid(contents) else { throw unreachable() }
-            contents.run(uid, world.moment)
+            contents.run(uid, simulator.moment)
             guard let network = contents.networks[uid] else { throw unreachable() }
             return try body(network)
         }
     }
 
     private func changing<Result: Sendable>(
-        _ what: String, node: String? = nil, _ body: @Sendable (inout SimulatedWorld.Network) throws -> Result
+        _ what: String, node: String? = nil, _ body: @Sendable (inout Simulator.Network) throws -> Result
     ) async throws -> Result {
         // A call to an unreachable API doesn't count as a change.
-        let isUp = try world.transaction { uid($0) != nil }
+        let isUp = try simulator.transaction { uid($0) != nil }
         guard isUp else { throw unreachable() }
-        return try await world.change(.apiWrite, "api \(what)") { contents in
+        return try await simulator.change(.apiWrite, "api \(what)") { contents in
             guard let uid = uid(contents) else { throw unreachable() }
-            contents.run(uid, world.moment)
+            contents.run(uid, simulator.moment)
             // Remove the network while mutating it, to avoid copying all of its nodes.
             guard var network = contents.networks.removeValue(forKey: uid) else { throw unreachable() }
             defer { contents.networks[uid] = network }
@@ -85,7 +85,7 @@ private struct SimulatedAPI: ClusterAccess {
     }
 
     func version() async throws -> String {
-        let version = try await world.read(.apiRead, "api version") { contents in
+        let version = try await simulator.read(.apiRead, "api version") { contents in
             uid(contents).flatMap { uid in
                 contents.machines.values.first { $0.cluster.uid == uid && $0.services[.apiserver] == "active" }?.binariesVersion
             }
@@ -100,9 +100,9 @@ private struct SimulatedAPI: ClusterAccess {
     }
 
     func nodeChanges(since version: String?) async throws -> NodeChanges? {
-        try await world.read(.apiRead, version == nil ? "api nodes" : "api node changes") { contents in
+        try await simulator.read(.apiRead, version == nil ? "api nodes" : "api node changes") { contents in
             guard let uid = uid(contents) else { throw unreachable() }
-            contents.run(uid, world.moment)
+            contents.run(uid, simulator.moment)
             guard let network = contents.networks[uid] else { throw unreachable() }
             let (id, log) = ("\(contents.index.id)/", contents.index.nodeLog[uid] ?? [])
             guard let version else { return NodeChanges(version: "\(id)\(log.count)", changed: network.nodes) }
@@ -129,12 +129,12 @@ private struct SimulatedAPI: ClusterAccess {
             if let budget = budgets.first, budget.disruptionsAllowed < 1 {
                 return .blocked(reason: "it would violate the budget \(budget.name)")
             }
-            network.beginEnd(of: pod, world.moment)
+            network.beginEnd(of: pod, simulator.moment)
             return .accepted
         }
     }
 
-    func deletePod(_ pod: PodObservation) async throws { try await changing("delete pod \(pod.title)") { $0.end(pod, world.moment) } }
+    func deletePod(_ pod: PodObservation) async throws { try await changing("delete pod \(pod.title)") { $0.end(pod, simulator.moment) } }
     func events(kind: String, name: String) async throws -> [String] { try await reading("events of \(name)") { _ in [] } }
     func log(of pod: PodObservation, container: String, lines: Int) async throws -> [String] {
         try await reading("log of \(pod.title)") { _ in [] }
@@ -149,7 +149,7 @@ private struct SimulatedAPI: ClusterAccess {
             }
         }
         guard case .kubelet(let node) = request else { return try await reading("dry run of a pod") { $0.podRefusal } }
-        return try await world.read(.apiRead, "api kubelet of \(node)") { contents in
+        return try await simulator.read(.apiRead, "api kubelet of \(node)") { contents in
             guard uid(contents) != nil else { throw unreachable() }
             return contents.machines[node]?.has(.closedKubeletPort) == true ? "connect: connection refused" : nil
         }
@@ -203,7 +203,7 @@ private struct SimulatedAPI: ClusterAccess {
             guard object["kind"] == "Pod", let pod = network.pods.first(where: { $0.uid == object["metadata"]?["uid"]?.text }) else {
                 return
             }
-            network.beginEnd(of: pod, world.moment)
+            network.beginEnd(of: pod, simulator.moment)
         }
     }
 
@@ -266,12 +266,12 @@ private struct SimulatedAPI: ClusterAccess {
         // Kubelet creates the CSINode right after its Node.
         if path.hasPrefix("/apis/storage.k8s.io/v1/csinodes/") { return .object([:]) }
         if let service = path.text(after: "/leases/").flatMap(NodeService.init) {
-            return try await world.read(.apiRead, "api lease of \(service.rawValue)") { contents in
+            return try await simulator.read(.apiRead, "api lease of \(service.rawValue)") { contents in
                 guard let cluster = uid(contents).flatMap({ contents.networks[$0]?.cluster }) else { throw unreachable() }
-                return contents.lease(of: service, in: cluster, world.moment)
+                return contents.lease(of: service, in: cluster, simulator.moment)
             }
         }
-        if let kind = SimulatedWorld.Network.listedKind(at: path) {
+        if let kind = Simulator.Network.listedKind(at: path) {
             return try await reading("list of \(kind)") { $0.list(kind, at: path) }
         }
         for (resource, kind) in [("/services/", "Service"), ("/persistentvolumeclaims/", "PersistentVolumeClaim")] where path.has(resource)
@@ -286,7 +286,7 @@ private struct SimulatedAPI: ClusterAccess {
         }
         // The controller manager publishes its own machine's CA file as the root CA for pods.
         if path.hasPrefix("/api/v1/configmaps?fieldSelector") {
-            let trusted = try await world.read(.apiRead, "api root authority") { contents in
+            let trusted = try await simulator.read(.apiRead, "api root authority") { contents in
                 uid(contents).flatMap { uid in
                     contents.machines.values.first { $0.cluster.uid == uid && $0.services[.controllerManager] == "active" }
                 }?.text(NodePaths.authority(.kubernetes))
@@ -315,19 +315,19 @@ private struct SimulatedAPI: ClusterAccess {
                 return ["items": .array(notes.sorted { $0.key < $1.key }.map(\.value))]
             }
         }
-        guard path.contains("/configmaps/") else { throw SimulatedWorld.unknown("the path \(path)") }
+        guard path.contains("/configmaps/") else { throw Simulator.unknown("the path \(path)") }
         return try await reading("note") { $0.object("ConfigMap", at: path) }
     }
 }
 
-extension SimulatedWorld.Network {
+extension Simulator.Network {
     /// Returns whether the cluster's address routes to the machine.
-    fileprivate func points(to machine: SimulatedWorld.Machine, _ moment: Moment) -> Bool {
+    fileprivate func points(to machine: Simulator.Machine, _ moment: Moment) -> Bool {
         isOnHosts == true || endpointMachines.map { $0.contains(machine.record.name) } ?? machine.isHealthy(.apiAddress, moment)
     }
 }
 
-extension SimulatedWorld.Contents {
+extension Simulator.Contents {
     /// Advances the cluster's background activity.
     fileprivate mutating func run(_ uid: String, _ moment: Moment) {
         register(uid, moment)
@@ -349,9 +349,9 @@ extension SimulatedWorld.Contents {
     }
 }
 
-extension SimulatedWorld.Network {
+extension Simulator.Network {
     /// - Returns: whether the machine's node has changed.
-    fileprivate mutating func register(_ machine: SimulatedWorld.Machine, _ moment: Moment) -> Bool {
+    fileprivate mutating func register(_ machine: Simulator.Machine, _ moment: Moment) -> Bool {
         let name = machine.record.name
         let runs = machine.record.status == .running && machine.isHealthy(.kubelet, moment)
         let status = runs && moment.isPast(machine.joinedAt) ? "True" : runs ? "False" : "Unknown"

@@ -9,27 +9,27 @@ import Testing
 @testable import LocalCloud
 
 /// A local cloud with its own root folder, and SSH access to its machines. Everything that a test creates is removed afterwards.
-final class World: Sendable {
+final class LocalHarness: Sendable {
     let cloud: LocalCloud
     let folder: String
     let login: String
     private let made = Mutex<[ClusterIdentity]>([])
 
     /// - Parameter outside: The network namespace that clusters use for egress, or nil for the host's own.
-    static func with(outside: String? = nil, _ body: (World) async throws -> Void) async throws {
+    static func with(outside: String? = nil, _ body: (LocalHarness) async throws -> Void) async throws {
         try await withFolder { folder in
             let login = "\(folder)/login"
             try await keygen(login)
             var cloud = LocalCloud(root: "\(folder)/root")
             cloud.outside = outside
-            let world = World(cloud: cloud, folder: folder, login: login)
+            let harness = LocalHarness(cloud: cloud, folder: folder, login: login)
             do {
-                try await body(world)
+                try await body(harness)
             } catch {
-                try? await world.removeAll()
+                try? await harness.removeAll()
                 throw error
             }
-            try await world.removeAll()
+            try await harness.removeAll()
         }
     }
 

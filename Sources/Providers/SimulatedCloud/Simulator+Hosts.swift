@@ -2,7 +2,7 @@ import Bootstrap
 public import ClusterModel
 import Foundation
 
-extension SimulatedWorld: HostAccess {
+extension Simulator: HostAccess {
     public func run(_ script: String, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
         scripts.add(script)
         let label = "run on \(host.machine): \(MachineScript.label(script))"
@@ -32,7 +32,7 @@ extension SimulatedWorld: HostAccess {
     public func close() async {}
 }
 
-extension SimulatedWorld.Contents {
+extension Simulator.Contents {
     /// Simulates an SSH login, including host key verification.
     func login(_ host: HostEndpoint, _ moment: Moment) throws {
         guard let machine = machines[host.machine], networks[machine.cluster.uid]?.isUp == true, machine.record.status == .running,
@@ -62,7 +62,7 @@ extension SimulatedWorld.Contents {
     }
 }
 
-extension SimulatedWorld.Machine {
+extension Simulator.Machine {
     /// Returns whether root's `authorized_keys` has the identity's public key, which the private key file contains unencrypted.
     func letsIn(_ identity: Secret) -> Bool {
         // A machine that was created from an observation has no such file.
@@ -116,9 +116,9 @@ enum MachineScript {
     }
 
     static func answer(
-        _ script: String, input: [UInt8], on name: String, _ contents: inout SimulatedWorld.Contents, _ moment: Moment
+        _ script: String, input: [UInt8], on name: String, _ contents: inout Simulator.Contents, _ moment: Moment
     ) throws -> HostResult {
-        guard var machine = contents.machines[name] else { throw SimulatedWorld.missing("machine \(name)") }
+        guard var machine = contents.machines[name] else { throw Simulator.missing("machine \(name)") }
         if ProbeScripts.isProbe(script) { return ProbeScripts.answer(script, on: machine, contents, moment) }
         if machine.hasFoundQuorum != true, machine.isHealthy(.etcd, moment) {
             machine.hasFoundQuorum = contents.hasQuorum(machine.cluster, moment)
@@ -201,7 +201,7 @@ enum MachineScript {
     }
 
     private static func simple(
-        _ script: String, _ machine: inout SimulatedWorld.Machine, _ etcd: inout SimulatedEtcd, _ contents: SimulatedWorld.Contents,
+        _ script: String, _ machine: inout Simulator.Machine, _ etcd: inout SimulatedEtcd, _ contents: Simulator.Contents,
         _ moment: Moment
     ) throws -> HostResult {
         if script.has("cat \(NodePaths.binariesVersion)") { return success(machine.text(NodePaths.binariesVersion)) }
@@ -273,10 +273,10 @@ enum MachineScript {
         if script.has("daemon-reload") || script.has("try-restart") || script.has("try-reload-or-restart") {
             return success("")
         }
-        throw SimulatedWorld.unknown("the script \(script)")
+        throw Simulator.unknown("the script \(script)")
     }
 
-    private static func checkBinaries(_ script: String, on machine: SimulatedWorld.Machine, incompatible: [String]) -> HostResult {
+    private static func checkBinaries(_ script: String, on machine: Simulator.Machine, incompatible: [String]) -> HostResult {
         for binary in incompatible {
             let digest = SimulatedFile(binary).sha256
             guard machine.files.contains(where: { $0.value.sha256 == digest && script.has("check \($0.key) ") }) else { continue }

@@ -1,7 +1,7 @@
 import ClusterModel
 import Foundation
 
-extension SimulatedWorld.Network {
+extension Simulator.Network {
     /// The seconds that a scheduled pod takes to become ready. This applies even without latencies, to catch code that doesn't wait for
     /// pods.
     private static let podStart = 3.0
@@ -15,7 +15,7 @@ extension SimulatedWorld.Network {
         guard let minAvailable else { return }
         let selector = LabelSelector(matchLabels: ["app": name])
         budgets.append(
-            SimulatedWorld.Budget(
+            Simulator.Budget(
                 budget: DisruptionBudget(namespace: "default", name: name, selector: selector, disruptionsAllowed: 0),
                 minAvailable: minAvailable))
     }

@@ -3,7 +3,7 @@ import TestSupport
 
 /// The AWS mock on this host (Tests/Mocks/AWS): the API, a real machine for every instance, and networks that only allow the configured
 /// traffic. It exits with this process, and only one can run on a host.
-final class AWSWorld: Sendable {
+final class AWSMock: Sendable {
     /// The settings that the mock prints when it is ready.
     struct Ready: Decodable, Sendable {
         var port: Int
@@ -52,26 +52,26 @@ final class AWSWorld: Sendable {
     }
 
     /// Runs `body` with a new mock, and always stops the mock afterwards. Console logs are saved as artifacts.
-    static func with<Result>(_ harness: Harness, _ body: (AWSWorld) async throws -> Result) async throws -> Result {
-        let world = try await start(harness)
+    static func with<Result>(_ harness: Harness, _ body: (AWSMock) async throws -> Result) async throws -> Result {
+        let mock = try await start(harness)
         do {
-            let result = try await body(world)
-            await world.process.finish()
+            let result = try await body(mock)
+            await mock.process.finish()
             return result
         } catch {
-            await world.process.finish()
+            await mock.process.finish()
             throw error
         }
     }
 
     /// Starts the mock. The first start on a host builds the machine image, which takes two minutes.
-    static func start(_ harness: Harness) async throws -> AWSWorld {
+    static func start(_ harness: Harness) async throws -> AWSMock {
         if let missing { throw Failure("the AWS mock cannot run: \(missing)") }
         let python = try python
         var environment = ["PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "\(harness.folder)/home"]
         environment["SLIPWAY_CACHE"] = Setup.environment["SLIPWAY_CACHE"]
         let arguments = ["-B", "\(sources)/main.py", "--logs", "\(harness.artifacts)/consoles"]
-        return try AWSWorld(try await ServerProcess.started(python, arguments, environment: environment), harness: harness)
+        return try AWSMock(try await ServerProcess.started(python, arguments, environment: environment), harness: harness)
     }
 
     /// Kills the mock without letting it clean up. The next one cleans up instead.

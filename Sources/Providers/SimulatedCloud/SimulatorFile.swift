@@ -6,28 +6,28 @@ import Synchronization
 
 /// Stores a simulator's state in one file that successive or concurrent processes share. The file is replaced atomically, so it survives a
 /// kill. It isn't synced, because power failures aren't simulated.
-public final class WorldFile: Sendable {
+public final class SimulatorFile: Sendable {
     public let path: String
     /// The file's status at the last read or write, used to detect changes by other processes.
     private let known = Mutex<FileStatus?>(nil)
 
     /// The file's first line, with everything but the machines. Each machine has its own line.
     private struct Document: Codable {
-        var formatVersion = WorldFile.formatVersion
-        var contents: SimulatedWorld.Contents
+        var formatVersion = SimulatorFile.formatVersion
+        var contents: Simulator.Contents
     }
 
     private static let formatVersion = 2
     private static let newline = UInt8(ascii: "\n")
 
     /// Each machine's last written line. It is cached because a change affects only one or two machines, and each has dozens of files.
-    private let written = Mutex<[String: (machine: SimulatedWorld.Machine, line: Data)]>([:])
+    private let written = Mutex<[String: (machine: Simulator.Machine, line: Data)]>([:])
 
     public init(path: String) { self.path = path }
 
     /// Refreshes `contents` from the file, runs `act` and saves any changes. Other processes block meanwhile, but only briefly.
     func transaction<Result>(
-        _ contents: inout SimulatedWorld.Contents, _ act: (inout SimulatedWorld.Contents) throws -> Result
+        _ contents: inout Simulator.Contents, _ act: (inout Simulator.Contents) throws -> Result
     ) throws -> Result {
         try createFolder()
         let lock: Descriptor
@@ -56,8 +56,8 @@ public final class WorldFile: Sendable {
 
     private func stamp() -> FileStatus? { FileSystem().status(path, followsLinks: true) }
 
-    private func load(_ stamp: FileStatus?) throws -> SimulatedWorld.Contents {
-        guard stamp != nil else { return SimulatedWorld.Contents() }
+    private func load(_ stamp: FileStatus?) throws -> Simulator.Contents {
+        guard stamp != nil else { return Simulator.Contents() }
         do {
             let lines = try Data(contentsOf: URL(fileURLWithPath: path)).split(separator: Self.newline)
             let document = try JSONDecoder().decode(Document.self, from: lines.first ?? Data())
@@ -66,7 +66,7 @@ public final class WorldFile: Sendable {
             }
             var contents = document.contents
             for line in lines.dropFirst() {
-                contents.machines.merge(try JSONDecoder().decode([String: SimulatedWorld.Machine].self, from: line)) { $1 }
+                contents.machines.merge(try JSONDecoder().decode([String: Simulator.Machine].self, from: line)) { $1 }
             }
             return contents
         } catch let error as SlipwayError {
@@ -76,7 +76,7 @@ public final class WorldFile: Sendable {
         }
     }
 
-    private func save(_ contents: SimulatedWorld.Contents) throws {
+    private func save(_ contents: Simulator.Contents) throws {
         let temporary = path + ".new"
         do {
             let bytes = try encode(contents)
@@ -93,7 +93,7 @@ public final class WorldFile: Sendable {
         known.withLock { $0 = stamp() }
     }
 
-    private func encode(_ contents: SimulatedWorld.Contents) throws -> Data {
+    private func encode(_ contents: Simulator.Contents) throws -> Data {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys]
         var rest = contents

@@ -1,7 +1,7 @@
 import ClusterModel
 
 /// Object storage and namespace handling of the simulated API.
-extension SimulatedWorld.Network {
+extension Simulator.Network {
     private static let builtInNamespaces: Set = ["default", "kube-system", "kube-public", "kube-node-lease"]
     private static let clusterScopedKinds: Set = [
         "APIService", "CertificateSigningRequest", "ClusterRole", "ClusterRoleBinding", "CSIDriver", "CSINode", "CustomResourceDefinition",

@@ -2,7 +2,7 @@ import Foundation
 import Glibc
 
 /// Plain Debian hosts behind a jump host (Tests/Mocks/test-hosts-world). They stop when this process exits.
-struct HostsWorld: Sendable {
+struct HostsMock: Sendable {
     enum Host: String, CaseIterable, Sendable {
         case cp1, cp2, cp3
         /// Has a firewall and a systemd unit that aren't Slipway's.
@@ -51,25 +51,25 @@ struct HostsWorld: Sendable {
     var passwordFile: String { "\(folder)/password" }
 
     /// Runs `body` with new hosts, and always removes them afterwards. On failure, their journals are saved as artifacts.
-    static func with(_ harness: Harness, hosts: [Host] = Host.allCases, _ body: (HostsWorld) async throws -> Void) async throws {
-        let world = HostsWorld(harness: harness, hosts: hosts)
+    static func with(_ harness: Harness, hosts: [Host] = Host.allCases, _ body: (HostsMock) async throws -> Void) async throws {
+        let mock = HostsMock(harness: harness, hosts: hosts)
         let start = ContinuousClock.now
         var failure: (any Error)?
         let ended = try await harness.run(
-            script, ["up", world.folder, "\(getpid())"],
+            script, ["up", mock.folder, "\(getpid())"],
             environment: ["SLIPWAY_TEST_HOSTS": hosts.map(\.rawValue).joined(separator: " ")]
         ) { program in
             // Throwing from this closure would kill the script before it cleans up.
             do {
                 _ = try await until("the hosts are up") { () throws -> Bool? in
                     try check(program.isRunning, "the mock hosts have exited:\n\(program.errors)")
-                    return FileManager.default.fileExists(atPath: "\(world.folder)/ready") ? true : nil
+                    return FileManager.default.fileExists(atPath: "\(mock.folder)/ready") ? true : nil
                 }
                 harness.say("\(text(seconds(since: start)))  \(hosts.count) hosts are up")
-                try await body(world)
+                try await body(mock)
             } catch {
                 failure = error
-                await world.keepLogs(in: harness.artifacts)
+                await mock.keepLogs(in: harness.artifacts)
             }
             program.send(SIGTERM)
         }

@@ -5,7 +5,7 @@ import TestSupport
 @testable import Planning
 
 /// A model of a cluster for planner tests. Performing a step changes the next observation, as the real drivers would.
-struct World {
+struct ModelCluster {
     var desired: Cluster
     var state: ClusterState
     var observation = Observation(cloud: CloudObservation())
@@ -27,7 +27,7 @@ struct World {
         manifestsDigest: "manifests", recoveryDigest: "kit")
 
     var input: PlanningInput {
-        PlanningInput(desired: desired, state: state, observation: observation, hasSecrets: hasSecrets, content: World.content, now: now)
+        PlanningInput(desired: desired, state: state, observation: observation, hasSecrets: hasSecrets, content: ModelCluster.content, now: now)
     }
 
     func plan() throws -> Plan { try Planner.converge(input, intent: .update) }
