@@ -10,7 +10,7 @@ import Testing
 @testable import Operations
 
 /// Clusters over several years. Certificates are renewed in time, by the machines themselves or by the command that `validate` suggests.
-@Suite struct YearsTests {
+@Suite struct CertificateLifetimeTests {
     private static let version = KubernetesVersion(major: 1, minor: 36, patch: 3)
     private static let kubeletClient = "/var/lib/kubelet/pki/kubelet-client"
 
