@@ -43,7 +43,7 @@ extension HTTPFailure {
     }
 
     /// Whether changes to immutable fields are the only problem.
-    var isAboutFixedFields: Bool {
+    var isImmutableFieldError: Bool {
         isInvalidObject && !causes.isEmpty
             && causes.allSatisfy { cause in Self.fixed.contains { cause.message?.contains($0) == true } }
     }

@@ -39,7 +39,7 @@ extension KubernetesAPIError {
         case .untrusted: "check that the clocks are correct and that the credentials belong to this cluster"
         case .refused(let failure) where failure.status == 401: "the client certificate may have expired, or belong to another cluster"
         case .refused(let failure) where failure.isTransient: "try again in a moment"
-        case .refused(let failure) where failure.isAboutFixedFields:
+        case .refused(let failure) where failure.isImmutableFieldError:
             "the object has to be re-created: save its data, delete it with kubectl, and run the same command again"
         case .unserved: "check that the cluster's Kubernetes version supports this API version and that its CRDs are installed"
         case .refused, .unreadable, .tooLarge, .impossible, .closed: nil
