@@ -58,9 +58,9 @@ import Testing
         _ = try await driver.perform(step, in: harness.context)
     }
 
-    @Test(arguments: Unavailability.allCases) func cordonIsRefusedBelowPoolMinimum(_ absence: Unavailability) async throws {
+    @Test(arguments: Unavailability.allCases) func cordonIsRefusedBelowPoolMinimum(_ reason: Unavailability) async throws {
         nodes.change(Self.second) { node in
-            switch absence {
+            switch reason {
             case .notReady: node.conditions = [.init(type: "Ready", status: "Unknown")]
             case .cordoned: node.unschedulable = true
             case .starting: node.taints = [DesiredNode.startupTaint]
