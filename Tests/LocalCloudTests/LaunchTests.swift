@@ -35,7 +35,7 @@ import Testing
 
     /// The events that the machine recorded, and the launch script's exit status.
     private struct LaunchResult {
-        var acts: [String]
+        var events: [String]
         var end: TerminationStatus
     }
 
@@ -45,13 +45,13 @@ import Testing
     ///   - act: The event after which the script gets SIGTERM.
     private func life(_ machine: String, endingAfter act: String? = nil) async throws -> LaunchResult {
         try await withFolder { folder in
-            let acts = "\(folder)/acts"
-            try disk.create(acts, [])
-            try disk.create("\(folder)/systemd-nspawn", Array("#!/bin/sh\nsays() { echo \"$1\" >>\(acts); }\n\(machine)\n".utf8))
+            let events = "\(folder)/acts"
+            try disk.create(events, [])
+            try disk.create("\(folder)/systemd-nspawn", Array("#!/bin/sh\nsays() { echo \"$1\" >>\(events); }\n\(machine)\n".utf8))
             try ExecutableFile.finish("\(folder)/systemd-nspawn")
             let boot = try #require(script.range(of: "\n# boot ARGUMENT"))
             let part = "set -eu\ncgroup=\n" + script[boot.lowerBound...]
-            @Sendable func recorded() throws -> [String] { (try disk.text(acts) ?? "").split(separator: "\n").map(String.init) }
+            @Sendable func recorded() throws -> [String] { (try disk.text(events) ?? "").split(separator: "\n").map(String.init) }
             let result = try await run(
                 .name("sh"), arguments: ["-c", part, "launch", "--boot"],
                 environment: .custom(["PATH": "\(folder):/usr/bin:/bin"]), input: .none, output: .discarded, error: .discarded
@@ -60,7 +60,7 @@ import Testing
                 _ = try await RunContext.live.poll(every: .milliseconds(5), for: .seconds(300)) { try recorded().contains(act) ? true : nil }
                 kill(execution.processIdentifier.value, SIGTERM)
             }
-            return LaunchResult(acts: try recorded(), end: result.terminationStatus)
+            return LaunchResult(events: try recorded(), end: result.terminationStatus)
         }
     }
 
@@ -71,7 +71,7 @@ import Testing
 
     @Test func hostShutdownWaitsForMachine() async throws {
         let life = try await life(until(told: "sleep 0.1; says off; exit 0"), endingAfter: "up")
-        #expect(life.acts == ["up", "told", "off"])
+        #expect(life.events == ["up", "told", "off"])
         #expect(life.end == .exited(0))
     }
 
@@ -84,10 +84,10 @@ import Testing
     @Test func machineRebootsOnRequest() async throws {
         let reboot = "if [ ! -e \"$0.1\" ]; then touch \"$0.1\"; says reboot; exit 133; fi\n"
         let life = try await life(reboot + "says \"up $*\"; exit 0")
-        #expect(life.acts == ["reboot", "up --boot"])
+        #expect(life.events == ["reboot", "up --boot"])
         #expect(life.end == .exited(0))
         // The machine does not reboot if the host is shutting down.
         let last = try await self.life(until(told: "exit 133"), endingAfter: "up")
-        #expect(last.acts == ["up", "told"] && last.end == .exited(0))
+        #expect(last.events == ["up", "told"] && last.end == .exited(0))
     }
 }
