@@ -33,7 +33,7 @@ public struct PlanFile: Codable, Sendable, Equatable {
         lineage = state.lineage
         serial = state.serial
         specDigest = try PlanFile.digest(desired)
-        observed = try PlanFile.digest(facts.withoutAdvice)
+        observed = try PlanFile.digest(facts.withoutWorkload)
         self.facts = facts
         stored = state.desired
         self.desired = desired
@@ -67,7 +67,7 @@ public struct PlanFile: Codable, Sendable, Equatable {
         }
         guard let file = try? JSONDecoder().decode(PlanFile.self, from: data) else { throw refuse("the file is damaged") }
         guard file.specDigest == (try digest(file.desired)) else { throw refuse("its spec is not the one that it was created for") }
-        guard file.observed == (try digest(file.facts.withoutAdvice)) else { throw refuse("the observation saved in it was modified") }
+        guard file.observed == (try digest(file.facts.withoutWorkload)) else { throw refuse("the observation saved in it was modified") }
         return file
     }
 
@@ -95,7 +95,7 @@ public struct PlanFile: Codable, Sendable, Equatable {
     /// - Parameter now: a fresh plan, created with this plan's pods and budgets.
     func differences(from now: PlanFile) throws -> [String] {
         var lines = SpecDiff.differences(old: stored, new: now.stored).map { "the stored spec: \($0)" }
-        lines += try FactDiff.differences(old: facts.withoutAdvice, new: now.facts.withoutAdvice)
+        lines += try FactDiff.differences(old: facts.withoutWorkload, new: now.facts.withoutWorkload)
         let before = Dictionary(plan.steps.map { ($0.id, $0) }, uniquingKeysWith: { first, _ in first })
         let after = Dictionary(now.plan.steps.map { ($0.id, $0) }, uniquingKeysWith: { first, _ in first })
         for step in plan.steps where after[step.id] == nil { lines.append("no longer to be done: \(step.id) (\(step.reason))") }
@@ -128,7 +128,7 @@ extension Step {
 
 extension Observation {
     /// The observation without pods and budgets, which keep changing while a plan awaits review.
-    var withoutAdvice: Observation {
+    var withoutWorkload: Observation {
         var copy = self
         copy.cluster.workload = nil
         return copy
