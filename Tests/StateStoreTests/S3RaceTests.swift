@@ -79,7 +79,7 @@ import Testing
                 try await group.waitForAll()
             }
             objects.before { _, _ in }
-            let last = try await fixture.lockAfterAll()
+            let last = try await fixture.forceLock()
             let names = Set(try #require(await last.state).machines.keys)
             #expect(acknowledged.value.isSubset(of: names) && names.isSubset(of: handed.value))
             written.change { $0 = acknowledged.value.count }

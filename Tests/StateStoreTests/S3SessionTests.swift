@@ -287,7 +287,7 @@ import Testing
                 let acknowledged = await runSession(fixture)
                 let wasWhole = counted.value < failing
                 objects.before { _, _ in }
-                let next = try await fixture.lockAfterAll()
+                let next = try await fixture.forceLock()
                 let found = await next.state?.serial ?? -1
                 #expect((acknowledged...acknowledged + 1).contains(found), "request \(failing): acknowledged \(acknowledged), found \(found)")
                 if acknowledged >= 2 { #expect(try await next.secrets() != nil, "request \(failing)") }
@@ -324,7 +324,7 @@ import Testing
 
 extension S3Fixture {
     /// Takes the lock, breaking it first if it is held.
-    func lockAfterAll() async throws -> S3StateSession {
+    func forceLock() async throws -> S3StateSession {
         if let bytes = try await objects.get(keys.lock)?.bytes {
             let document = try LockDocument(bytes, cluster: "demo", key: keys.lock)
             if document.status == .held { try await store.breakLock("demo", id: document.holder.id) }
