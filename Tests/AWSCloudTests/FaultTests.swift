@@ -46,28 +46,28 @@ struct FaultTests {
 
     /// Creates and deletes a cluster with one control plane node and one worker. A failed step is retried as if by a new process.
     private func life(_ account: Account, _ spec: ClusterSpec, _ faults: Faults) async throws {
-        try await again(account, faults) { _ = try await $0.ensureNetwork(Sample.network(spec)) }
+        try await retrying(account, faults) { _ = try await $0.ensureNetwork(Sample.network(spec)) }
         for (name, role, range) in [
             (Sample.controlPlaneNode, MachineRole.controlPlane, "10.244.0.0/24"), (Sample.worker, .worker, "10.244.1.0/24"),
         ] {
-            try await again(account, faults) { _ = try await $0.createMachine(Sample.machine(name, role)) }
-            try await again(account, faults) {
+            try await retrying(account, faults) { _ = try await $0.createMachine(Sample.machine(name, role)) }
+            try await retrying(account, faults) {
                 try await $0.setRoute(Sample.identity, podCIDR: Fixtures.cidr(range), machine: name)
             }
         }
-        try await again(account, faults) { try await $0.joinEndpoint(Sample.identity, machine: Sample.controlPlaneNode) }
+        try await retrying(account, faults) { try await $0.joinEndpoint(Sample.identity, machine: Sample.controlPlaneNode) }
         let seen = try await account.cloud().observe(Sample.identity)
         let wanted = try spec.networkParts()
         #expect(seen.network?.parts == wanted, "after \(faults.hit ?? "nothing") was \(faults.kind.rawValue)")
         let living = seen.machines.filter { $0.status == .running }.map(\.name)
         #expect(living == [Sample.controlPlaneNode, Sample.worker] && seen.routes.count == 2)
         for name in [Sample.controlPlaneNode, Sample.worker] {
-            try await again(account, faults) { try await $0.deleteMachine(Sample.identity, name: name) }
+            try await retrying(account, faults) { try await $0.deleteMachine(Sample.identity, name: name) }
         }
-        try await again(account, faults) { try await $0.deleteNetwork(Sample.identity) }
+        try await retrying(account, faults) { try await $0.deleteNetwork(Sample.identity) }
     }
 
-    private func again(_ account: Account, _ faults: Faults, _ work: (AWSCloud) async throws -> Void) async throws {
+    private func retrying(_ account: Account, _ faults: Faults, _ work: (AWSCloud) async throws -> Void) async throws {
         do {
             try await work(account.cloud(faults))
         } catch let error as SlipwayError where error.retry == .transient {
