@@ -21,7 +21,7 @@ public actor APIConnection {
     private let login: MachineLogin?
     private var current: (servers: [Server], access: any ClusterAccess, until: Date)?
     /// Connections that were replaced because their certificate expires soon or the servers changed. Running steps may still use them.
-    private var aged: [any ClusterAccess] = []
+    private var replaced: [any ClusterAccess] = []
 
     /// - Parameter login: Provides SSH tunnels to API servers on hosts that aren't directly reachable.
     public init(
@@ -50,7 +50,7 @@ public actor APIConnection {
             await access.close()
             return first
         }
-        if let current { aged.append(current.access) }
+        if let current { replaced.append(current.access) }
         current = (servers, access, until: now.addingTimeInterval(APIConnection.certificateLifetime / .seconds(1)))
         return access
     }
@@ -133,8 +133,8 @@ public actor APIConnection {
     }
 
     public func close() async {
-        let all = aged + [current?.access].compactMap(\.self)
-        (current, aged) = (nil, [])
+        let all = replaced + [current?.access].compactMap(\.self)
+        (current, replaced) = (nil, [])
         for access in all { await access.close() }
     }
 }
