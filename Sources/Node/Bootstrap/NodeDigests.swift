@@ -40,10 +40,10 @@ public final class NodeDigests: Sendable {
         var key = input
         key.machine = Pattern.name
         key.podCIDR = Pattern.range
-        let alike = known.withLock { $0[key] } ?? PoolEntry()
-        if let digest = alike.whole[input] { return digest }
-        if alike.whole.count >= Self.renderedWhole, Self.isPlain(input.machine), input.podCIDR.prefix == Pattern.prefix {
-            let pattern = try alike.pattern ?? Pattern(key)
+        let entry = known.withLock { $0[key] } ?? PoolEntry()
+        if let digest = entry.whole[input] { return digest }
+        if entry.whole.count >= Self.renderedWhole, Self.isPlain(input.machine), input.podCIDR.prefix == Pattern.prefix {
+            let pattern = try entry.pattern ?? Pattern(key)
             known.withLock { $0[key, default: PoolEntry()].pattern = .some(pattern) }
             if let pattern { return pattern.digest(machine: input.machine, range: input.podCIDR) }
         }
