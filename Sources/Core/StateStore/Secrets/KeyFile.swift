@@ -61,14 +61,14 @@ public struct KeyFile: Sendable, Equatable {
             try files.lock(file)
             // The previous lock holder may have replaced the file.
             guard try files.isCurrent(file) else { continue }
-            return try target.rotateAlone(files)
+            return try target.rotateLocked(files)
         }
         throw SlipwayError(
             .notFound, doing: "rotating the key", cause: "there is no key file \(path)",
             hint: "specify it with --key-file, or restore it from your backup")
     }
 
-    private func rotateAlone(_ files: FileSystem) throws -> (new: String, old: String) {
+    private func rotateLocked(_ files: FileSystem) throws -> (new: String, old: String) {
         try removeLeftovers(files)
         let old = try lines(files)
         guard let last = old.first else { throw refusal("the file vanished while its keys were read", hint: nil) }
