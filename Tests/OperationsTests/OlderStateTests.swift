@@ -32,7 +32,7 @@ import Testing
     }
 
     /// Expects mutating commands to refuse with a `--recover` hint and change nothing, and expects recovery to succeed.
-    private func expectRefusedAndTakenIn(
+    private func expectRefusedThenRecovered(
         _ harness: Harness, _ cause: String, sourceLocation: SourceLocation = #_sourceLocation
     ) async throws {
         harness.simulator.changes.clear()
@@ -68,7 +68,7 @@ import Testing
             _ = try await harness.update(Fixtures.cluster(workers: 2))
             let (before, state) = (try await routes(harness), try await harness.state())
             try harness.putBack(copy)
-            try await expectRefusedAndTakenIn(harness, "demo-nodes-a-2 was created after it")
+            try await expectRefusedThenRecovered(harness, "demo-nodes-a-2 was created after it")
             #expect(try await routes(harness) == before)
             let after = try await harness.state()
             #expect(after.machines == state.machines && after.desired == state.desired && after.serial > state.serial)
@@ -144,7 +144,7 @@ import Testing
             _ = try await harness.update(Fixtures.cluster(workers: 2))
             #expect(try await routes(harness)["\(gone.podCIDR)"] == "demo-nodes-a-3")
             try harness.putBack(copy)
-            try await expectRefusedAndTakenIn(harness, "demo-nodes-a-3 was created after it")
+            try await expectRefusedThenRecovered(harness, "demo-nodes-a-3 was created after it")
             #expect(try await routes(harness)["\(gone.podCIDR)"] == "demo-nodes-a-3")
             #expect(try await harness.state().machines["demo-nodes-a-2"] == nil)
         }
@@ -157,7 +157,7 @@ import Testing
             _ = try await RollCluster(harness.context)("demo", options: .init(selection: .all), yes: true) { _ in }
             let machines = try await harness.state().machines
             try harness.putBack(copy)
-            try await expectRefusedAndTakenIn(harness, "were created after it")
+            try await expectRefusedThenRecovered(harness, "were created after it")
             #expect(try await Set(harness.state().machines.keys) == Set(machines.keys))
             _ = try await harness.update(nil)
             #expect(try await harness.validate() == [:])
@@ -178,7 +178,7 @@ import Testing
                 try old.write(to: URL(filePath: "\(harness.store.root)/demo/secrets.enc"))
             }
             #expect(try await secrets(harness).encryptionKey != latest.encryptionKey)
-            try await expectRefusedAndTakenIn(harness, "they were rotated since")
+            try await expectRefusedThenRecovered(harness, "they were rotated since")
             #expect(try await secrets(harness).versionID == latest.versionID)
             #expect(try await secrets(harness).encryptionKeys == latest.encryptionKeys)
         }
@@ -191,7 +191,7 @@ import Testing
             _ = try await RotateCluster(harness.context)("demo", kinds, yes: true) { _ in }
             let latest = try await secrets(harness)
             try harness.putBack(copy)
-            try await expectRefusedAndTakenIn(harness, "were created after it")
+            try await expectRefusedThenRecovered(harness, "were created after it")
             #expect(try await secrets(harness).versionID == latest.versionID)
         }
     }
@@ -235,7 +235,7 @@ import Testing
             let begun = try await secrets(harness)
             #expect(begun.rotation?.stage == .keysUsed)
             try harness.putBack(copy)
-            try await expectRefusedAndTakenIn(harness, "they were rotated since")
+            try await expectRefusedThenRecovered(harness, "they were rotated since")
             #expect(try await secrets(harness) == begun)
             _ = try await RotateCluster(harness.context)("demo", [], yes: true) { _ in }
             #expect(try await secrets(harness).rotation == nil)
