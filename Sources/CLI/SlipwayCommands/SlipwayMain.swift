@@ -37,7 +37,7 @@ public enum SlipwayMain {
         // Don't die in the middle of a write when the reader closes the pipe, as in `slipway get ... | head`.
         signal(SIGPIPE, SIG_IGN)
         var surroundings = surroundings
-        if JSONLines.areWanted(by: arguments) { surroundings.console.json = JSONLines() }
+        if JSONLines.isRequested(by: arguments) { surroundings.console.json = JSONLines() }
         return await CommandEnvironment.$current.withValue(surroundings) {
             do {
                 var command = try await parse(RepeatedOptions.joined(arguments))

@@ -74,7 +74,7 @@ extension Planner {
     /// - Throws: `.refused` if the issuer changes and the API servers can't accept both the old and the new one.
     static func checkIssuer(_ state: ClusterState, desired: Cluster) throws {
         guard state.etcd.isInitialised, let next = state.nextIssuer(for: desired.spec),
-            let version = state.heldVersion ?? desired.spec.kubernetesVersion, !TokenIssuer.areSeveralAccepted(by: version)
+            let version = state.heldVersion ?? desired.spec.kubernetesVersion, !TokenIssuer.supportsMultipleIssuers(by: version)
         else { return }
         let now = state.issuerRecord.accepted.first ?? TokenIssuer.inCluster
         throw SlipwayError(

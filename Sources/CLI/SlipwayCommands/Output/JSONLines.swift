@@ -7,7 +7,7 @@ struct JSONLines: Sendable {
     private let began = Date()
 
     /// Returns true if the arguments request a run with JSON output. Works on unparsed arguments, because usage errors must be JSON too.
-    static func areWanted(by arguments: [String]) -> Bool {
+    static func isRequested(by arguments: [String]) -> Bool {
         let words = Array(arguments.prefix { $0 != "--" })
         guard words.contains("--yes") else { return false }
         return words.contains { ["-o=json", "--output=json"].contains($0) }

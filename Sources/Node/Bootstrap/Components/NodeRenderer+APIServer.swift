@@ -94,7 +94,7 @@ extension NodeRenderer {
         command.flag("requestheader-username-headers", "X-Remote-User")
         command.flag("secure-port", NodePorts.api)
         command.flag("service-account-extend-token-expiration", false)
-        let issuers: [String] = TokenIssuer.areSeveralAccepted(by: input.version) ? input.issuers : Array(input.issuers.prefix(1))
+        let issuers: [String] = TokenIssuer.supportsMultipleIssuers(by: input.version) ? input.issuers : Array(input.issuers.prefix(1))
         for issuer in issuers { command.flag("service-account-issuer", issuer) }
         command.flag("service-account-key-file", serviceAccountPublicKey)
         command.flag("service-account-lookup", true)

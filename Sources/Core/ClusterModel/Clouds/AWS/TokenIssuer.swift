@@ -40,7 +40,7 @@ public struct TokenIssuer: Sendable, Equatable {
     public static func folder(in store: S3Folder, uid: String) -> String { store.prefix.isEmpty ? uid : "\(store.prefix)/\(uid)" }
 
     /// Whether API servers of this version can accept other issuers besides the one that they sign as.
-    public static func areSeveralAccepted(by version: KubernetesVersion) -> Bool { version.isAtLeast(1, 22) }
+    public static func supportsMultipleIssuers(by version: KubernetesVersion) -> Bool { version.isAtLeast(1, 22) }
 
     /// Returns the documents that AWS reads to verify a token, in the order of `paths`.
     public func documents(_ keys: [TokenKey]) -> [IssuerDocument] {
