@@ -59,7 +59,7 @@ enum ControlPlaneRules {
 
     /// Returns the machines whose etcd is stopped but may have data, when the membership is unknown. Returns none for a single machine,
     /// which must be the member.
-    static func asleep(_ input: PlanningInput) -> [String] {
+    static func stoppedEtcdMachines(_ input: PlanningInput) -> [String] {
         let created = input.state.machines.values.filter { $0.role == .controlPlane && $0.providerID != nil }
         guard mark(input).isInitialised, created.count > 1, members(input) == nil else { return [] }
         return created.filter { entry in

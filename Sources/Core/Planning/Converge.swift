@@ -122,8 +122,8 @@ struct Converge {
         planBastions()
         guard !bastions.comesFirst else { return builder.sort() }
         for machine in all { try planRoute(machine) }
-        let asleep = Set(machines)
-        for machine in controlPlane where asleep.contains(machine.design.name) {
+        let stoppedEtcdMachines = Set(machines)
+        for machine in controlPlane where stoppedEtcdMachines.contains(machine.design.name) {
             try planContent(machine)
             builder.add(
                 Address(.service, "\(machine.design.name)/etcd"), .machine(.startEtcd),

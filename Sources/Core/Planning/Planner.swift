@@ -53,8 +53,8 @@ public enum Planner {
         try EtcdUpgradeRules.check(input)
         if let rest = try restForCertificates(input, intent: intent) { return rest }
         if let resize = resizeWithoutAPI(input, scope: scope) { return resize }
-        let asleep = ControlPlaneRules.asleep(input)
-        var fleet = try Fleet(input, scope: asleep.isEmpty ? scope : .start)
+        let stoppedEtcdMachines = ControlPlaneRules.stoppedEtcdMachines(input)
+        var fleet = try Fleet(input, scope: stoppedEtcdMachines.isEmpty ? scope : .start)
         // Don't remove machines whose workload is unknown, because they may be in use.
         let isHeldUp = !input.knowsWorkload && fleet.takesAway
         if isHeldUp { fleet = try Fleet(input, scope: .grow) }
@@ -62,7 +62,7 @@ public enum Planner {
         let isRestoring = input.state.restoring != nil
         let isBlind = isRestoring && [.update, .restore, .roll].contains(intent) && !input.knowsWorkload
         var converge = try Converge(input, fleet: fleet)
-        if asleep.isEmpty {
+        if stoppedEtcdMachines.isEmpty {
             // A repair only replaces what was lost, and a start changes nothing.
             let isWhole = [.create, .update, .roll, .restore].contains(intent)
             try converge.build(
@@ -72,7 +72,7 @@ public enum Planner {
                 // The next plan will see which add-ons are installed.
                 removesAddons: intent != .start && !isBlind)
         } else {
-            try converge.buildStart(ofEtcdOn: asleep)
+            try converge.buildStart(ofEtcdOn: stoppedEtcdMachines)
         }
         if isHeldUp { converge.warnings.append("the API is down, so workloads are unknown: removals are planned once it responds") }
         if !fleet.deferrals.isEmpty, input.borrowsHosts {
@@ -89,13 +89,13 @@ public enum Planner {
             }
         }
         var deferrals = fleet.deferrals
-        if !asleep.isEmpty { deferrals.append(.etcdStopped) }
+        if !stoppedEtcdMachines.isEmpty { deferrals.append(.etcdStopped) }
         if isHeldUp { deferrals.append(.apiDown) }
         if isBlind { deferrals.append(.restore) }
         if intent != .repair, try leavesZone(fleet, input) { deferrals.append(.networkZones) }
         // A failed publication would block a rolling update's replacements.
         let publishes: Bool = [.create, .update, .restore].contains(intent) || (intent == .roll && !converge.mark.isInitialised)
-        if asleep.isEmpty, publishes {
+        if stoppedEtcdMachines.isEmpty, publishes {
             // Switching needs a second plan, in which a rolling update might replace its machines again.
             if converge.planIssuer(switches: deferrals.isEmpty && [.create, .update].contains(intent)) { deferrals.append(.issuerSwitch) }
         }

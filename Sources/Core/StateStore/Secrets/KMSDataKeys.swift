@@ -76,7 +76,7 @@ final class KMSDataKeys: DataKeys {
                 reported.code = .notFound
                 reported.hint =
                     "is it a key of this account and region (\(try account(for: key).region))? Specify other keys by their ARN"
-            } else if Self.asleep.contains(error.code) {
+            } else if Self.disabledCodes.contains(error.code) {
                 reported.hint = "enable the key, or cancel its deletion: without it the secrets cannot be read"
             }
             throw reported
@@ -86,5 +86,5 @@ final class KMSDataKeys: DataKeys {
     static let wrongKey = "IncorrectKeyException"
     static let wrongData = "InvalidCiphertextException"
     private static let refusals: Set<String> = [wrongKey, wrongData]
-    private static let asleep: Set<String> = ["DisabledException", "KMSInvalidStateException"]
+    private static let disabledCodes: Set<String> = ["DisabledException", "KMSInvalidStateException"]
 }
