@@ -25,7 +25,7 @@ extension EndToEndTests {
     }
 
     /// Runs `work` for all stores concurrently, and checks that the runs overlap and succeed.
-    static func atOneMoment(_ stores: [Store], _ work: @escaping @Sendable (Store) async throws -> ProgramResult) async throws {
+    static func runConcurrently(_ stores: [Store], _ work: @escaping @Sendable (Store) async throws -> ProgramResult) async throws {
         try await withThrowingTaskGroup(of: (began: ContinuousClock.Instant, ended: ContinuousClock.Instant).self) { group in
             for store in stores {
                 group.addTask {

@@ -999,7 +999,7 @@ struct EndToEndTests {
                 "create", "cluster", cluster, "--cloud", "local", "--zones", "local-a", "--node-count", "0", "--assets", harness.mirror,
                 "--yes",
             ]
-            try await Self.atOneMoment(stores) { (store: Store) async throws -> ProgramResult in
+            try await Self.runConcurrently(stores) { (store: Store) async throws -> ProgramResult in
                 if TestDepth.isLong { return try await store.run(harness.binary, create) }
                 // They only compete for the host until their machines run. `KubeconfigFileTests` covers concurrent kubeconfig writes.
                 let booted = Moment("when its machine has booted") { $0.kind == .stepDone && $0.action == .connect }
@@ -1026,7 +1026,7 @@ struct EndToEndTests {
                 try check(reached == Set(hosts.map(\.uid)), "the contexts lead to \(reached)")
             }
 
-            try await Self.atOneMoment(stores) { try await $0.slipway("delete", "cluster", cluster, "--yes") }
+            try await Self.runConcurrently(stores) { try await $0.slipway("delete", "cluster", cluster, "--yes") }
             for host in hosts { try await Self.expectNothing(host, harness) }
             let left = try await Self.contexts(of: cluster, harness)
             try check(left.isEmpty, "the kubeconfig still has \(left)")

@@ -55,7 +55,7 @@ import Testing
     }
 
     /// Returns the pods after giving the last evicted ones, which no step waits for, time to become ready.
-    private func podsAtRest(_ harness: Harness) async throws -> [PodObservation] {
+    private func settledPods(_ harness: Harness) async throws -> [PodObservation] {
         try await harness.clock.context.sleep(.seconds(10))
         _ = try await harness.validate()
         return try await network(harness).pods
@@ -369,7 +369,7 @@ import Testing
             let stop = try #require(changes.firstIndex(of: "stopMachine \(going)"), "\(changes)")
             let unlisted = try #require(changes.firstIndex(of: "api delete node \(going)"), "\(changes)")
             #expect(cordon < evict && evict < stop && stop < unlisted)
-            #expect(try await podsAtRest(harness).allSatisfy(\.isReady))
+            #expect(try await settledPods(harness).allSatisfy(\.isReady))
         }
     }
 
@@ -480,13 +480,13 @@ import Testing
         try await withCluster { harness in
             _ = try await harness.update(RollTests.spec(1))
             #expect(try await harness.state().machines.count == 3)
-            #expect(try await podsAtRest(harness).allSatisfy(\.isReady))
+            #expect(try await settledPods(harness).allSatisfy(\.isReady))
             #expect(try await harness.validate() == [:])
             var without = RollTests.spec(1)
             without.spec.pools.removeFirst()
             _ = try await harness.update(without)
             #expect(try await harness.state().machines.keys.sorted() == [Harness.controlPlaneNode, "demo-other-a-1"])
-            #expect(try await podsAtRest(harness).allSatisfy(\.isReady))
+            #expect(try await settledPods(harness).allSatisfy(\.isReady))
             #expect(try await harness.validate() == [:])
             #expect(try await harness.update().plan.isEmpty)
         }
@@ -501,7 +501,7 @@ import Testing
             #expect(try await harness.state().machines["demo-nodes-a-2"] == nil)
             #expect(try await harness.state().machines["demo-nodes-a-4"] != nil)
             #expect(try await harness.validate() == [:])
-            #expect(try await podsAtRest(harness).allSatisfy(\.isReady))
+            #expect(try await settledPods(harness).allSatisfy(\.isReady))
             #expect(try await ReconcileCluster(harness.context)("demo", yes: true) { _ in }.isEmpty)
         }
     }

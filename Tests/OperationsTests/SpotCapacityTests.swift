@@ -26,7 +26,7 @@ import Testing
         return desiredMachines.filter { $0.role == .worker }.map { "\($0.name) \($0.instanceType)" }.sorted()
     }
 
-    private func expectAtRest(_ harness: Harness) async throws {
+    private func expectSettled(_ harness: Harness) async throws {
         #expect(try await harness.validate() == [:])
         let plan = try await RollCluster(harness.context)("demo", yes: false) { _ in }.plan
         #expect(plan.isEmpty)
@@ -38,7 +38,7 @@ import Testing
             try await harness.update(Self.spec(2))
             let names = try await workers(harness)
             #expect(names == ["demo-nodes-a-1 local.small", "demo-nodes-b-2 local.medium"])
-            try await expectAtRest(harness)
+            try await expectSettled(harness)
         }
     }
 
@@ -77,7 +77,7 @@ import Testing
             let names = try await workers(harness)
             #expect(names == ["demo-nodes-a-1 local.small", "demo-nodes-a-3 local.small"])
             harness.simulator.sellOut([], in: "local-b")
-            try await expectAtRest(harness)
+            try await expectSettled(harness)
         }
     }
 

@@ -63,7 +63,7 @@ final class HostWorker: Sendable {
     func release() { state.withLock { $0.claims -= 1 } }
 
     /// Whether the worker has no connection and no caller is about to use it.
-    var isAtRest: Bool { state.withLock { $0.claims == 0 && !$0.isThreadRunning } }
+    var isIdle: Bool { state.withLock { $0.claims == 0 && !$0.isThreadRunning } }
 
     /// Asks the thread to stop the running job, close the connection and exit. Doesn't wait.
     func requestStop() {

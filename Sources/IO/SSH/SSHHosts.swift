@@ -93,7 +93,7 @@ public final class SSHHosts: HostAccess {
                 return worker
             }
             // Drop idle workers, so that those of deleted hosts don't accumulate.
-            workers = workers.filter { !$0.value.isAtRest }
+            workers = workers.filter { !$0.value.isIdle }
             let worker = try HostWorker(options: options, transport: transport)
             worker.claim()
             workers[key] = worker

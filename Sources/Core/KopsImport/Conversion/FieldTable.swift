@@ -25,8 +25,8 @@ enum FieldTable {
         // An empty mapping doesn't count as empty, because kops uses it to enable features.
         let nothing: [JSONValue] = [.null, .string(""), .array([])]
         // Below a row's path an empty string is meaningful: it is a tag, a label, or a flag that overrides its default.
-        let isAtPlace = row.places.contains { $0.isPlace(of: field.path) }
-        return isAtPlace && nothing.contains(field.value) ? empty : row.verdict
+        let isExactMatch = row.places.contains { $0.isPlace(of: field.path) }
+        return isExactMatch && nothing.contains(field.value) ? empty : row.verdict
     }
 
     static func rows(of kind: KopsObject.Kind) -> [Row] {

@@ -42,7 +42,7 @@ extension Converge {
         for machine in members {
             try planMachine(machine)
             try planRoute(machine)
-            if hasLeader { try planContent(machine) } else { try planContentAtRest(machine) }
+            if hasLeader { try planContent(machine) } else { try planContentWhileStopped(machine) }
         }
         let ready = members.flatMap { prepared[$0.design.name] ?? [] }
         builder.add(
@@ -66,13 +66,13 @@ extension Converge {
 
     /// Stops the etcd members and delivers what they need to accept each other's certificates. Unreachable members are left for later.
     mutating func buildRest() throws {
-        for machine in controlPlane where machine.facts != nil { try planContentAtRest(machine) }
+        for machine in controlPlane where machine.facts != nil { try planContentWhileStopped(machine) }
         builder.sort()
     }
 
     /// Stops the control plane services before delivering content. Without a quorum they serve no one, and a restarted etcd wouldn't become
     /// healthy.
-    private mutating func planContentAtRest(_ machine: MachineSituation) throws {
+    private mutating func planContentWhileStopped(_ machine: MachineSituation) throws {
         let name = machine.design.name
         let services = [NodeService.apiserver, .controllerManager, .scheduler, .etcd].filter {
             machine.facts?.services[$0].map { $0 != "inactive" } ?? false
