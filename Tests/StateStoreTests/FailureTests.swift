@@ -77,7 +77,7 @@ final class Hook: Sendable {
 
     /// Simulates a crash before each disk write of `operation`, by running `check` on a copy of the store taken at that point. Returns the
     /// number of points.
-    private func atEveryPoint(
+    private func atEveryCrashPoint(
         of operation: (FileStateSession) async throws -> Void, after preparation: (FileStateSession) async throws -> Void,
         check: (Fixture) async throws -> Void
     ) async throws -> Int {
@@ -112,7 +112,7 @@ final class Hook: Sendable {
         var expected = try Sample.state()
         for change in changes { expected.apply(change) }
         let state = expected
-        let points = try await atEveryPoint(
+        let points = try await atEveryCrashPoint(
             of: { try await $0.checkpoint() },
             after: { session in
                 try await session.create(try Sample.state())
@@ -131,7 +131,7 @@ final class Hook: Sendable {
     }
 
     @Test func createIsCrashSafe() async throws {
-        let points = try await atEveryPoint(
+        let points = try await atEveryCrashPoint(
             of: { try await $0.create(try Sample.state()) }, after: { _ in },
             check: { copy in
                 let state = try await copy.store.readState("demo")
@@ -147,7 +147,7 @@ final class Hook: Sendable {
     }
 
     @Test func savingSecretsIsCrashSafe() async throws {
-        let points = try await atEveryPoint(
+        let points = try await atEveryCrashPoint(
             of: { try await $0.saveSecrets(["a": Secret("new")]) },
             after: { session in
                 try await session.create(try Sample.state())
@@ -161,7 +161,7 @@ final class Hook: Sendable {
     }
 
     @Test func removalIsCrashSafe() async throws {
-        let points = try await atEveryPoint(
+        let points = try await atEveryCrashPoint(
             of: { try await $0.remove() },
             after: { session in
                 try await session.create(try Sample.state())
