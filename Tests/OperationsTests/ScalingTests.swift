@@ -244,11 +244,11 @@ import Testing
 
     @Test func pauseAndUnappliedSpecBlockScaling() async throws {
         try await withKeeper { harness, keeper in
-            try keeper.scaler.checkAttended()
+            try keeper.scaler.checkKeeperIsActive()
             try keeper.scaler.requestChange("nodes") { try $0.grow(by: 1) }
             _ = try await PauseKeeper(harness.context)("demo", for: Seconds(100))
             #expect(try await harness.turn(keeper) == .paused)
-            try await expectError(.tryAgain) { try keeper.scaler.checkAttended() }
+            try await expectError(.tryAgain) { try keeper.scaler.checkKeeperIsActive() }
             var spec = Self.spec()
             spec.spec.pools[0].labels = ["tier": "web"]
             _ = try await ReplaceSpec(harness.context)(spec)

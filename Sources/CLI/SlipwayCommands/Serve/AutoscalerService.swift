@@ -18,7 +18,7 @@ struct AutoscalerService: Sendable {
 
     private func answer(_ method: String, _ request: ProtobufMessage) throws -> ProtobufMessage? {
         switch method {
-        case "Refresh": try scaler.checkAttended()
+        case "Refresh": try scaler.checkKeeperIsActive()
         case "GPULabel", "GetAvailableGPUTypes", "Cleanup": break
         case "NodeGroups": return scaler.pools.map { Self.group($0) }
         case "NodeGroupForNode":

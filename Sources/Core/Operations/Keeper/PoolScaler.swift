@@ -43,7 +43,7 @@ public final class PoolScaler: Sendable {
     public var pools: [ScaledPool] { memory.withLock { $0.pools }.values.sorted { $0.spec.name < $1.spec.name } }
 
     /// - Throws: `.tryAgain` while the autoscaler should do nothing, because it drains nodes before it requests their removal.
-    public func checkAttended() throws {
+    public func checkKeeperIsActive() throws {
         try checkStaying()
         let status = memory.withLock { $0.status }
         let absent: [KeeperStatus.Phase] = [.paused, .stopped, .standingBy, .ended]
