@@ -11,12 +11,12 @@ import Testing
     /// One call in five fails, in one of four ways. Rolls make many more calls, so only one in ten fails there.
     @Test(arguments: Scenario.tried)
     func randomFaultsOnlyDelayConvergence(_ scenario: Scenario) async throws {
-        let beginning = try await Harness.beginning(of: scenario)
-        let wanted = try await picture(scenario, beginning)
+        let startingPoint = try await Harness.startingPoint(of: scenario)
+        let wanted = try await picture(scenario, startingPoint)
         let share = scenario.action == .roll ? 0.1 : 0.2
         let runs = try await concurrently(1...scenario.times(6, daily: 3, roll: 2)) { seed in
             let conditions = Conditions(seed: UInt64(seed), faults: .evenly(share))
-            return try await runsUntilDone(scenario, beginning, conditions, wanted: wanted, "seed \(seed)")
+            return try await runsUntilDone(scenario, startingPoint, conditions, wanted: wanted, "seed \(seed)")
         }
         print("crash matrix: \(scenario): \(share) of all calls fail, \(runs.count) seeds, done after \(runs.max() ?? 0) runs at most")
     }
@@ -24,16 +24,16 @@ import Testing
     /// The cloud's responses are up to a few seconds out of date.
     @Test(arguments: Scenario.tried)
     func eventuallyConsistentCloudConverges(_ scenario: Scenario) async throws {
-        let beginning = try await Harness.beginning(of: scenario)
-        let wanted = try await picture(scenario, beginning)
+        let startingPoint = try await Harness.startingPoint(of: scenario)
+        let wanted = try await picture(scenario, startingPoint)
         for lag in [0.5, 4] {
             let conditions = Conditions(latencies: [.createMachine: .constant(seconds: 2), .boot: .constant(seconds: 8)], lag: lag)
-            _ = try await runsUntilDone(scenario, beginning, conditions, wanted: wanted, "behind by \(lag) s")
+            _ = try await runsUntilDone(scenario, startingPoint, conditions, wanted: wanted, "behind by \(lag) s")
         }
     }
 
-    private func picture(_ scenario: Scenario, _ beginning: Harness.StartingPoint) async throws -> EndState {
-        try await beginning.stage { stage in
+    private func picture(_ scenario: Scenario, _ startingPoint: Harness.StartingPoint) async throws -> EndState {
+        try await startingPoint.stage { stage in
             try await stage.perform(scenario)
             return try await stage.next().picture(scenario)
         }
@@ -41,9 +41,9 @@ import Testing
 
     /// Repeats the command until it succeeds, and returns the number of runs.
     private func runsUntilDone(
-        _ scenario: Scenario, _ beginning: Harness.StartingPoint, _ conditions: Conditions, wanted: EndState, _ label: String
+        _ scenario: Scenario, _ startingPoint: Harness.StartingPoint, _ conditions: Conditions, wanted: EndState, _ label: String
     ) async throws -> Int {
-        try await beginning.stage(conditions: conditions) { stage in
+        try await startingPoint.stage(conditions: conditions) { stage in
             var last: (any Error)?
             for run in 1...Self.maxRuns {
                 do {

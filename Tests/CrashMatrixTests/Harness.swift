@@ -41,7 +41,7 @@ struct Harness: Sendable {
         return try await body(folder)
     }
 
-    static func beginning(of scenario: Scenario) async throws -> StartingPoint {
+    static func startingPoint(of scenario: Scenario) async throws -> StartingPoint {
         try await withFolder { folder in
             let clock = TestClock()
             let stage = Harness(

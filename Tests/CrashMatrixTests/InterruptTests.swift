@@ -11,23 +11,23 @@ import Testing
 @Suite(.serialized) struct InterruptTests {
     @Test(arguments: Scenario.tried.filter(\.isSmall) + Scenario.restored.prefix(1))
     func rerunConvergesAfterInterrupt(_ scenario: Scenario) async throws {
-        let beginning = try await Harness.beginning(of: scenario)
+        let startingPoint = try await Harness.startingPoint(of: scenario)
         let all = Failpoints()
-        let wanted = try await beginning.stage(failpoints: all) { stage in
+        let wanted = try await startingPoint.stage(failpoints: all) { stage in
             try await stage.perform(scenario, all)
             return try await stage.next().picture(scenario)
         }
         let points = scenario.times(all.names.count, daily: 10, roll: 6)
         let stride = max(1, all.names.count / points)
         let outcomes = try await concurrently(Swift.stride(from: 1, through: all.names.count, by: stride)) { number in
-            (number, try await interrupt(at: number, scenario, beginning: beginning, wanted: wanted))
+            (number, try await interrupt(at: number, scenario, startingPoint: startingPoint, wanted: wanted))
         }
         for (number, wrongs) in outcomes where !wrongs.isEmpty {
             Issue.record("interrupted at \(number), \(all.names[number - 1]): \(wrongs.joined(separator: "\n  "))")
         }
     }
 
-    private func interrupt(at number: Int, _ scenario: Scenario, beginning: Harness.StartingPoint, wanted: EndState) async throws -> [String] {
+    private func interrupt(at number: Int, _ scenario: Scenario, startingPoint: Harness.StartingPoint, wanted: EndState) async throws -> [String] {
         let interrupt = Interrupt()
         let passed = Mutex(0)
         let failpoints = Failpoints { _ in
@@ -37,7 +37,7 @@ import Testing
             }
             if isTime { interrupt.request() }
         }
-        return try await beginning.stage(conditions: .typical(seed: UInt64(number)), failpoints: failpoints) { stage in
+        return try await startingPoint.stage(conditions: .typical(seed: UInt64(number)), failpoints: failpoints) { stage in
             do {
                 try await Interrupt.$current.withValue(interrupt) { try await stage.perform(scenario, failpoints, interrupt: interrupt) }
                 // The interrupt came too late. Repeating the command would start a second restore.

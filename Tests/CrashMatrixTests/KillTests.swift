@@ -35,16 +35,16 @@ import Testing
     @Test func killedRollThroughSpareHostConverges() async throws { try await expectConvergence(Scenario.throughSpare) }
 
     private func expectConvergence(_ scenario: Scenario, daily: Int? = nil) async throws {
-        let beginning = try await Harness.beginning(of: scenario)
+        let startingPoint = try await Harness.startingPoint(of: scenario)
         let all = Failpoints()
-        let wanted = try await beginning.stage(failpoints: all) { stage in
+        let wanted = try await startingPoint.stage(failpoints: all) { stage in
             try await stage.perform(scenario, all)
             return try await stage.next().picture(scenario)
         }
         let points = scenario.times(all.names.count, daily: daily ?? (scenario.isSmall ? 20 : 12), roll: daily ?? 8)
         let stride = max(1, all.names.count / points)
         let outcomes = try await concurrently(Swift.stride(from: 1, through: all.names.count, by: stride)) { last in
-            try await kill(at: last, scenario, beginning: beginning, wanted: wanted)
+            try await kill(at: last, scenario, startingPoint: startingPoint, wanted: wanted)
         }
         let failed = outcomes.filter { !$0.wrongs.isEmpty }
         print("crash matrix: \(scenario): \(outcomes.count) of \(all.names.count) points, \(outcomes.count - failed.count) converged")
@@ -61,9 +61,9 @@ import Testing
         var wrongs: [String]
     }
 
-    private func kill(at last: Int, _ scenario: Scenario, beginning: Harness.StartingPoint, wanted: EndState) async throws -> Outcome {
+    private func kill(at last: Int, _ scenario: Scenario, startingPoint: Harness.StartingPoint, wanted: EndState) async throws -> Outcome {
         let failpoints = Failpoints(last: last)
-        return try await beginning.stage(failpoints: failpoints) { stage in
+        return try await startingPoint.stage(failpoints: failpoints) { stage in
             var ending = "no error"
             do { try await stage.perform(scenario, failpoints) } catch { ending = "\(error)" }
             var outcome = Outcome(number: last, name: failpoints.names.last ?? "none", wrongs: [])

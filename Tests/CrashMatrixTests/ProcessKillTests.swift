@@ -15,8 +15,8 @@ import Testing
 @Suite(.serialized, .enabled(if: ProcessHarness.binary != nil, "$SLIPWAY_TEST_BINARY names the program")) struct ProcessKillTests {
     @Test(arguments: Scenario.tried)
     func rerunConvergesAfterSIGKILL(_ scenario: Scenario) async throws {
-        let beginning = try await ProcessHarness.beginning(of: scenario)
-        let (wanted, count) = try await beginning.stage { stage in
+        let startingPoint = try await ProcessHarness.startingPoint(of: scenario)
+        let (wanted, count) = try await startingPoint.stage { stage in
             try await stage.run(scenario, ["SLIPWAY_SIMULATED_TRACE": "\(stage.folder)/trace"]).expect(0)
             let trace = try String(contentsOfFile: "\(stage.folder)/trace", encoding: .utf8)
             return (try await stage.picture(scenario), trace.split(separator: "\n").count)
@@ -25,7 +25,7 @@ import Testing
         let sampleCount = scenario.action == .create ? 28 : scenario.times(15, roll: 8)
         let points = (0..<sampleCount).map { 1 + $0 * (count - 1) / (sampleCount - 1) }
         let wrongs = try await concurrently(points) { last in
-            try await beginning.stage { stage in try await kill(at: last, scenario, stage, wanted: wanted) }
+            try await startingPoint.stage { stage in try await kill(at: last, scenario, stage, wanted: wanted) }
         }
         let failed = wrongs.filter { !$0.isEmpty }
         print("crash matrix: \(scenario): \(points.count) of \(count) points by SIGKILL, \(points.count - failed.count) converged")
@@ -35,8 +35,8 @@ import Testing
 
     /// Sends Ctrl-C while the process waits for an unresponsive machine.
     @Test func interruptedWaitExitsWith75() async throws {
-        let beginning = try await ProcessHarness.beginning(of: try #require(Scenario.tried.first { $0.isSmall && $0.action == .delete }))
-        try await beginning.stage { stage in
+        let startingPoint = try await ProcessHarness.startingPoint(of: try #require(Scenario.tried.first { $0.isSmall && $0.action == .delete }))
+        try await startingPoint.stage { stage in
             let start = ["start", "cluster", "demo", "--yes"]
             try await stage.slipway(["stop", "cluster", "demo", "--yes"]).expect(0)
             try stage.hang(true)
@@ -111,7 +111,7 @@ struct ProcessHarness: Sendable {
         var description: String
     }
 
-    static func beginning(of scenario: Scenario) async throws -> StartingPoint {
+    static func startingPoint(of scenario: Scenario) async throws -> StartingPoint {
         try await Harness.withFolder { folder in
             let stage = ProcessHarness(folder: folder)
             if let before = scenario.before {

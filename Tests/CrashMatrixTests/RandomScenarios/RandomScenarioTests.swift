@@ -58,6 +58,6 @@ extension Harness {
 
     fileprivate static func lifelong(_ controlPlane: Int, on provider: CloudProvider) async throws -> StartingPoint {
         let cluster = lifelong(controlPlane: controlPlane, on: provider)
-        return try await beginning(of: Scenario(description: "a random scenario", before: cluster, wanted: cluster, action: .delete))
+        return try await startingPoint(of: Scenario(description: "a random scenario", before: cluster, wanted: cluster, action: .delete))
     }
 }
