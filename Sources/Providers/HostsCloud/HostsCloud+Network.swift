@@ -44,7 +44,7 @@ extension HostsCloud {
     func table(of cluster: ClusterIdentity) -> PeerTable { PeerTable(routed, of: cluster, inventory: inventory) }
 
     /// Returns the reachable hosts with an outdated table. An unreachable host is updated by the first run after it returns.
-    func hostsBehind(_ table: PeerTable, in cluster: ClusterIdentity) -> [HostInventory.Member] {
+    func outdatedHosts(_ table: PeerTable, in cluster: ClusterIdentity) -> [HostInventory.Member] {
         routed.filter { member in
             claimFile(on: member.host, of: member.design.name, in: cluster) != nil
                 && (try? surveys[member.host.address]?.get().peersDigest) != table.digest(for: member)
@@ -62,7 +62,7 @@ extension HostsCloud {
         isPublished = true
         let table = table(of: cluster)
         do {
-            _ = try await hostsBehind(table, in: cluster).concurrentMap(atOnce: Self.atOnce) { member in
+            _ = try await outdatedHosts(table, in: cluster).concurrentMap(atOnce: Self.atOnce) { member in
                 do {
                     try await self.send(table, to: member, in: cluster)
                 } catch let error as SlipwayError {

@@ -111,7 +111,7 @@ extension HostsCloud {
             records[member.design.name] = record(ofSilent: member, in: cluster)
         }
         guard !records.isEmpty else { return CloudObservation() }
-        let behind = hostsBehind(table(of: cluster), in: cluster).map { "\($0.host.address)" }.sorted()
+        let behind = outdatedHosts(table(of: cluster), in: cluster).map { "\($0.host.address)" }.sorted()
         let peers =
             behind.isEmpty
             ? HostsCloudSpec.peersAreCurrent : "behind on \(behind.count > 3 ? "\(behind.count) hosts" : behind.joined(separator: ", "))"
