@@ -64,7 +64,7 @@ import Testing
 
     @Test func poolGrowsImmediatelyAndUpdateKeepsSize() async throws {
         try await withKeeper { harness, keeper in
-            let bell = keeper.scaler.newBell()
+            let bell = keeper.scaler.newWakeSignal()
             try keeper.scaler.requestChange("nodes") { try $0.grow(by: 2) }
             #expect(try keeper.scaler.pool("nodes").size == 4)
             #expect(bell.isRequested)

@@ -41,10 +41,10 @@ final class KeptCluster: Sendable {
     func keep() async {
         var door = AutoscalerListener(cluster: name, scaler: scaler, keeper: keeper)
         repeat {
-            let bell = scaler.newBell()
+            let wakeSignal = scaler.newWakeSignal()
             guard await round() else { break }
             await door.open()
-            _ = try? await bell.cancelling { await self.keeper.rest(.seconds(KeeperRules.interval)) }
+            _ = try? await wakeSignal.cancelling { await self.keeper.rest(.seconds(KeeperRules.interval)) }
         } while !keeper.stop.isRequested && !Task.isCancelled
         await door.close?()
         try? await report(.ended)

@@ -14,7 +14,7 @@ public final class PoolScaler: Sendable {
         var status: KeeperStatus?
         var pools: [String: ScaledPool] = [:]
         var hardware: [String: Hardware] = [:]
-        var bell = Interrupt()
+        var wakeSignal = Interrupt()
         /// Pools with a scale request that arrived after the keeper's round began, so the round's verdict doesn't apply to it.
         var unseen: Set<String> = []
 
@@ -95,15 +95,15 @@ public final class PoolScaler: Sendable {
     var scaleRequests: [KeeperRepair] { pools.flatMap(\.scaleRequests) }
 
     /// Returns a new interrupt that the next scale request triggers.
-    func newBell() -> Interrupt {
-        let bell = Interrupt()
-        memory.withLock { $0.bell = bell }
-        return bell
+    func newWakeSignal() -> Interrupt {
+        let wakeSignal = Interrupt()
+        memory.withLock { $0.wakeSignal = wakeSignal }
+        return wakeSignal
     }
 
     func beginRound() { memory.withLock { $0.unseen = [] } }
 
-    func ring() { memory.withLock { $0.bell }.request() }
+    func ring() { memory.withLock { $0.wakeSignal }.request() }
 
     func note(_ state: ClusterState, history: KeeperHistory) { memory.withLock { $0.note(state, history: history) } }
 
