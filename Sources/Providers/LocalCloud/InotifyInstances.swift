@@ -54,7 +54,7 @@ enum InotifyInstances {
 
 extension LocalCloud {
     /// Returns the number of machines on this host once the spec is applied, including those of other clusters.
-    func machinesBeside(_ spec: Cluster) throws -> Int {
+    func totalMachines(_ spec: Cluster) throws -> Int {
         let others = try records.networks().filter { $0.identity.name != spec.name }
         let there = try others.map { try records.allMachines($0.identity.uid).count { !$0.isTerminated } }.reduce(0, +)
         return there + spec.spec.controlPlane.count + spec.spec.pools.map(\.count).reduce(0, +)
@@ -62,7 +62,7 @@ extension LocalCloud {
 
     /// - Throws: `.refused` if the host's limit is too low for the spec's machines plus those of other clusters.
     func checkInotifyInstances(_ spec: Cluster) throws {
-        guard let limit = inotifyInstances(), let obstacle = InotifyInstances.obstacle(machines: try machinesBeside(spec), limit: limit)
+        guard let limit = inotifyInstances(), let obstacle = InotifyInstances.obstacle(machines: try totalMachines(spec), limit: limit)
         else { return }
         throw SlipwayError(
             .refused, doing: "checking that local machines can run here", cause: obstacle.cause, hint: obstacle.hint)

@@ -16,7 +16,7 @@ extension LocalCloud {
             try checkFits([spec.spec.controlPlane.instanceType] + spec.spec.pools.map(\.instanceType))
             try checkInotifyInstances(spec)
             if hasUnifiedCgroups(), let limit = inotifyInstances() {
-                warnings += [InotifyInstances.warning(machines: try machinesBeside(spec), limit: limit)].compactMap { $0 }
+                warnings += [InotifyInstances.warning(machines: try totalMachines(spec), limit: limit)].compactMap { $0 }
             }
         } catch let error as SlipwayError {
             warnings.append("creating a cluster would be refused: \(error.cause)")
