@@ -97,10 +97,10 @@ import Testing
         var scene = Scenario(workers: 3)
         scene.set(.hung, "w1")
         _ = scene.after(590)
-        scene.observation.blindness = "cut off"
+        scene.observation.observationProblem = "cut off"
         let blind = scene.after(600)
         #expect(blind == .held("cut off"))
-        scene.observation.blindness = nil
+        scene.observation.observationProblem = nil
         #expect(phases(scene, after: 599, 1) == ["waiting", "replace w1 (hung)"])
     }
 
@@ -183,13 +183,13 @@ import Testing
                 let index = Int.random(in: 1...5, using: &random)
                 let isHealthy = scene.observation.machines[index].condition == .healthy
                 if random.chance(isHealthy ? 50 : 15) { scene.observation.machines[index].condition = isHealthy ? random.pick(faults) : .healthy }
-                scene.observation.blindness = random.chance(3) ? "cut off" : nil
+                scene.observation.observationProblem = random.chance(3) ? "cut off" : nil
                 let verdict = scene.after(random.chance(70) ? 15 : 600)
                 if case .held = verdict { holds += 1 }
                 guard case .repair(let repair) = verdict else { continue }
                 let faulty = scene.observation.machines.filter { $0.condition != .healthy }
                 let down = faulty.filter { $0.condition != .gone }
-                try #require(scene.observation.blindness == nil && faulty.count <= 2 && down.count <= 1, "seed \(seed)")
+                try #require(scene.observation.observationProblem == nil && faulty.count <= 2 && down.count <= 1, "seed \(seed)")
                 if random.chance(10) {
                     scene.fail(repair)
                     continue
@@ -209,7 +209,7 @@ import Testing
                 scene.history = try JSONDecoder().decode(KeeperHistory.self, from: JSONEncoder().encode(scene.history))
             }
             for index in 1...5 { scene.observation.machines[index].condition = .healthy }
-            scene.observation.blindness = nil
+            scene.observation.observationProblem = nil
             let verdict = scene.after(3 * 3600)
             try #require(verdict == .calm && scene.history.tries.isEmpty && scene.history.acts.count < 50, "seed \(seed)")
         }

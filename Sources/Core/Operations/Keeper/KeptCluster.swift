@@ -103,7 +103,7 @@ final class KeptCluster: Sendable {
         let isOwn = last?.keeper.id == keeper.identity.id
         if let last, !isOwn, last.phase != .ended, !isSilent(last), !last.keeper.isOfDeadProcess {
             // A keeper that can't reach the cluster yields to one that can.
-            guard last.phase == .held, last.isBlind == true, let observation = try? await context.observation(at: state), observation.blindness == nil else {
+            guard last.phase == .held, last.isBlind == true, let observation = try? await context.observation(at: state), observation.observationProblem == nil else {
                 return last
             }
         }
@@ -137,7 +137,7 @@ final class KeptCluster: Sendable {
         scaler.note(state, history: stored)
         memory.withLock { $0.status.isBlind = true }
         let observation = try await context.observation(at: state, scaleRequests: scaler.scaleRequests)
-        memory.withLock { $0.status.isBlind = observation.blindness != nil }
+        memory.withLock { $0.status.isBlind = observation.observationProblem != nil }
         let time = now
         let watch = memory.withLock { memory -> FaultTracker in
             memory.watch.note(observation, at: time)

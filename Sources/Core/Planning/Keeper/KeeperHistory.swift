@@ -72,7 +72,7 @@ public struct KeeperHistory: Codable, Sendable, Equatable {
     /// Returns a copy without repairs that resolved themselves or that an operator finished, so that a later failure isn't mistaken for one
     /// of them.
     public func settled(by observation: KeeperObservation) -> KeeperHistory {
-        guard observation.blindness == nil else { return self }
+        guard observation.observationProblem == nil else { return self }
         var history = self
         history.unfinished.removeAll { !observation.isOpen($0) }
         history.tries.removeAll { observation.isWhole($0.pool) }
@@ -149,7 +149,7 @@ public struct FaultTracker: Sendable, Equatable {
     public mutating func note(_ observation: KeeperObservation, at now: Date) {
         let before = faults
         faults = [:]
-        guard observation.blindness == nil else { return }
+        guard observation.observationProblem == nil else { return }
         for machine in observation.machines where machine.condition != .healthy {
             let known = before[machine.name].flatMap { $0.condition == machine.condition ? $0 : nil }
             faults[machine.name] = known ?? Fault(condition: machine.condition, since: now)

@@ -29,7 +29,7 @@ public struct KeeperObservation: Sendable, Equatable {
     /// The unfinished operation that a user started, such as `an upgrade`.
     public var begun: String?
     /// The reason that the state of the nodes is unknown, if it is.
-    public var blindness: String?
+    public var observationProblem: String?
     /// Whether the spec last applied to the control plane is the stored one.
     public var isSpecApplied = true
     /// Whether the last run was a `stop`.
@@ -90,11 +90,11 @@ extension KeeperObservation {
         for entry in entries where entry.role == .controlPlane {
             switch seen.hosts[entry.name] {
             case .reached(let facts): if facts.recoveryKit != recoveryDigest { isSpecApplied = false }
-            case .unreachable: blindness = "the keeper cannot log in to \(entry.name), and may be cut off"
+            case .unreachable: observationProblem = "the keeper cannot log in to \(entry.name), and may be cut off"
             case nil: break
             }
         }
-        if seen.cluster.api.status != .ready { blindness = "the API does not answer or is not ready, or the keeper is cut off" }
+        if seen.cluster.api.status != .ready { observationProblem = "the API does not answer or is not ready, or the keeper is cut off" }
     }
 
     private static func condition(of entry: MachineEntry, record: MachineRecord?, node: NodeObservation?, host: HostObservation?)

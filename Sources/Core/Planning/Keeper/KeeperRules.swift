@@ -62,9 +62,9 @@ public struct KeeperRules: Sendable {
         if !unknown.isEmpty { return .held(text(unknown)) }
         let others = observation.machines.filter { $0.role != .worker && $0.condition != .healthy }
         // Without the API, only the cloud's status is reliable.
-        let known = others.filter { observation.blindness == nil || $0.condition == .gone || $0.condition == .stopped }
+        let known = others.filter { observation.observationProblem == nil || $0.condition == .gone || $0.condition == .stopped }
         if !known.isEmpty { return .needsPerson("\(text(known)), and the keeper repairs only workers; see: \(validate)") }
-        if let blindness = observation.blindness { return .held(blindness) }
+        if let observationProblem = observation.observationProblem { return .held(observationProblem) }
         return observation.isWhole ? .calm : nil
     }
 
