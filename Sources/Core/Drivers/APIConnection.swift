@@ -78,7 +78,7 @@ public actor APIConnection {
         let inside: [Server] = state.apiMachines.compactMap { insideServer(on: $0) }
         guard inside.isEmpty else { return inside }
         let traits = state.desired.spec.cloud.provider.traits
-        guard traits.borrowsHosts else { return [Server(url: network.accessURL)] }
+        guard traits.usesExistingHosts else { return [Server(url: network.accessURL)] }
         var servers: [Server] = []
         // A machine entry from a rebuilt state has no host.
         for machine in state.apiMachines where machine.host != nil || !traits.listsHosts {

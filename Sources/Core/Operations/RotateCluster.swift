@@ -47,7 +47,7 @@ public struct RotateCluster: Sendable {
     /// Refuses if a ready node rejects logins. Plans skip such a worker, so it would lose access to the API in the next stage.
     private func refuseSilentWorkers(in session: any StateSession) async throws {
         let state = try await session.known()
-        guard state.desired.spec.cloud.provider.traits.borrowsHosts else { return }
+        guard state.desired.spec.cloud.provider.traits.usesExistingHosts else { return }
         let seen = try await ClusterSession.open(context, session, place: state.place) { try await $0.observe() }
         for node in seen.cluster.nodes where node.isReady {
             guard case .unreachable(let reason) = seen.hosts[node.name] else { continue }
@@ -280,7 +280,7 @@ extension ClusterSpec {
 extension ClusterSecrets {
     /// Returns a warning if the only login key is rotated, which locks older copies of the store out. User-provided hosts never use it.
     func warning(onCopiesOf cluster: Cluster) -> String? {
-        guard !cluster.spec.cloud.provider.traits.borrowsHosts else { return nil }
+        guard !cluster.spec.cloud.provider.traits.usesExistingHosts else { return nil }
         guard let rotation, rotation.stage == .introduced, rotation.kinds.contains(.loginKey), cluster.spec.access.sshPublicKeys.isEmpty
         else { return nil }
         return "earlier copies of the store will no longer be able to log in, and access.sshPublicKeys is empty: "

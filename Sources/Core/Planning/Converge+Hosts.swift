@@ -9,7 +9,7 @@ extension Converge {
 
     /// Hosts that were removed while unreachable and are listed again. They still identify as machines of the cluster.
     private var returnedHosts: [MachineRecord] {
-        guard input.borrowsHosts else { return [] }
+        guard input.usesExistingHosts else { return [] }
         let members = ControlPlaneRules.memberNames(input)
         return input.observation.cloud.machines.filter { machine in
             // Never wipe a host that etcd may depend on, whatever the state says.
@@ -40,7 +40,7 @@ extension Converge {
 }
 
 extension PlanningInput {
-    var borrowsHosts: Bool { desired.spec.cloud.provider.traits.borrowsHosts }
+    var usesExistingHosts: Bool { desired.spec.cloud.provider.traits.usesExistingHosts }
 
     /// The addresses of hosts that are in use as machines, or about to be.
     var takenHosts: Set<IPv4Address> {

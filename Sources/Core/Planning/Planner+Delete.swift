@@ -67,7 +67,7 @@ extension Planner {
         }
         return Plan(
             intent: .delete, cluster: cluster, steps: builder.steps, warnings: volumeWarnings(on: volumes, deletingVolumes: deletingVolumes),
-            givesHostsBack: provider.traits.borrowsHosts)
+            givesHostsBack: provider.traits.usesExistingHosts)
     }
 
     /// Returns warnings about the volumes that are kept.

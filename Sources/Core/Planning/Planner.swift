@@ -75,7 +75,7 @@ public enum Planner {
             try converge.buildStart(ofEtcdOn: stoppedEtcdMachines)
         }
         if isHeldUp { converge.warnings.append("the API is down, so workloads are unknown: removals are planned once it responds") }
-        if !fleet.deferrals.isEmpty, input.borrowsHosts {
+        if !fleet.deferrals.isEmpty, input.usesExistingHosts {
             let rest =
                 intent == .roll
                 ? "the rest is planned once it is done" : "update plans the rest once it is done, also after slipway apply"
@@ -110,7 +110,7 @@ public enum Planner {
             ] + converge.grants, warnings: release + converge.warnings + fleet.controlPlaneChanges.warnings + forecast.warnings,
             notes: forecast.notes.isEmpty ? nil : forecast.notes,
             deferrals: deferrals,
-            deletesVolumes: input.drain.deletesVolumes, needsRoll: fleet.needsRoll, givesHostsBack: input.borrowsHosts,
+            deletesVolumes: input.drain.deletesVolumes, needsRoll: fleet.needsRoll, givesHostsBack: input.usesExistingHosts,
             networkSummary: converge.networkSummary)
     }
 

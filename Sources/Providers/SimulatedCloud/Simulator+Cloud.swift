@@ -2,7 +2,7 @@ import Bootstrap
 public import ClusterModel
 
 extension Simulator: CloudWithDefaults, LoadBalancerService {
-    public var loadBalancerService: (any LoadBalancerService)? { sharesAPIAddress || provider.traits.borrowsHosts ? nil : self }
+    public var loadBalancerService: (any LoadBalancerService)? { sharesAPIAddress || provider.traits.usesExistingHosts ? nil : self }
     public var volumeService: (any VolumeService)? { nil }
     public var issuerService: (any IssuerService)? { nil }
 
@@ -71,7 +71,7 @@ extension Simulator: CloudWithDefaults, LoadBalancerService {
             var network = Network(cluster: request.cluster, record: record, isUp: true, tags: request.tags)
             network.endpointMachines = sharesAPIAddress ? nil : []
             network.parts = parts
-            network.isOnHosts = provider.traits.borrowsHosts ? true : nil
+            network.isOnHosts = provider.traits.usesExistingHosts ? true : nil
             network.isPrivate = request.spec?.cloud.settings.isPrivate
             contents.networks[request.cluster.uid] = network
             return record

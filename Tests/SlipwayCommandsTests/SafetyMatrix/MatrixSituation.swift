@@ -71,7 +71,7 @@ enum MatrixSituation: String, CaseIterable {
 
     private static func hang(_ name: String, in simulator: Simulator, _ hangs: Bool = true) {
         guard simulator.with({ $0.machines[name] != nil }) else { return }
-        let isSilentHost = hangs && simulator.provider.traits.borrowsHosts
+        let isSilentHost = hangs && simulator.provider.traits.usesExistingHosts
         simulator.machine(name) { machine in
             machine.hangs = hangs
             machine.record.isSilent = isSilentHost ? true : nil

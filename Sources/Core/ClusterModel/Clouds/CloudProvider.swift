@@ -53,7 +53,7 @@ public struct CloudTraits: Sendable {
     public var alwaysHasEgress: Bool
     /// Whether machines are existing hosts that the user owns. They keep their host keys and logins, and there is no single API address:
     /// each node, and Slipway too, finds a ready API server by itself.
-    public var borrowsHosts: Bool
+    public var usesExistingHosts: Bool
     public var hasSpotInstances: Bool
     /// Whether machines can be granted access to other services of the cloud.
     public var machinesHaveRoles: Bool
@@ -69,7 +69,7 @@ public struct CloudTraits: Sendable {
     var changesNetworkPart: @Sendable (_ name: String, _ desired: String?, _ observed: String?) -> Bool
 
     /// Whether a new machine can be created beside the running ones. Hosts are upgraded and restarted in place instead.
-    public var makesMachines: Bool { !borrowsHosts }
+    public var makesMachines: Bool { !usesExistingHosts }
 
     /// Whether the spec lists hosts in place of zones and instance types.
     public var listsHosts: Bool { settingsField == Self.hosts.settingsField }

@@ -4,14 +4,14 @@ extension ClusterState {
     public var apiURL: String? {
         guard let network else { return nil }
         if let name = desired.spec.cloud.settings.dnsName { return "https://\(name):\(NodePorts.api)" }
-        guard desired.spec.cloud.provider.traits.borrowsHosts else { return network.accessURL }
+        guard desired.spec.cloud.provider.traits.usesExistingHosts else { return network.accessURL }
         return apiMachines.first?.loginAddress.map { "https://\($0):\(NodePorts.api)" }
     }
 
     /// The name to verify the API's certificate by, if not the host of `apiURL`. A host's login address may be newer than its certificate.
     public var apiServerName: String? {
         let cloud = desired.spec.cloud
-        guard cloud.provider.traits.borrowsHosts, cloud.settings.dnsName == nil else { return nil }
+        guard cloud.provider.traits.usesExistingHosts, cloud.settings.dnsName == nil else { return nil }
         return apiMachines.first?.accessAddress == nil ? nil : "kubernetes"
     }
 

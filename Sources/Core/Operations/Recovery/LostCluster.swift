@@ -35,7 +35,7 @@ struct LostCluster {
     /// Returns the command that deletes a cluster by its tags alone.
     /// - Parameter uid: nil to have the command report the uid first.
     static func deletion(of name: String, on provider: CloudProvider, uid: String? = nil) -> String {
-        let place = provider == .byDefault ? "" : provider.traits.borrowsHosts ? " -f FILE" : " --cloud \(provider.rawValue)"
+        let place = provider == .byDefault ? "" : provider.traits.usesExistingHosts ? " -f FILE" : " --cloud \(provider.rawValue)"
         return "slipway delete cluster \(name)\(place)\(uid.map { " --uid \($0)" } ?? "") --yes"
     }
 

@@ -268,7 +268,7 @@ public struct RecoverCluster: Sendable {
 
     /// Returns the SSH keys to try. User-provided hosts use their own login, whichever key is given.
     private func identities(_ secrets: ClusterSecrets?, on cloud: any Cloud) -> [Secret] {
-        cloud.provider.traits.borrowsHosts ? [Secret([])] : [secrets?.sshKey.privateKeyFile, request.sshKey].compactMap(\.self)
+        cloud.provider.traits.usesExistingHosts ? [Secret([])] : [secrets?.sshKey.privateKeyFile, request.sshKey].compactMap(\.self)
     }
 
     /// Finds the cluster by its tags.
@@ -312,7 +312,7 @@ public struct RecoverCluster: Sendable {
         let controlPlane = seen.machines.filter { $0.role == .controlPlane && $0.status == .running }
         let reading = RecoveryBundleReader(
             cluster: cluster, hosts: infrastructure.hosts, identities: identities,
-            hasOwnHostKeys: infrastructure.cloud.hostKeysAreSeeds || infrastructure.cloud.provider.traits.borrowsHosts,
+            hasOwnHostKeys: infrastructure.cloud.hostKeysAreSeeds || infrastructure.cloud.provider.traits.usesExistingHosts,
             bastion: seen.machines.first { $0.role == .bastion && $0.status == .running })
         var answers: [String: RecoveryBundleReader.ReadResult]?
         if isWaking {

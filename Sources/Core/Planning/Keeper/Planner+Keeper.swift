@@ -35,7 +35,7 @@ extension Planner {
         let rest = fresh.filter { !repair.machines.contains($0.replaces ?? "") }
         own.formUnion((successors + rest).prefix(repair.kind == .grow ? fresh.count : room).map(\.name))
         // The hosts' peer tables are derived from the state, and are stale after a crash right after a claim.
-        let ownsNetwork: Bool = repair.kind == .grow && input.borrowsHosts
+        let ownsNetwork: Bool = repair.kind == .grow && input.usesExistingHosts
         func isOwn(_ step: Step) -> Bool {
             if ownsNetwork, step.action.name == .ensureNetwork { return true }
             return own.contains(step.machineName)

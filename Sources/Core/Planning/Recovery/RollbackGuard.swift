@@ -36,7 +36,7 @@ public enum RollbackGuard {
     /// Compares the high-water marks on the control plane with the state's. A stale copy doesn't list newer hosts, so they were never
     /// contacted.
     private static func checkHosts(_ state: ClusterState, seen: Observation) throws {
-        guard state.desired.spec.cloud.provider.traits.borrowsHosts else { return }
+        guard state.desired.spec.cloud.provider.traits.usesExistingHosts else { return }
         let counted = try NetworkMarks.highWater(seen.cloud.network?.tags ?? [:], of: state.name)
         guard let pool = counted.filter({ $0.value > state.highWater[$0.key] ?? 0 }).keys.min() else { return }
         throw SlipwayError(

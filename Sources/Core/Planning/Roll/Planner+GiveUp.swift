@@ -28,6 +28,6 @@ extension Planner {
         }
         return Plan(
             intent: .repair, cluster: input.state.identity, steps: builder.steps, tokens: [TokenGrant(.etcdMembership, count: 1)],
-            givesHostsBack: input.borrowsHosts)
+            givesHostsBack: input.usesExistingHosts)
     }
 }

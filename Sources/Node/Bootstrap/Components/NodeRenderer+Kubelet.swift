@@ -37,7 +37,7 @@ extension NodeRenderer {
     private var gateTarget: (host: String, port: Int) {
         if isControlPlane { return (input.late.address, NodePorts.api) }
         // A worker on a host reaches the API over loopback, which packets from the pod range can't, so probe the Service instead.
-        if input.provider.traits.borrowsHosts { return (input.network.apiServiceAddress.description, 443) }
+        if input.provider.traits.usesExistingHosts { return (input.network.apiServiceAddress.description, 443) }
         return (input.late.apiAddress, NodePorts.api)
     }
 

@@ -36,7 +36,7 @@ public final class FakeCloud: CloudWithDefaults, LoadBalancerService, VolumeServ
     }
 
     public var provider: CloudProvider { stubs.provider }
-    public var loadBalancerService: (any LoadBalancerService)? { provider.traits.borrowsHosts ? nil : self }
+    public var loadBalancerService: (any LoadBalancerService)? { provider.traits.usesExistingHosts ? nil : self }
     public var volumeService: (any VolumeService)? { self }
     public var issuerService: (any IssuerService)? { self }
     public var sharesAPIAddress: Bool { stubs.sharesAPIAddress }

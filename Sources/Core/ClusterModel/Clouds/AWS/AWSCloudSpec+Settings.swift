@@ -54,7 +54,7 @@ extension CloudTraits {
         // A zone's subnet has a prefix 4 bits longer, and the smallest subnet on AWS is a /28.
         machineRangePrefixes: 16...24, reservedAddresses: nil, sharesAPIAddress: false,
         // User data is readable by anyone who may describe instances, and by every process on the instance.
-        hostKeysAreSeeds: true, sharesHost: false, alwaysHasEgress: true, borrowsHosts: false,
+        hostKeysAreSeeds: true, sharesHost: false, alwaysHasEgress: true, usesExistingHosts: false,
         hasSpotInstances: true, machinesHaveRoles: true, isCheckedInPreview: true, buildsImageInPreflight: false,
         cloudController: "aws", accessWarning: nil,
         changesNetworkPart: { name, desired, observed in

@@ -38,7 +38,7 @@ extension CloudTraits {
         defaultZones: ["local-a"], zoneExample: "local-a", machineRangePrefixes: 16...28,
         // The network and broadcast addresses, the router, the API, and a few spares.
         reservedAddresses: 8, sharesAPIAddress: true, hostKeysAreSeeds: false, sharesHost: true, alwaysHasEgress: false,
-        borrowsHosts: false, hasSpotInstances: false, machinesHaveRoles: false, isCheckedInPreview: false,
+        usesExistingHosts: false, hasSpotInstances: false, machinesHaveRoles: false, isCheckedInPreview: false,
         buildsImageInPreflight: true, cloudController: nil,
         accessWarning: "local machines are only reachable from this host: these ranges have no effect",
         changesNetworkPart: { _, desired, _ in desired != nil }
