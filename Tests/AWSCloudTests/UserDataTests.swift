@@ -36,7 +36,7 @@ struct UserDataTests {
 
     @Test func `Plain Debian gets missing packages once, and no service starts automatically`() async throws {
         try await Image.with(.worker) { image in
-            try image.bring(["tar", "sha256sum", "ip", "mount", "ps", "ping", "modprobe", "getent"])
+            try image.addPrograms(["tar", "sha256sum", "ip", "mount", "ps", "ping", "modprobe", "getent"])
             #expect(try await image.boot() == 0)
             #expect(
                 try image.calls() == [
@@ -47,7 +47,7 @@ struct UserDataTests {
                     "systemctl disable --quiet containerd.service", "systemctl unmask --quiet etcd.service", "systemctl cat etcd.service",
                     "systemctl unmask --quiet keepalived.service", "systemctl cat keepalived.service",
                 ])
-            try image.bring(RequiredTools.all(for: .worker).map(\.program))
+            try image.addPrograms(RequiredTools.all(for: .worker).map(\.program))
             #expect(try await image.boot() == 0)
             #expect(try image.calls() == [], "nothing is missing any more")
         }
@@ -55,7 +55,7 @@ struct UserDataTests {
 
     @Test func `A control plane image that lacks one program gets only that package`() async throws {
         try await Image.with(.controlPlane) { image in
-            try image.bring(RequiredTools.all(for: .controlPlane, sharesAPIAddress: false).map(\.program).filter { $0 != "etcdctl" })
+            try image.addPrograms(RequiredTools.all(for: .controlPlane, sharesAPIAddress: false).map(\.program).filter { $0 != "etcdctl" })
             #expect(try await image.boot() == 0)
             #expect(try image.calls().filter { $0.contains("install") } == [Image.install("etcd-client")])
         }
@@ -147,7 +147,7 @@ private struct Image {
     }
 
     /// Adds stub programs, given by name or by path.
-    func bring(_ programs: [String]) throws {
+    func addPrograms(_ programs: [String]) throws {
         for program in programs where program != "systemctl" {
             try write("#!/bin/sh\n", to: program.hasPrefix("/") ? program : "bin/\(program)")
         }

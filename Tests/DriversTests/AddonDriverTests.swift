@@ -13,7 +13,7 @@ import Testing
 
     /// Applies the manifests in `entries`, then removes the add-ons named in `removing`.
     /// - Parameter loading: An image to load instead of applying the entries.
-    private func bring(
+    private func applyAddons(
         _ entries: [(name: String, text: String)], removing: [String] = [], deletes: [String] = [], loading: String? = nil
     ) async throws -> StepHarness {
         var state = Fixtures.state([])
@@ -59,7 +59,7 @@ import Testing
     @Test func crashingPodErrorIncludesExitCodeAndLog() async throws {
         store.pods.withLock { $0 = [pod(of: "web") { $0.crash = .init(container: "app", exitCode: 255) }] }
         store.events.withLock { $0 = ["Normal Started: Started container app"] }
-        let error = try await expectError(.failed) { _ = try await bring([("shop", deployment("web"))]) }
+        let error = try await expectError(.failed) { _ = try await applyAddons([("shop", deployment("web"))]) }
         #expect(error.cause.hasSuffix("container app of shop/web-5d9-x exited with code 255"))
         #expect(error.log == ["exec /web: no such file or directory"] && error.events == ["Normal Started: Started container app"])
         #expect(error.hint?.hasSuffix("logs --previous --namespace shop web-5d9-x --container app") == true)
@@ -72,7 +72,7 @@ import Testing
         let crashing = ["web", "other-image", "not-ours"].map { pod(of: $0) { $0.crash = .init(container: "app", exitCode: 1) } }
         store.pods.withLock { $0 = crashing + [pod(of: "healthy") { $0.isReady = true }] }
         let text = using("web", "web:1") + using("healthy", "web:1") + using("other-image", "db:1")
-        _ = try await bring([("shop", text)], loading: "docker.io/library/web:1")
+        _ = try await applyAddons([("shop", text)], loading: "docker.io/library/web:1")
         #expect(store.changes.filter { $0.hasPrefix("delete") } == ["delete Pod shop/web-5d9-x"])
     }
 
@@ -81,11 +81,11 @@ import Testing
     /// A kubelet that restarts can't release a pod whose ConfigMap is gone.
     @Test(arguments: [false, true]) func podsAreDeletedBeforeTheObjectsTheyMount(wasInterrupted: Bool) async throws {
         store.watch { store, title in if title.hasPrefix("Deployment") { store.setStatus(title, Self.serving) } }
-        _ = try await bring([("shop", object("ConfigMap", "settings") + deployment("web"))])
+        _ = try await applyAddons([("shop", object("ConfigMap", "settings") + deployment("web"))])
         if wasInterrupted { store["Deployment shop/web"] = nil }
         store.pods.withLock { $0 = ["web", "web-admin"].map { pod(of: $0) { $0.isEnding = true } } }
         store.log.clear()
-        let harness = try await bring([], removing: ["shop"])
+        let harness = try await applyAddons([], removing: ["shop"])
         #expect(store.changes.drop { $0 == "delete Deployment shop/web" } == ["force delete web-5d9-x", "delete ConfigMap shop/settings"])
         #expect(harness.progress.first == "waiting for shop/web-5d9-x to terminate")
     }
@@ -94,7 +94,7 @@ import Testing
     @Test func clusterScopedObjectSurvivesNamespaceChange() async throws {
         for namespace in ["shop", "prod"] {
             let role = object("ClusterRole", "reader", apiVersion: "rbac.authorization.k8s.io/v1")
-            _ = try await bring([("shop", role.replacing("namespace: shop", with: "namespace: \(namespace)"))])
+            _ = try await applyAddons([("shop", role.replacing("namespace: shop", with: "namespace: \(namespace)"))])
             #expect(store["ClusterRole reader"] != nil, "\(namespace)")
         }
         #expect(!store.changes.contains("delete ClusterRole reader"))
@@ -105,20 +105,20 @@ import Testing
 
     /// Otherwise the permissions that it grants would never be revoked.
     @Test func objectWithSpaceInItsNameIsDeleted() async throws {
-        _ = try await bring([("shop", object("RoleBinding", "Web Team admins", apiVersion: "rbac.authorization.k8s.io/v1"))])
+        _ = try await applyAddons([("shop", object("RoleBinding", "Web Team admins", apiVersion: "rbac.authorization.k8s.io/v1"))])
         #expect(store["RoleBinding shop/Web Team admins"] != nil)
-        _ = try await bring([], removing: ["shop"])
+        _ = try await applyAddons([], removing: ["shop"])
         #expect(store.titles.isEmpty)
     }
 
     @Test func customObjectsAreKeptUnlessThePlanListsThem() async throws {
         let database = object("Cluster", "orders", apiVersion: "postgresql.cnpg.io/v1")
         let settings = object("ConfigMap", "settings")
-        _ = try await bring([("shop", database + settings)])
-        _ = try await bring([], removing: ["shop"])
+        _ = try await applyAddons([("shop", database + settings)])
+        _ = try await applyAddons([], removing: ["shop"])
         #expect(store["Cluster shop/orders"] != nil && store["ConfigMap shop/settings"] == nil)
-        _ = try await bring([("shop", database + settings)])
-        _ = try await bring([], removing: ["shop"], deletes: ["Cluster shop/orders"])
+        _ = try await applyAddons([("shop", database + settings)])
+        _ = try await applyAddons([], removing: ["shop"], deletes: ["Cluster shop/orders"])
         #expect(store["Cluster shop/orders"] == nil)
     }
 
@@ -127,10 +127,10 @@ import Testing
         let policy = ", spec: {replicas: 0, persistentVolumeClaimRetentionPolicy: {whenDeleted: Delete}}"
         let database = object("StatefulSet", "db", policy, apiVersion: "apps/v1")
         let settings = object("ConfigMap", "settings")
-        _ = try await bring([("shop", database + settings)])
-        let error = try await expectError(.refused) { _ = try await bring([("shop", settings)]) }
+        _ = try await applyAddons([("shop", database + settings)])
+        let error = try await expectError(.refused) { _ = try await applyAddons([("shop", settings)]) }
         #expect(error.cause.contains("StatefulSet shop/db") && store["StatefulSet shop/db"] != nil)
-        _ = try await bring([("shop", settings)], deletes: ["StatefulSet shop/db"])
+        _ = try await applyAddons([("shop", settings)], deletes: ["StatefulSet shop/db"])
         #expect(store["StatefulSet shop/db"] == nil)
     }
 
@@ -140,7 +140,7 @@ import Testing
             deployment("operator") + object("Service", "web", metadata: ", finalizers: [example.com/cleanup]")
             + object("Bucket", "files", metadata: ", finalizers: [example.com/cleanup]", apiVersion: "example.com/v1")
         store.watch { store, title in if title.hasPrefix("Deployment") { store.setStatus(title, Self.serving) } }
-        _ = try await bring([("shop", text)])
+        _ = try await applyAddons([("shop", text)])
         store.log.clear()
         store.watch { store, title in
             // The controller finalizes the object on the second poll.
@@ -148,7 +148,7 @@ import Testing
             if store.log.all.contains("seen \(title)") { store[title] = nil }
             store.log.add("seen \(title)")
         }
-        _ = try await bring([], removing: ["shop"], deletes: ["Bucket shop/files"])
+        _ = try await applyAddons([], removing: ["shop"], deletes: ["Bucket shop/files"])
         #expect(store.titles.isEmpty)
         #expect(store.changes.last == "delete Deployment shop/operator", "\(store.changes)")
     }
@@ -157,12 +157,12 @@ import Testing
     @Test func controllerIsKeptUntilItsObjectsAreFinalized() async throws {
         let bucket = object("Bucket", "files", metadata: ", finalizers: [example.com/cleanup]", apiVersion: "example.com/v1")
         store.watch { store, title in if title.hasPrefix("Deployment") { store.setStatus(title, Self.serving) } }
-        _ = try await bring([("shop", deployment("operator") + bucket)])
-        await #expect(throws: SlipwayError.self) { _ = try await bring([], removing: ["shop"], deletes: ["Bucket shop/files"]) }
-        await #expect(throws: SlipwayError.self) { _ = try await bring([], removing: ["shop"]) }
+        _ = try await applyAddons([("shop", deployment("operator") + bucket)])
+        await #expect(throws: SlipwayError.self) { _ = try await applyAddons([], removing: ["shop"], deletes: ["Bucket shop/files"]) }
+        await #expect(throws: SlipwayError.self) { _ = try await applyAddons([], removing: ["shop"]) }
         #expect(store["Deployment shop/operator"] != nil)
         store["Bucket shop/files"] = nil
-        _ = try await bring([], removing: ["shop"])
+        _ = try await applyAddons([], removing: ["shop"])
         #expect(store.titles.isEmpty)
     }
 
@@ -172,8 +172,8 @@ import Testing
             let rival = title == "Deployment shop/edge" ? "Deployment shop/proxy" : "Deployment shop/edge"
             if title.hasPrefix("Deployment"), store[rival] == nil { store.setStatus(title, Self.serving) }
         }
-        _ = try await bring([("shop", deployment("proxy"))])
-        _ = try await bring([("shop", deployment("edge"))])
+        _ = try await applyAddons([("shop", deployment("proxy"))])
+        _ = try await applyAddons([("shop", deployment("edge"))])
         #expect(store["Deployment shop/proxy"] == nil && store["Deployment shop/edge"] != nil)
     }
 
@@ -183,13 +183,13 @@ import Testing
     @Test func defaultServiceAccountIsAdoptedAndReleased() async throws {
         store.put(["apiVersion": "v1", "kind": "ServiceAccount", "metadata": ["name": "default", "namespace": "shop"]])
         let account = object("ServiceAccount", "default", ", imagePullSecrets: [{name: registry}]")
-        _ = try await bring([("pull", account)])
+        _ = try await applyAddons([("pull", account)])
         #expect(store["ServiceAccount shop/default"]?["imagePullSecrets"] != nil)
-        _ = try await bring([], removing: ["pull"])
+        _ = try await applyAddons([], removing: ["pull"])
         let left = try #require(store["ServiceAccount shop/default"], "pods still use its tokens")
         #expect(left["imagePullSecrets"] == nil && left["metadata"]?["labels"] == nil)
         store.put(["apiVersion": "v1", "kind": "ServiceAccount", "metadata": ["name": "web", "namespace": "shop"]])
-        try await expectError(.refused) { _ = try await bring([("pull", object("ServiceAccount", "web"))]) }
+        try await expectError(.refused) { _ = try await applyAddons([("pull", object("ServiceAccount", "web"))]) }
     }
 
     // MARK: Waiting
@@ -197,14 +197,14 @@ import Testing
     /// The pods of either add-on may depend on those of the other.
     @Test func namespaceFromAnotherAddonIsCreatedFirst() async throws {
         let shop = "{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {tier: front}}}\n---\n"
-        _ = try await bring([("db", object("ConfigMap", "db")), ("web", shop)])
+        _ = try await applyAddons([("db", object("ConfigMap", "db")), ("web", shop)])
         #expect(store.changes == ["apply Namespace shop", "apply ConfigMap shop/db", "apply Namespace shop"])
         #expect(store["Namespace shop"]?["metadata"]?["labels"]?[Addon.label] == "web")
     }
 
     /// The custom resource has no pods, and its status never reports any.
     @Test func customKindNamedLikeAWorkloadIsNotAwaited() async throws {
-        _ = try await bring([("api", object("Deployment", "stage", apiVersion: "apigateway.aws.upbound.io/v1beta1"))])
+        _ = try await applyAddons([("api", object("Deployment", "stage", apiVersion: "apigateway.aws.upbound.io/v1beta1"))])
         #expect(store.changes == ["apply Deployment shop/stage"])
     }
 
@@ -224,11 +224,11 @@ import Testing
         }
         let text = object("DaemonSet", "agent", apiVersion: "apps/v1")
         guard !isDone else {
-            let harness = try await bring([("agent", text)])
+            let harness = try await applyAddons([("agent", text)])
             #expect(harness.clock.now.timeIntervalSince(start) > 1500)
             return #expect(harness.progress.contains("11 of 12 pods are updated, 12 of 12 are ready"))
         }
-        let error = try await expectError(.failed) { _ = try await bring([("agent", text)]) }
+        let error = try await expectError(.failed) { _ = try await applyAddons([("agent", text)]) }
         #expect(error.cause == "no progress for 180.0 seconds: 5 of 12 pods are updated, 12 of 12 are ready")
         #expect(error.hint == "kubectl --context demo describe pods --namespace shop")
     }
@@ -260,14 +260,14 @@ import Testing
     }
 
     @Test func daemonSetRollsOutPastUnresponsiveNode() async throws {
-        let harness = try await bring([("agent", stalledSet(lastNode: "Unknown", newPodsServe: true))])
+        let harness = try await applyAddons([("agent", stalledSet(lastNode: "Unknown", newPodsServe: true))])
         #expect(store.changes == ["apply DaemonSet shop/agent", "evict agent-a", "evict agent-b"])
         #expect(harness.progress.contains("not waiting for unresponsive nodes: c"))
     }
 
     @Test func failingPodStopsRolloutPastUnresponsiveNode() async throws {
         let text = stalledSet(lastNode: "Unknown", newPodsServe: false)
-        let error = try await expectError(.failed) { _ = try await bring([("agent", text)]) }
+        let error = try await expectError(.failed) { _ = try await applyAddons([("agent", text)]) }
         #expect(error.cause == "CrashLoopBackOff")
         #expect(store.changes == ["apply DaemonSet shop/agent", "evict agent-a"])
     }
@@ -275,7 +275,7 @@ import Testing
     /// The DaemonSet may provide the pod network that the node is missing.
     @Test func rolloutWaitsForNodeThatReportsNotReady() async throws {
         let text = stalledSet(lastNode: "False", newPodsServe: true)
-        try await expectError(.failed) { _ = try await bring([("agent", text)]) }
+        try await expectError(.failed) { _ = try await applyAddons([("agent", text)]) }
         #expect(store.changes == ["apply DaemonSet shop/agent"])
     }
 
@@ -294,8 +294,8 @@ import Testing
             store.setStatus(title, isReady ? Self.serving : ["updatedReplicas": 1, "availableReplicas": 0, "replicas": 1])
         }
         let app = deployment("app", ", progressDeadlineSeconds: \(deadline)")
-        guard !isDone else { return _ = try await bring([("app", app)]) }
-        let error = try await expectError(.failed) { _ = try await bring([("app", app)]) }
+        guard !isDone else { return _ = try await applyAddons([("app", app)]) }
+        let error = try await expectError(.failed) { _ = try await applyAddons([("app", app)]) }
         #expect(error.cause.hasPrefix("no progress for \(deadline == "60" ? 180.0 : seconds) seconds"))
     }
 
@@ -318,7 +318,7 @@ import Testing
             // Polls are half a second apart, so this is two hours.
             if pollCount > 14_400 { store.setStatus(title, Self.serving) }
         }
-        let error = try await expectError(.failed) { _ = try await bring([("app", deployment("app"))]) }
+        let error = try await expectError(.failed) { _ = try await applyAddons([("app", deployment("app"))]) }
         #expect(error.cause.hasPrefix("no progress for"))
     }
 
@@ -337,7 +337,7 @@ import Testing
             + hook("check", "pre-install", ", helm.sh/hook-weight: \"-1\", helm.sh/hook-delete-policy: hook-succeeded")
             + object("ConfigMap", "token", metadata: ", annotations: {helm.sh/hook: pre-install}")
             + hook("only-on-upgrade", "pre-upgrade") + hook("announce", "post-install,post-upgrade")
-        _ = try await bring([("app", chart)])
+        _ = try await applyAddons([("app", chart)])
         #expect(
             store.changes == [
                 "apply Job shop/check", "apply ConfigMap shop/token", "apply Job shop/migrate", "delete Job shop/check",
@@ -345,7 +345,7 @@ import Testing
                 "apply Job shop/announce",
             ])
         store.log.clear()
-        _ = try await bring([("app", chart + object("ConfigMap", "more"))])
+        _ = try await applyAddons([("app", chart + object("ConfigMap", "more"))])
         #expect(store["ConfigMap shop/token"] != nil, "the application uses it")
         #expect(
             store.changes == [
@@ -361,11 +361,11 @@ import Testing
             store.setStatus(title, title.hasPrefix("Job") ? ["conditions": [condition]] : Self.serving)
         }
         let chart = deployment("app") + hook("migrate", "pre-install")
-        let error = try await expectError(.failed) { _ = try await bring([("app", chart)]) }
+        let error = try await expectError(.failed) { _ = try await applyAddons([("app", chart)]) }
         #expect(error.cause == "the hook failed" && error.hint == "kubectl --context demo logs --namespace shop job/migrate")
         #expect(store["Deployment shop/app"] == nil)
         // The hook runs again, because this is still the first installation.
-        _ = try await bring([("app", chart)])
+        _ = try await applyAddons([("app", chart)])
         #expect(store.log.all.count { $0 == "apply Job shop/migrate" } == 2 && store["Deployment shop/app"] != nil)
     }
 
@@ -388,10 +388,10 @@ import Testing
         }
         let chart = deployment("app") + hook("migrate", "pre-install")
         guard !isDone else {
-            _ = try await bring([("app", chart)])
+            _ = try await applyAddons([("app", chart)])
             return #expect(store["Deployment shop/app"] != nil)
         }
-        let error = try await expectError(.failed) { _ = try await bring([("app", chart)]) }
+        let error = try await expectError(.failed) { _ = try await applyAddons([("app", chart)]) }
         #expect(error.cause == waiting)
     }
 }

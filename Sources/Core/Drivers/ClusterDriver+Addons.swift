@@ -23,7 +23,7 @@ extension ClusterDriver {
         let objects = all.filter { ChartHook($0)?.isFor(upgrade: isUpgrade) != false }
         let ownership = AddonOwnership(name: name, state: state, access: access, run: context.run)
         let present = try await ownership.check(objects)
-        try await bringImages(of: addon, for: version, state: state, context: context)
+        try await importImages(of: addon, for: version, state: state, context: context)
         if name == Addon.imagesName { try await restartPodsWaitingForImages(state: state, cluster: cluster, context: context) }
         let wanted = objects.map(AddonRecord.Reference.init)
         // Keep objects that install hooks created, because upgrades rely on them.
@@ -85,7 +85,7 @@ extension ClusterDriver {
     }
 
     /// Imports the add-on's images on existing machines, which were created without them.
-    private func bringImages(of addon: Addon, for version: KubernetesVersion?, state: ClusterState, context: StepContext) async throws {
+    private func importImages(of addon: Addon, for version: KubernetesVersion?, state: ClusterState, context: StepContext) async throws {
         guard let images else { return }
         let spec = state.desired.spec
         let machines = state.machines.values.filter { $0.providerID != nil && !spec.images(of: addon, on: $0.role, for: version).isEmpty }

@@ -11,7 +11,7 @@ public struct ImageImport: Sendable {
     let assets: @Sendable (String, ClusterState) async throws -> any AssetSource
 
     /// Imports the images that the cluster's system pods need on this machine.
-    func bringAll(to machine: String, state: ClusterState, progress: (String) -> Void) async throws {
+    func importAll(to machine: String, state: ClusterState, progress: (String) -> Void) async throws {
         try await bring(NodeImages.pause, as: "pause", to: machine, state: state) { source in
             guard let version = state.machines[machine]?.version ?? state.desired.spec.kubernetesVersion else {
                 throw SlipwayError(.bug, doing: "choosing the pod sandbox image", cause: "the Kubernetes version was not resolved")

@@ -20,7 +20,7 @@ extension LocalCloud {
                     try await LocalNetwork(network).bringUp()
                     return network
                 }
-                try await bringOut(network, names: names)
+                try await updateEgress(network, names: names)
                 try await reconnect(network)
                 return try network.record()
             }
@@ -98,7 +98,7 @@ extension LocalCloud {
     // MARK: Parts
 
     /// Starts or stops the uplink to match the network's record.
-    private func bringOut(_ network: NetworkFile, names: LocalNames) async throws {
+    private func updateEgress(_ network: NetworkFile, names: LocalNames) async throws {
         let uplink = Uplink(names: names, outside: outside)
         guard try await LocalNetwork.link(Uplink.link, in: names.namespace) == nil || network.egress != true else { return }
         try await uplink.stop()
