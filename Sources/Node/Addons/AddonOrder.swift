@@ -6,14 +6,14 @@ public enum AddonOrder {
     public static func needs(of sets: [(name: String, objects: [JSONValue])]) -> [String: Set<String>] {
         var providers: [String: String] = [:]
         for (name, objects) in sets {
-            for kind in objects.compactMap(kindBrought) { providers[kind] = name }
+            for kind in objects.compactMap(kindDefined) { providers[kind] = name }
         }
         return sets.reduce(into: [:]) { needs, set in
             needs[set.name] = Set(set.objects.compactMap { providers[kindUsed($0)] }).subtracting([set.name])
         }
     }
 
-    private static func kindBrought(_ object: JSONValue) -> String? {
+    private static func kindDefined(_ object: JSONValue) -> String? {
         guard object["kind"] == "CustomResourceDefinition" else { return nil }
         return object["spec"]?["names"]?["kind"]?.text.map { "\(object["spec"]?["group"]?.text ?? "") \($0)" }
     }

@@ -113,9 +113,9 @@ struct PlanText {
         }
         return order.map { machine in
             let steps = byMachine[machine] ?? []
-            let brought = steps.filter { $0.action.name != .connect || StepText.note($0) != nil || steps.count == 1 }
-            let texts = brought.map { StepText.text($0, in: plan) }
-            let notes = brought.map(StepText.note)
+            let shown = steps.filter { $0.action.name != .connect || StepText.note($0) != nil || steps.count == 1 }
+            let texts = shown.map { StepText.text($0, in: plan) }
+            let notes = shown.map(StepText.note)
             // If all steps have the same note, print it once.
             if let note = notes[0], notes.count > 1, notes.allSatisfy({ $0 == note }) {
                 return entry(.change, "\(machine): " + texts.joined(separator: "; ") + note)
