@@ -232,7 +232,7 @@ import Testing
             testDescription: "pods would lose their data at the end of a restore", sources: [],
             commands: ["update cluster demo --yes --delete-emptydir-data"], end: .healthy(without: ["demo-nodes-a-2"])
         ) { shell in
-            await shell.withCacheOnAMachineToGo()
+            await shell.prepareScaleDownWithEmptyDir()
             await shell.expectDone("backup", "cluster", "demo")
             return ["restore", "cluster", "demo", "--yes"]
         },
@@ -240,7 +240,7 @@ import Testing
             testDescription: "pods would lose their data before a key rotation", sources: [], commands: ["--delete-emptydir-data"],
             end: .healthy(without: ["demo-nodes-a-2"])
         ) { shell in
-            await shell.withCacheOnAMachineToGo()
+            await shell.prepareScaleDownWithEmptyDir()
             return ["rotate", "cluster", "demo", "--encryption-key", "--yes"]
         },
         AdviceCase(
@@ -316,7 +316,7 @@ import Testing
 
 extension Shell {
     /// Adds a second worker with a pod that uses an emptyDir volume, then lowers the pool's count so that it has to be removed.
-    fileprivate func withCacheOnAMachineToGo() async {
+    fileprivate func prepareScaleDownWithEmptyDir() async {
         await expectDone("set", "cluster", "demo", "pools.nodes.count=2")
         await expectDone("update", "cluster", "demo", "--yes")
         if let uid = try? uid { simulator.network(uid) { $0.deploy("cache", replicas: 4, usesEmptyDir: true) } }
