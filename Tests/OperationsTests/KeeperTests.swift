@@ -368,9 +368,9 @@ import Testing
     /// Process memory is meaningless while other tests run, so this counts the objects that rounds leave alive.
     @Test(.enabled(if: TestDepth.isLong)) func tenThousandRoundsLeakNothing() async throws {
         try await withCluster { harness throws in
-            let census = InstanceCounter()
+            let counter = InstanceCounter()
             let keeper = harness.keeper { context in
-                let member = InstanceCounter.Member(census)
+                let member = InstanceCounter.Member(counter)
                 context.emit = { _ in withExtendedLifetime(member) {} }
             }
             for round in 1...10000 {
@@ -378,7 +378,7 @@ import Testing
                 try await harness.turn(keeper)
                 harness.simulator.reads.clear()
             }
-            #expect(census.count == 0 && keeper.status.phase == .watching)
+            #expect(counter.count == 0 && keeper.status.phase == .watching)
             #expect(try await harness.store.keepers.sizes("demo").values.reduce(0, +) < 2000)
             #expect(harness.events.all.count < 100, "the log has only changes")
         }
@@ -387,14 +387,14 @@ import Testing
 
 private final class InstanceCounter: Sendable {
     final class Member: Sendable {
-        private let census: InstanceCounter
+        private let counter: InstanceCounter
 
-        init(_ census: InstanceCounter) {
-            self.census = census
-            census.living.withLock { $0 += 1 }
+        init(_ counter: InstanceCounter) {
+            self.counter = counter
+            counter.living.withLock { $0 += 1 }
         }
 
-        deinit { census.living.withLock { $0 -= 1 } }
+        deinit { counter.living.withLock { $0 -= 1 } }
     }
 
     private let living = Mutex(0)

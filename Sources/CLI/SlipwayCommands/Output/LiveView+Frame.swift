@@ -51,7 +51,7 @@ extension LiveView {
 
     private func title(_ group: Group, hidden: [Int], _ page: Page) -> String {
         let machines = group.branches.count { $0.machine != nil }
-        var text = "  " + group.name + (machines > 0 ? "   \(census(group))" : "")
+        var text = "  " + group.name + (machines > 0 ? "   \(machineCounts(group))" : "")
         // Summarize the hidden branches as counts.
         let stages = hidden.map { group.branches[$0].stage }
         let words: [(Stage, String)] = [
@@ -69,7 +69,7 @@ extension LiveView {
     }
 
     /// Counts new and old machines separately if both are present, because their sum isn't the size of the pool.
-    private func census(_ group: Group) -> String {
+    private func machineCounts(_ group: Group) -> String {
         let machines = group.branches.count { $0.machine != nil }
         let removed = group.branches.count(where: \.isRemoved)
         let created = group.branches.count { $0.isCreated && !$0.isRemoved }
