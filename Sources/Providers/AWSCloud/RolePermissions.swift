@@ -34,7 +34,7 @@ enum RolePermissions {
                 allow(describeActions + making),
                 // Allow tagging only when a group is created, so that existing resources can't be tagged as the cluster's.
                 allow(["ec2:CreateTags"], where: ["StringEquals": ["ec2:CreateAction": "CreateSecurityGroup"]]),
-                allow(changing, where: own),
+                allow(modifyActions, where: own),
             ]
         case "storage":
             [
@@ -98,7 +98,7 @@ enum RolePermissions {
         + ["AddTags", "CreateListener", "CreateLoadBalancer", "CreateTargetGroup", "DeleteListener", "ModifyListener"].map {
             "elasticloadbalancing:\($0)"
         }
-    private static let changing =
+    private static let modifyActions =
         ["ec2:AuthorizeSecurityGroupIngress", "ec2:DeleteSecurityGroup", "ec2:RevokeSecurityGroupIngress"]
         + [
             "ApplySecurityGroupsToLoadBalancer", "AttachLoadBalancerToSubnets", "ConfigureHealthCheck", "CreateLoadBalancerListeners",
