@@ -28,7 +28,7 @@ struct HostsClusterTests {
                 let traffic = HostsTraffic(cluster: cluster)
                 try await traffic.deploy()
                 try await traffic.expectPodsReachEachOther(on: .w1, .w2)
-                try await expectTunnelClosedToStrangers(mock)
+                try await expectTunnelDropsForeignPackets(mock)
                 try await expectPodNetworkWatched(cluster)
 
                 try cluster.writeSpec(workers: [.w2, .w3])
@@ -136,7 +136,7 @@ struct HostsClusterTests {
     }
 
     /// Checks that the tunnel drops packets from the router, which isn't in the cluster. The host's own firewall would allow them.
-    private func expectTunnelClosedToStrangers(_ mock: HostsMock) async throws {
+    private func expectTunnelDropsForeignPackets(_ mock: HostsMock) async throws {
         let count = "iptables -w -t mangle -nvxL SLIPWAY-TUNNEL | awk '$3 == \"DROP\" { all += $1 } END { print all + 0 }'"
         // The counters are reset whenever the chain is rewritten.
         _ = try await until(within: .seconds(30), "SLIPWAY-TUNNEL drops a packet of the router") { () async throws -> Bool? in
