@@ -49,8 +49,8 @@ extension ClusterDriver {
         try await remove(left, named: step.deletes, ownership: ownership, context: context)
         ended += try await run(.after, of: objects, upgrade: isUpgrade, digest: digest, state: state, cluster: access, context: context)
         // If the spec's manifests provide the pod network, it is one of the workloads to wait for.
-        let comesAlong = state.desired.spec.manifests?.isEmpty == false
-        if comesAlong ? true : try await hasNetwork(state, access) {
+        let hasManifests = state.desired.spec.manifests?.isEmpty == false
+        if hasManifests ? true : try await hasNetwork(state, access) {
             for object in own { try await waitUntilServing(object, state: state, cluster: access, context: context) }
         }
         let done = AddonRecord(name: name, digest: digest, objects: wanted.filter { !ended.contains($0) } + earlier)
