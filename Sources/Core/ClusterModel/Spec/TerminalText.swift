@@ -13,7 +13,7 @@ public enum TerminalText {
                 scalars.append(contentsOf: "\u{1B}[\(code)m".unicodeScalars)
                 rest = rest.dropFirst(code.count + 3)
             } else {
-                scalars.append(scalar != "\n" && scalar != "\t" && isCommand(scalar) ? "\u{FFFD}" : scalar)
+                scalars.append(scalar != "\n" && scalar != "\t" && isControlCharacter(scalar) ? "\u{FFFD}" : scalar)
                 rest = rest.dropFirst()
             }
         }
@@ -24,7 +24,7 @@ public enum TerminalText {
     public static func harmless(json: String) -> String {
         guard !json.utf8.allSatisfy({ (0x20..<0x7F).contains($0) || $0 == 0x0A }) else { return json }
         return json.unicodeScalars.reduce(into: "") { text, scalar in
-            if scalar != "\n", isCommand(scalar) {
+            if scalar != "\n", isControlCharacter(scalar) {
                 for unit in String(scalar).utf16 {
                     let digits = String(unit, radix: 16)
                     text += "\\u" + String(repeating: "0", count: 4 - digits.count) + digits
@@ -54,7 +54,7 @@ public enum TerminalText {
     }
 
     /// Whether a terminal may interpret the character as a command, or not display it.
-    public static func isCommand(_ scalar: Unicode.Scalar) -> Bool {
+    public static func isControlCharacter(_ scalar: Unicode.Scalar) -> Bool {
         switch scalar.properties.generalCategory {
         case .control, .format, .surrogate, .lineSeparator, .paragraphSeparator, .unassigned: true
         default: false
@@ -64,7 +64,7 @@ public enum TerminalText {
     /// Replaces control and invisible formatting characters, and turns each tab into a space.
     public static func clean(_ text: some StringProtocol) -> String {
         var scalars = String.UnicodeScalarView()
-        for scalar in text.unicodeScalars { scalars.append(scalar == "\t" ? " " : isCommand(scalar) ? "\u{FFFD}" : scalar) }
+        for scalar in text.unicodeScalars { scalars.append(scalar == "\t" ? " " : isControlCharacter(scalar) ? "\u{FFFD}" : scalar) }
         return String(scalars)
     }
 

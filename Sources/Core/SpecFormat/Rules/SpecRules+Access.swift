@@ -21,7 +21,7 @@ extension SpecRules {
     private static func isValidUserName(_ name: String) -> Bool {
         !name.isEmpty && name.utf8.count <= 128 && name.first != " " && name.last != " "
             && name.unicodeScalars.allSatisfy { scalar in
-                scalar == " " || scalar != ":" && !scalar.properties.isWhitespace && !TerminalText.isCommand(scalar)
+                scalar == " " || scalar != ":" && !scalar.properties.isWhitespace && !TerminalText.isControlCharacter(scalar)
             }
     }
 

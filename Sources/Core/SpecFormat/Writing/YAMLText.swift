@@ -44,7 +44,7 @@ enum YAMLText {
 
     /// Whether YAML accepts the character unescaped, and every terminal and editor displays and preserves it.
     static func isPlainlyPrinted(_ scalar: Unicode.Scalar) -> Bool {
-        scalar.value < 0x7F ? scalar.value >= 0x20 : !TerminalText.isCommand(scalar)
+        scalar.value < 0x7F ? scalar.value >= 0x20 : !TerminalText.isControlCharacter(scalar)
     }
 
     /// Returns the backslash escape that most languages share for this character, if it has one.
