@@ -3,7 +3,7 @@ import ClusterModel
 /// Converts references to the account's existing policies, security groups and keys. A setting that only some instance groups had isn't
 /// applied to all machines.
 extension Conversion {
-    mutating func convertCompanyRules() {
+    mutating func convertAccountResources() {
         convertBoundary()
         convertRegistryAccess()
         // v1alpha3 uses a different name for the role.

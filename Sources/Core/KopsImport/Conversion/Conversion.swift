@@ -23,7 +23,7 @@ struct Conversion {
         convertPodNetwork()
         convertAccess()
         convertTags()
-        convertCompanyRules()
+        convertAccountResources()
         convertTokenIssuer()
         convertManifests()
         convertRegistries()

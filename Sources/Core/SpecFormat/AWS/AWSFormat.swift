@@ -58,7 +58,7 @@ extension SpecRules {
         }
         checkTopology(aws)
         checkRecord(aws)
-        checkCompanyRules(aws)
+        checkEnterpriseRules(aws)
         checkTokenIssuer(aws)
         let count = spec.access.api.count + spec.access.ssh.count + 2
         if count > 50 {

@@ -8,7 +8,7 @@ extension SpecRules {
     private static let reservedTags = ["name", "kubernetescluster", "csivolumename", "csivolumesnapshotname"]
     private static let reservedTagPrefixes = ["aws:", "slipway.dev/", "kubernetes.io", "ebs.csi.aws.com/", "elbv2.k8s.aws/"]
 
-    mutating func checkCompanyRules(_ aws: AWSCloudSpec) {
+    mutating func checkEnterpriseRules(_ aws: AWSCloudSpec) {
         checkTags(aws.tags ?? [:])
         if let boundary = aws.permissionsBoundary { error(.permissionsBoundary, Self.policyProblem(boundary)) }
         if let path = aws.rolePath { error(.rolePath, Self.pathProblem(path)) }
