@@ -98,7 +98,7 @@ struct ManifestFiles: Sendable {
                 .name(program), arguments: Arguments(arguments), environment: .custom(variables), output: .bytes(limit: Self.limit),
                 error: .string(limit: 1 << 16))
             guard result.terminationStatus.isSuccess else {
-                let words = Self.complaint(in: result.standardError)
+                let words = Self.errorMessage(in: result.standardError)
                 throw refusal(path, "\(program) failed: \(words ?? "no error message, \(result.terminationStatus)")")
             }
             return try text(result.standardOutput, of: path)
@@ -111,7 +111,7 @@ struct ManifestFiles: Sendable {
     }
 
     /// Extracts the error from a program's stderr. It may follow warnings and span several lines, and helm appends advice about flags.
-    private static func complaint(in text: String) -> String? {
+    private static func errorMessage(in text: String) -> String? {
         let lines = text.split(separator: "\n").map { $0.trimmingCharacters(in: .whitespaces) }
             .filter { !$0.isEmpty && !$0.hasPrefix("Use --debug flag") }
         guard let first = lines.firstIndex(where: { $0.lowercased().hasPrefix("error:") }) else { return lines.last }
