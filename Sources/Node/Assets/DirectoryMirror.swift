@@ -77,10 +77,10 @@ public final class DirectoryMirror: ClosableAssetSource {
         return try await checked.value(for: file) { [self] in
             let doing = "getting \(wanted.title) from \(name)"
             let checksums = "\(Addresses.mirror(path)[wanted.upstream])/\(wanted.checksums)"
-            let completing = MirrorFolder.completing(path, architecture, with: wanted.upstream)
-            let hint = wanted.upstream == .kubernetes ? Self.layout : completing
+            let completionHint = MirrorFolder.completionHint(path, architecture, with: wanted.upstream)
+            let hint = wanted.upstream == .kubernetes ? Self.layout : completionHint
             // Completing a mirror replaces only the damaged files.
-            let repair = "the mirror is damaged; " + completing
+            let repair = "the mirror is damaged; " + completionHint
             let text = try await read(checksums, doing: doing, hint: hint)
             guard let expected = ChecksumText.digest(of: wanted.name, in: text) else {
                 throw SlipwayError(

@@ -221,7 +221,7 @@ public final class HTTPMirror: ClosableAssetSource {
         guard wanted.upstream == .kubernetes, let version = KubernetesVersion(wanted.version) else {
             return isOfficial
                 ? "is \(wanted.upstream.variable) set to another address?"
-                : MirrorFolder.completing("FOLDER", architecture, with: wanted.upstream)
+                : MirrorFolder.completionHint("FOLDER", architecture, with: wanted.upstream)
                     + "; FOLDER is what \(addresses[.kubernetes]) serves"
         }
         for newest in [NewestFile.of(minor: (version.major, version.minor)), NewestFile.ofAll] {

@@ -38,7 +38,7 @@ public enum MirrorFolder {
     }
 
     /// Returns a hint for adding a missing file. A mirror has only the components that a release used when the mirror was created.
-    static func completing(_ folder: String, _ architecture: Architecture, with upstream: Upstream) -> String {
+    static func completionHint(_ folder: String, _ architecture: Architecture, with upstream: Upstream) -> String {
         let flag = upstream == .ecrCredentialProvider ? " --ecr" : ""
         let pinnable: [Upstream] = [.etcd, .containerd, .runc, .cniPlugins]
         return "add it to the mirror, on a host that reaches the official releases: "
