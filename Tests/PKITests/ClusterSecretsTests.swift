@@ -216,9 +216,9 @@ import Testing
     /// Creating a large control plane issues about twenty certificates, which must not cause a noticeable delay.
     @Test func signingIsFast() throws {
         let request = CertificateRequest(name: "a", authority: .etcd, commonName: "a", dnsNames: ["a"], usages: [.server, .client])
-        let began = computedSeconds
+        let began = threadCPUSeconds
         for _ in 0..<50 { _ = try secrets.issue(request, now: someMoment) }
-        let took = computedSeconds - began
+        let took = threadCPUSeconds - began
         #expect(took < 10, "50 certificates took \(took) s")
     }
 }

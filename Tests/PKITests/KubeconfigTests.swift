@@ -332,9 +332,9 @@ import Yams
         for level in 1...9 {
             text += "a\(level): &a\(level) [\(Array(repeating: "*a\(level - 1)", count: 10).joined(separator: ", "))]\n"
         }
-        let began = computedSeconds
+        let began = threadCPUSeconds
         #expect(throws: SlipwayError.self) { try Kubeconfig.adding(entry(demo), to: text) }
-        #expect(computedSeconds - began < 20)
+        #expect(threadCPUSeconds - began < 20)
     }
 
     @Test func aliasesAndTagsKeepTheirMeaning() throws {

@@ -66,7 +66,7 @@ struct Folder: Sendable {
 }
 
 /// This thread's CPU time in seconds, which doesn't depend on the machine's load.
-var computedSeconds: Double {
+var threadCPUSeconds: Double {
     var time = timespec()
     clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time)
     return Double(time.tv_sec) + Double(time.tv_nsec) / 1e9
