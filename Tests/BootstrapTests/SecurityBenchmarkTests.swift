@@ -33,7 +33,7 @@ import Testing
     @Test(arguments: MachineRole.ofNodes, Facts.minors) func renderedNodesPass(role: MachineRole, minor: Int) throws {
         let node = try node(role, minor: minor)
         #expect(Benchmark.checks.flatMap { $0.problems(on: node) } == [])
-        let applicable = Benchmark.checks.filter { $0.concerns(node) }.count
+        let applicable = Benchmark.checks.filter { $0.appliesTo(node) }.count
         #expect(applicable > (role == .controlPlane ? 85 : 24), "\(applicable) of \(Benchmark.checks.count)")
     }
 
@@ -72,7 +72,7 @@ import Testing
         ]
         #expect(found == expected)
         let nothing = BenchmarkNode(isControlPlane: true, minor: 36)
-        for check in Benchmark.checks where check.concerns(nothing) && !["1.1.13", "1.1.14"].contains(check.id) {
+        for check in Benchmark.checks where check.appliesTo(nothing) && !["1.1.13", "1.1.14"].contains(check.id) {
             #expect(!check.problems(on: nothing).isEmpty, "\(check.id)")
         }
     }

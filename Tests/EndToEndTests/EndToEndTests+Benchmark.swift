@@ -11,7 +11,7 @@ extension EndToEndTests {
             let report = try await standing.on(machine, BenchmarkNode.script)
             let node = try BenchmarkNode(isControlPlane: machine.role == "control-plane", minor: minor, report: report)
             let found = Benchmark.checks.flatMap { $0.problems(on: node) }
-            let looked = Benchmark.checks.filter { $0.concerns(node) }.count
+            let looked = Benchmark.checks.filter { $0.appliesTo(node) }.count
             standing.harness.say("\(machine.name): \(looked) of \(Benchmark.checks.count) checks of the benchmark, \(found.count) problems")
             problems += found.map { "\(machine.name): \($0)" }
         }

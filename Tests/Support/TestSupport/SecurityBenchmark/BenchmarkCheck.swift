@@ -41,14 +41,14 @@ public struct BenchmarkCheck: Sendable {
     public var isTested: Bool { test != nil }
 
     /// Returns whether the check has a test that applies to the node.
-    public func concerns(_ node: BenchmarkNode) -> Bool {
+    public func appliesTo(_ node: BenchmarkNode) -> Bool {
         if case .holdsFrom(let minor) = verdict, node.minor < minor { return false }
         return test != nil && (scope == .nodes || node.isControlPlane)
     }
 
     /// Returns the violations on the node, or an empty list if it passes.
     public func problems(on node: BenchmarkNode) -> [String] {
-        guard concerns(node), let test else { return [] }
+        guard appliesTo(node), let test else { return [] }
         return test(node).map { "\(id) \(requirement): \($0)" }
     }
 }
