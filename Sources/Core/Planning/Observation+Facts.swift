@@ -9,10 +9,10 @@ extension PlanningInput {
             key == Tag.etcdMark || key.hasPrefix(Tag.highWaterPrefix)
         }
         facts.cloud.machines = observation.cloud.machines.sorted { $0.name < $1.name }
-            .map { $0.considered(isKnown: state.machines[$0.name] != nil) }
+            .map { $0.planningView(isKnown: state.machines[$0.name] != nil) }
         // Endpoint membership is already reflected in each machine's services.
         facts.cloud.endpointMachines = nil
-        facts.hosts = observation.hosts.mapValues(\.considered)
+        facts.hosts = observation.hosts.mapValues(\.planningView)
         keepOneViewOfMembers(&facts.hosts)
         facts.cluster.api.details = []
         facts.cluster.controlPlane = [:]
@@ -25,7 +25,7 @@ extension PlanningInput {
             facts.cluster.workload?.pods[index].details = nil
         }
         facts.cluster.nodes = observation.cluster.nodes.map { node in
-            node.considered(wanted: state.machines[node.name].map { content.node($0.design) })
+            node.planningView(wanted: state.machines[node.name].map { content.node($0.design) })
         }.sorted { $0.name < $1.name }
         return facts
     }
@@ -45,7 +45,7 @@ extension PlanningInput {
 
 extension MachineRecord {
     /// - Parameter isKnown: Whether the machine is in the state, which has its other details.
-    fileprivate func considered(isKnown: Bool) -> MachineRecord {
+    fileprivate func planningView(isKnown: Bool) -> MachineRecord {
         var record = MachineRecord(
             name: name, providerID: "", zone: "", role: .worker, instanceType: "", address: IPv4Address(rawValue: 0), status: status,
             tags: isKnown ? [:] : tags.filter { $0.key == Tag.podCIDR })
@@ -55,7 +55,7 @@ extension MachineRecord {
 }
 
 extension HostObservation {
-    fileprivate var considered: HostObservation {
+    fileprivate var planningView: HostObservation {
         guard case .reached(var facts) = self else { return self }
         facts.bootID = ""
         facts.time = nil
@@ -77,7 +77,7 @@ extension HostObservation {
 
 extension NodeObservation {
     /// - Parameter wanted: The desired node, or nil if its machine isn't in the state.
-    fileprivate func considered(wanted: DesiredNode?) -> NodeObservation {
+    fileprivate func planningView(wanted: DesiredNode?) -> NodeObservation {
         let recorded = [DesiredNode.labelsAnnotation, DesiredNode.taintsAnnotation]
         let byHand = wanted.map { marksByHand(besides: $0) } ?? CustomNodeMetadata()
         let keys = Set((wanted?.labels.keys).map(Array.init) ?? []).union(words(DesiredNode.labelsAnnotation)).union(byHand.labels.keys)
