@@ -34,7 +34,7 @@ public final class AWSCloud: CloudWithDefaults, LoadBalancerService, VolumeServi
     }
 
     /// How long a new resource may take to become visible and usable.
-    static let consistency: Duration = .seconds(30)
+    static let consistencyTimeout: Duration = .seconds(30)
     /// Timeout for a NAT gateway's state change.
     static let stateTimeout: Duration = .seconds(300)
     /// Returns the timeout for an instance's state change. Bare-metal instances test their hardware on every start and stop.
@@ -90,7 +90,7 @@ public final class AWSCloud: CloudWithDefaults, LoadBalancerService, VolumeServi
         _ what: String, of cluster: ClusterIdentity, _ choose: @escaping @Sendable (NetworkIDs) -> Value?
     ) async throws -> Value {
         if let known = choose(try await ids(cluster)) { return known }
-        let found = try await context.poll(every: .seconds(2), for: Self.consistency, ridingOut: { _ in }) {
+        let found = try await context.poll(every: .seconds(2), for: Self.consistencyTimeout, ridingOut: { _ in }) {
             choose(NetworkIDs(try await self.inventory(cluster)))
         }
         guard let found else { throw Self.missing(what, cluster) }
