@@ -49,7 +49,7 @@ import Testing
         AdviceCase(testDescription: "a restore was interrupted", sources: [], commands: ["restore cluster demo --yes"]) { shell in
             await shell.expectDone("backup", "cluster", "demo")
             shell.simulator.with { $0.machines[controlPlane] = nil }
-            await shell.cut(at: "put a copy of etcd's data in place", "restore", "cluster", "demo", "--yes")
+            await shell.runFailing(at: "put a copy of etcd's data in place", "restore", "cluster", "demo", "--yes")
             return ["update", "cluster", "demo", "--yes"]
         },
         AdviceCase(
@@ -59,7 +59,7 @@ import Testing
             // The test clock's random numbers start over, and would repeat the first cluster's uid.
             while shell.clock.context.randomHex(8) != (try shell.uid) {}
             await shell.expectDone("backup", "cluster", "demo")
-            await shell.cut(at: "createMachine", "restore", "cluster", "copy", "--from", "demo", "--yes")
+            await shell.runFailing(at: "createMachine", "restore", "cluster", "copy", "--from", "demo", "--yes")
             return ["update", "cluster", "copy", "--yes"]
         },
         AdviceCase(
@@ -78,7 +78,7 @@ import Testing
             testDescription: "a delete was interrupted", sources: ["finish it with: slipway delete cluster"],
             commands: ["delete cluster demo --yes"], end: .gone
         ) { shell in
-            await shell.cut(at: "deleteNetwork", "delete", "cluster", "demo", "--yes")
+            await shell.runFailing(at: "deleteNetwork", "delete", "cluster", "demo", "--yes")
             return ["update", "cluster", "demo", "--yes"]
         },
         AdviceCase(
@@ -193,14 +193,14 @@ import Testing
             testDescription: "a second rotation starts during the first", sources: ["finish it first: slipway rotate cluster"],
             commands: ["rotate cluster demo --yes"]
         ) { shell in
-            await shell.cut(at: ": deliver", "rotate", "cluster", "demo", "--encryption-key", "--yes")
+            await shell.runFailing(at: ": deliver", "rotate", "cluster", "demo", "--encryption-key", "--yes")
             return ["rotate", "cluster", "demo", "--authorities", "--yes"]
         },
         AdviceCase(
             testDescription: "the state was lost during a key rotation", sources: ["a key rotation was under way: "],
             commands: ["rotate cluster demo --yes"]
         ) { shell in
-            await shell.cut(at: ": deliver", "rotate", "cluster", "demo", "--encryption-key", "--yes")
+            await shell.runFailing(at: ": deliver", "rotate", "cluster", "demo", "--encryption-key", "--yes")
             try shell.remove("state/demo/state.json")
             return ["update", "cluster", "demo", "--recover"]
         },

@@ -61,7 +61,7 @@ import Testing
 
     @Test func failedStopIsNotListedAsStopped() async throws {
         try await Shell.withCluster { shell in
-            await shell.cut(at: "stopMachine", "stop", "cluster", "demo", "--yes")
+            await shell.runFailing(at: "stopMachine", "stop", "cluster", "demo", "--yes")
             #expect(await shell.run("get", "runs", "demo").output.contains(/-stop +failed\s/))
             #expect(await shell.run("get", "clusters").output.contains(/demo .* created\s/))
         }

@@ -64,8 +64,8 @@ enum MatrixSituation: String, CaseIterable {
             }
         case .onlyPreviewed: try await Self.createAgain(in: shell, "--verbose")
         case .createdAgain: try await Self.createAgain(in: shell, "--yes")
-        case .interruptedRoll: await shell.cut(at: "api evict", "rolling-update", "cluster", "demo", "--all", "--yes")
-        case .interruptedRotation: await shell.cut(at: ": deliver", "rotate", "cluster", "demo", "--encryption-key", "--yes")
+        case .interruptedRoll: await shell.runFailing(at: "api evict", "rolling-update", "cluster", "demo", "--all", "--yes")
+        case .interruptedRotation: await shell.runFailing(at: ": deliver", "rotate", "cluster", "demo", "--encryption-key", "--yes")
         }
     }
 

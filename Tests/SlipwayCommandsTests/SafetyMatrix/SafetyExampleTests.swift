@@ -97,7 +97,7 @@ import Testing
 
     @Test func interruptedRollOfAllSurvivesStopAndStart() async throws {
         try await with { shell in
-            await shell.cut(at: "deleteMachine", "rolling-update", "cluster", "demo", "--all", "--yes")
+            await shell.runFailing(at: "deleteMachine", "rolling-update", "cluster", "demo", "--all", "--yes")
             for line in ["stop --yes", "start --yes", "rolling-update --all --yes"] { try await shell.require(line) }
             #expect(try await state(shell).highWater["nodes"] == 2 * MatrixCluster.workerCount)
         }
@@ -108,7 +108,7 @@ import Testing
     @Test func refusedSizeIsNotRequestedAgain() async throws {
         try await with { shell in
             try await shell.require("set pools.nodes.count=4 pools.nodes.instanceType=local.large")
-            await shell.cut(at: "createMachine", "update", "cluster", "demo", "--yes")
+            await shell.runFailing(at: "createMachine", "update", "cluster", "demo", "--yes")
             try await shell.require("set pools.nodes.instanceType=local.small")
             try await shell.require("update --yes")
             #expect(shell.machines(.worker).map(\.instanceType) == Array(repeating: "local.small", count: 4))
@@ -117,7 +117,7 @@ import Testing
 
     @Test(arguments: ["update", "reconcile"]) func firstControlPlaneNodeCanChangeSizeAfterFailedCreate(_ command: String) async throws {
         try await Shell.with { shell in
-            await shell.cut(
+            await shell.runFailing(
                 at: "createMachine", "create", "cluster", "demo", "--assets", "/m", "--control-plane-size", "local.large", "--yes")
             try await shell.require("set controlPlane.instanceType=local.medium")
             try await shell.require("\(command) --yes")
@@ -349,7 +349,7 @@ import Testing
 
     @Test(arguments: ["reconcile", "rolling-update"]) func otherCommandsCanFinishARestore(_ command: String) async throws {
         try await with { shell in
-            await shell.cut(at: "kube-apiserver.service && systemctl start", "restore", "cluster", "demo", "--yes")
+            await shell.runFailing(at: "kube-apiserver.service && systemctl start", "restore", "cluster", "demo", "--yes")
             #expect(try await state(shell).restoring != nil)
             try await shell.require("\(command) --yes")
             #expect(try await state(shell).restoring == nil)

@@ -82,7 +82,7 @@ extension Shell {
     var uid: String { get throws { try #require(simulator.with { $0.networks.keys.first }) } }
 
     /// Runs a command, and makes it fail at the simulator calls that contain `fragment`.
-    func cut(at fragment: String, _ command: String...) async {
+    func runFailing(at fragment: String, _ command: String...) async {
         simulator.fail { what, _ in what.contains(fragment) ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil }
         let answer = await run(command)
         #expect(answer.code != 0, "\(command) was not interrupted")
