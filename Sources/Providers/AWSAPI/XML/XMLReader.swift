@@ -24,7 +24,7 @@ struct XMLReader {
         var text: String
     }
 
-    private static let deepest = 64
+    private static let maxDepth = 64
 
     private let bytes: [UInt8]
     private var place = 0
@@ -85,7 +85,7 @@ struct XMLReader {
 
     /// Parses an element. The current byte must be its `<`.
     private mutating func element(depth: Int) throws -> XMLElement {
-        guard depth < Self.deepest else { throw problem("the XML is nested too deeply") }
+        guard depth < Self.maxDepth else { throw problem("the XML is nested too deeply") }
         guard starts("<"), !starts("<!"), !starts("</") else { throw problem("no element begins") }
         place += 1
         var element = XMLElement(name: try name())
