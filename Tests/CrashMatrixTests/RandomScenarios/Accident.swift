@@ -46,17 +46,17 @@ extension RandomScenario {
         switch Int.random(in: 0..<8, using: &dice) {
         case 0..<4:
             let accident = Accident.any(&dice)
-            diary.append("\(accident)")
+            log.append("\(accident)")
             stage.simulator.with { accident.strike(&$0, hasBackup: backups > 0) }
         case 4..<7:
             guard let olderStore else { return }
-            diary.append("the store was replaced by an older copy")
+            log.append("the store was replaced by an older copy")
             try FileManager.default.removeItem(atPath: "\(stage.folder)/state")
             try FileManager.default.createDirectory(atPath: "\(stage.folder)/state", withIntermediateDirectories: false)
             try olderStore.write(to: "\(stage.folder)/state")
         default:
             let hours = Int.random(in: -48...(24 * 300), using: &dice)
-            diary.append("the clock jumped by \(hours) hours")
+            log.append("the clock jumped by \(hours) hours")
             try await stage.clock.context.sleep(.seconds(hours * 3600))
         }
     }

@@ -7,7 +7,7 @@ import TestSupport
 extension RandomScenario {
     /// Runs `update`, and any command that its errors suggest, until it succeeds. Returns the problems that remain.
     mutating func recover() async throws -> [String] {
-        diary.append("the end")
+        log.append("the end")
         // Power-cycle the machines that hang.
         stage.simulator.with { contents in for name in contents.machines.keys { contents.machines[name]?.hangs = false } }
         var command = try await isGone ? Command.create : .update()
@@ -16,7 +16,7 @@ extension RandomScenario {
             try await stage.clock.context.sleep(.seconds(10))
             let spec = command == .create ? Harness.lifelong(controlPlane: 1, on: stage.simulator.provider) : nil
             let (failure, backups) = await RandomScenario.end(command, spec, stage.context())
-            diary.append("\(command): \(RandomScenario.text(failure))")
+            log.append("\(command): \(RandomScenario.text(failure))")
             try await take(backups, deletes: command.isDelete)
             if failure == nil, case .update = command { return try await wrongs() }
             command = try await isGone ? .create : failure.flatMap { Command.advised(by: $0) } ?? .update()

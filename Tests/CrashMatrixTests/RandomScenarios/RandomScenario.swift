@@ -12,7 +12,7 @@ import TestSupport
 /// A random sequence of commands on one cluster, mixed with failures of machines, processes and the store. A seed determines all of it.
 struct RandomScenario {
     /// One line for each action and its result.
-    var diary: [String] = []
+    var log: [String] = []
     var stage: Harness
     var dice: SeededGenerator
     /// Objects that users wrote, which must survive.
@@ -124,7 +124,7 @@ struct RandomScenario {
             line += inWorld == nil ? ", the store full" : ", killed"
             line += " at \(killed.names.count), \(killed.names.last ?? "")"
         }
-        diary.append("\(line): \(RandomScenario.text(own.failure))" + (other.map { "; concurrently \($0): \(RandomScenario.text(others.failure))" } ?? ""))
+        log.append("\(line): \(RandomScenario.text(own.failure))" + (other.map { "; concurrently \($0): \(RandomScenario.text(others.failure))" } ?? ""))
         stage = now.next()
         try await take(own.backups + others.backups, deletes: command.isDelete || other?.isDelete == true)
     }

@@ -31,7 +31,7 @@ import Testing
                     var life = RandomScenario(seed: seed, on: stage)
                     let wrongs = try await life.live(acts: Self.acts)
                     guard !wrongs.isEmpty || wanted?.count == 1 else { return "" }
-                    return "seed \(seed):\n  \((life.diary + wrongs.map { "WRONG: \($0)" }).joined(separator: "\n  "))"
+                    return "seed \(seed):\n  \((life.log + wrongs.map { "WRONG: \($0)" }).joined(separator: "\n  "))"
                 }
             }.filter { !$0.isEmpty }
             lived += seeds.count
