@@ -32,9 +32,9 @@ import Testing
 
     @Test func latenciesFollowTheirDistributions() {
         func draws(_ latency: Latency) -> [Double] {
-            let dice = SeededRandom(seed: 7)
+            let random = SeededRandom(seed: 7)
             return (0..<4000).map { _ in
-                var generator = dice.generator(for: "draw")
+                var generator = random.generator(for: "draw")
                 return latency.draw(using: &generator)
             }.sorted()
         }

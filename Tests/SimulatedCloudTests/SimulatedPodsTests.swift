@@ -8,7 +8,7 @@ import Testing
 /// Tests that simulated pods take time to terminate and to start.
 @Suite struct SimulatedPodsTests {
     private let clock = TestClock()
-    private var moment: Moment { Moment(now: clock.now, conditions: .instant, dice: SeededRandom(seed: 1)) }
+    private var moment: Moment { Moment(now: clock.now, conditions: .instant, random: SeededRandom(seed: 1)) }
 
     /// Returns a cluster with two nodes and two pods, one of which must stay available.
     private func network() -> Simulator.Network {

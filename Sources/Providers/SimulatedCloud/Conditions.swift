@@ -22,7 +22,7 @@ public struct Conditions: Codable, Sendable, Equatable {
     /// Returns the seconds that the work takes the first time it happens for the subject.
     public func firstDraw(of work: SimulatedWork, for subject: String) -> Double {
         let now = Date(timeIntervalSince1970: 0)
-        let moment = Moment(now: now, conditions: self, dice: SeededRandom(seed: seed))
+        let moment = Moment(now: now, conditions: self, random: SeededRandom(seed: seed))
         return moment.end(of: work, subject)?.timeIntervalSince(now) ?? 0
     }
 }

@@ -5,12 +5,12 @@ import Foundation
 struct Moment: Sendable {
     var now: Date
     var conditions: Conditions
-    var dice: SeededRandom
+    var random: SeededRandom
 
     /// Returns when the work finishes. If it has no latency, returns `start`, which may be nil.
     func end(of work: SimulatedWork, _ subject: String, from start: Date? = nil) -> Date? {
         guard let latency = conditions.latencies[work] else { return start }
-        var generator = dice.generator(for: "\(work.rawValue) \(subject)")
+        var generator = random.generator(for: "\(work.rawValue) \(subject)")
         return (start ?? now).addingTimeInterval(latency.draw(using: &generator))
     }
 

@@ -34,7 +34,7 @@ public final class Simulator: Sendable {
     public let monitor: SafetyMonitor?
     let run: RunContext
     let failpoints: Failpoints?
-    private let dice: SeededRandom
+    private let random: SeededRandom
     private let file: SimulatorFile?
     private let contents: Mutex<Contents>
     private let counts = Mutex<[SimulatedWork: Int]>([:])
@@ -68,7 +68,7 @@ public final class Simulator: Sendable {
         self.run = run
         self.conditions = conditions
         self.failpoints = failpoints
-        dice = SeededRandom(seed: conditions.seed)
+        random = SeededRandom(seed: conditions.seed)
         self.file = file
         self.monitor = monitor
         self.contents = Mutex(contents)
@@ -139,7 +139,7 @@ public final class Simulator: Sendable {
 
     // MARK: Calls
 
-    var moment: Moment { Moment(now: run.now(), conditions: conditions, dice: dice) }
+    var moment: Moment { Moment(now: run.now(), conditions: conditions, random: random) }
 
     /// Performs a read-only call.
     func read<Result: Sendable>(_ work: SimulatedWork, _ subject: String, _ query: (inout Contents) throws -> Result) async throws -> Result
@@ -188,7 +188,7 @@ public final class Simulator: Sendable {
             try await run.sleep(.seconds(end.timeIntervalSince(moment.now)))
         }
         guard conditions.faults != FaultRates() else { return nil }
-        return conditions.faults.fault(at: dice.number(for: "fault \(work.rawValue) \(subject)"))
+        return conditions.faults.fault(at: random.number(for: "fault \(work.rawValue) \(subject)"))
     }
 
     /// Runs `act` with exclusive access to the state, whether it is in memory or in a file.

@@ -10,9 +10,9 @@ enum Accident: Sendable {
     case loss(Int), stop(Int), hang(Int)
     case powerFailure
 
-    static func any(_ dice: inout SeededGenerator) -> Accident {
-        let place = Int.random(in: 0..<60, using: &dice)
-        return dice.pick([.loss(place), .loss(place), .stop(place), .hang(place), .powerFailure])
+    static func any(_ generator: inout SeededGenerator) -> Accident {
+        let place = Int.random(in: 0..<60, using: &generator)
+        return generator.pick([.loss(place), .loss(place), .stop(place), .hang(place), .powerFailure])
     }
 
     func strike(_ contents: inout Simulator.Contents, hasBackup: Bool) {
@@ -43,9 +43,9 @@ extension Simulator.Contents {
 extension RandomScenario {
     /// Causes a random failure between two commands.
     mutating func accident() async throws {
-        switch Int.random(in: 0..<8, using: &dice) {
+        switch Int.random(in: 0..<8, using: &generator) {
         case 0..<4:
-            let accident = Accident.any(&dice)
+            let accident = Accident.any(&generator)
             log.append("\(accident)")
             stage.simulator.with { accident.strike(&$0, hasBackup: backups > 0) }
         case 4..<7:
@@ -55,7 +55,7 @@ extension RandomScenario {
             try FileManager.default.createDirectory(atPath: "\(stage.folder)/state", withIntermediateDirectories: false)
             try olderStore.write(to: "\(stage.folder)/state")
         default:
-            let hours = Int.random(in: -48...(24 * 300), using: &dice)
+            let hours = Int.random(in: -48...(24 * 300), using: &generator)
             log.append("the clock jumped by \(hours) hours")
             try await stage.clock.context.sleep(.seconds(hours * 3600))
         }

@@ -14,7 +14,7 @@ struct RandomScenario {
     /// One line for each action and its result.
     var log: [String] = []
     var stage: Harness
-    var dice: SeededGenerator
+    var generator: SeededGenerator
     /// Objects that users wrote, which must survive.
     var notes: Set<String> = []
     /// An earlier copy of the store. It is discarded when a backup is taken, so that going back to it never loses one.
@@ -24,17 +24,17 @@ struct RandomScenario {
 
     init(seed: Int, on stage: Harness) {
         self.stage = stage
-        dice = SeededGenerator(seed: UInt64(seed))
+        generator = SeededGenerator(seed: UInt64(seed))
     }
 
     /// - Returns: the problems that remain at the end.
     mutating func live(acts: Int) async throws -> [String] {
         try await write()
         for _ in 0..<acts {
-            if dice.chance(30) { try await accident() }
+            if generator.chance(30) { try await accident() }
             try await act()
             try await write()
-            if dice.chance(25) { olderStore = try FolderCopy(of: "\(stage.folder)/state") }
+            if generator.chance(25) { olderStore = try FolderCopy(of: "\(stage.folder)/state") }
         }
         return try await recover()
     }
@@ -45,21 +45,21 @@ struct RandomScenario {
         let command = try await nextCommand()
         let stored = try await stage.store.readState("demo")?.desired
         var spec: Cluster?
-        if case .create = command { spec = stored ?? Harness.lifelong(controlPlane: dice.pick([1, 3]), on: stage.simulator.provider) }
-        if [.update(), .roll()].contains(command), let stored, dice.chance(80) { spec = SpecMutator.change(stored, &dice) }
-        let moment = Int.random(in: 1...dice.pick([8, 40, 150, 500]), using: &dice)
-        switch Int.random(in: 0..<10, using: &dice) {
+        if case .create = command { spec = stored ?? Harness.lifelong(controlPlane: generator.pick([1, 3]), on: stage.simulator.provider) }
+        if [.update(), .roll()].contains(command), let stored, generator.chance(80) { spec = SpecMutator.change(stored, &generator) }
+        let moment = Int.random(in: 1...generator.pick([8, 40, 150, 500]), using: &generator)
+        switch Int.random(in: 0..<10, using: &generator) {
         case 0..<3: try await perform(command, spec: spec)
         case 3..<6: try await perform(command, spec: spec, .kill(at: moment))
-        case 6, 7: try await perform(command, spec: spec, .accident(Accident.any(&dice), at: moment))
+        case 6, 7: try await perform(command, spec: spec, .accident(Accident.any(&generator), at: moment))
         case 8: try await perform(command, spec: spec, .fullStore(from: moment))
         default: try await perform(command, spec: spec, .other(try await nextCommand()))
         }
     }
 
     private mutating func nextCommand() async throws -> Command {
-        guard try await stage.store.readState("demo") != nil else { return backups > 0 && dice.chance(30) ? .restore() : .create }
-        return dice.pick([
+        guard try await stage.store.readState("demo") != nil else { return backups > 0 && generator.chance(30) ? .restore() : .create }
+        return generator.pick([
             .update(), .update(), .update(), .update(), .roll(), .roll(), .reconcile, .stop, .start, .backup, .backup, .restore(),
             .roll(.all), .roll(.pool("nodes")), .rotate(begins: true), .rotate(), .upgrade, .delete(), .create,
         ])
