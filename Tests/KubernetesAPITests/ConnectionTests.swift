@@ -53,7 +53,7 @@ import Testing
 
     /// The certificate covers an unresolvable name but not the address. The server at that address must still match the name.
     @Test func hostNameIsVerifiedWhenAddressIsOverridden() async throws {
-        try await scenario([(Self.nodes, [Self.none])], serverIdentity: \.displacedServer) { _, server in
+        try await scenario([(Self.nodes, [Self.none])], serverIdentity: \.otherAddressServer) { _, server in
             var endpoint = try await TestCertificates.shared.endpoint(port: server.port, host: "demo-control-plane-a-1")
             endpoint.connectsTo = IPv4Address(rawValue: 0x7F00_0001)
             let client = try KubernetesClient(endpoint: endpoint, limits: .longTimeouts)
@@ -76,7 +76,7 @@ import Testing
     }
 
     @Test func serverCertificateForOtherAddressIsRejected() async throws {
-        try await scenario(serverIdentity: \.displacedServer) { client, server in
+        try await scenario(serverIdentity: \.otherAddressServer) { client, server in
             let error = await #expect(throws: SlipwayError.self) { try await client.nodes() }
             expectUnreachable(error, "certificate is not for this address", retry: .permanent)
             #expect(server.script.received.isEmpty)

@@ -16,7 +16,7 @@ struct TestCertificates: Sendable {
     /// A server certificate for 127.0.0.1 and localhost, signed by the untrusted CA.
     var strangeServer: Leaf
     /// A server certificate for another address and a machine name, signed by the cluster's CA.
-    var displacedServer: Leaf
+    var otherAddressServer: Leaf
     var client: Leaf
     var strangeClient: Leaf
 
@@ -84,7 +84,7 @@ struct TestCertificates: Sendable {
         func leaf(_ name: String) throws -> Leaf { Leaf(certificate: try text("\(name).crt"), key: try text("\(name).key")) }
         return TestCertificates(
             authority: try text("right.crt"), strangeAuthority: try text("strange.crt"), server: try leaf("server"),
-            strangeServer: try leaf("strange-server"), displacedServer: try leaf("displaced"), client: try leaf("client"),
+            strangeServer: try leaf("strange-server"), otherAddressServer: try leaf("displaced"), client: try leaf("client"),
             strangeClient: try leaf("strange-client"))
     }
 
