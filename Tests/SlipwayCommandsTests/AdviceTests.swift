@@ -24,12 +24,12 @@ import Testing
             testDescription: "the only control plane machine is gone",
             sources: [#"let restore = "slipway restore cluster"#, "or restore a backup: "], commands: ["restore cluster demo"]
         ) { shell in
-            await shell.expectDone("backup", "cluster", "demo")
+            await shell.expectSuccess("backup", "cluster", "demo")
             shell.simulator.with { $0.machines[controlPlane] = nil }
             return ["update", "cluster", "demo", "--yes"]
         },
         AdviceCase(testDescription: "etcd's only data is gone", sources: [], commands: ["restore cluster demo"]) { shell in
-            await shell.expectDone("backup", "cluster", "demo")
+            await shell.expectSuccess("backup", "cluster", "demo")
             shell.simulator.machine(controlPlane) { machine in
                 machine.hasEtcdData = false
                 machine.services[.etcd] = "failed"
@@ -40,14 +40,14 @@ import Testing
             testDescription: "one of three has lost its data, and the others are only stopped", sources: [],
             commands: ["update cluster demo --yes"], simulator: { Simulator() }
         ) { shell in
-            await shell.expectDone("create", "cluster", "demo", "--cloud", "local", "--assets", "/m", "--control-plane-count", "3", "--yes")
+            await shell.expectSuccess("create", "cluster", "demo", "--cloud", "local", "--assets", "/m", "--control-plane-count", "3", "--yes")
             let members = shell.simulator.with { $0.machines.keys.filter { $0.contains("control-plane") }.sorted() }
             for name in members { shell.simulator.machine(name) { $0.services[.etcd] = "inactive" } }
             shell.simulator.machine(members[0]) { $0.hasEtcdData = false }
             return ["validate", "cluster", "demo"]
         },
         AdviceCase(testDescription: "a restore was interrupted", sources: [], commands: ["restore cluster demo --yes"]) { shell in
-            await shell.expectDone("backup", "cluster", "demo")
+            await shell.expectSuccess("backup", "cluster", "demo")
             shell.simulator.with { $0.machines[controlPlane] = nil }
             await shell.runFailing(at: "put a copy of etcd's data in place", "restore", "cluster", "demo", "--yes")
             return ["update", "cluster", "demo", "--yes"]
@@ -58,7 +58,7 @@ import Testing
         ) { shell in
             // The test clock's random numbers start over, and would repeat the first cluster's uid.
             while shell.clock.context.randomHex(8) != (try shell.uid) {}
-            await shell.expectDone("backup", "cluster", "demo")
+            await shell.expectSuccess("backup", "cluster", "demo")
             await shell.runFailing(at: "createMachine", "restore", "cluster", "copy", "--from", "demo", "--yes")
             return ["update", "cluster", "copy", "--yes"]
         },
@@ -68,7 +68,7 @@ import Testing
             simulator: { Simulator(versions: SupportedVersions.tested.suffix(2).map(\.version)) }
         ) { shell in
             let old = SupportedVersions.tested.suffix(2).map(\.version)[0]
-            await shell.expectDone(
+            await shell.expectSuccess(
                 "create", "cluster", "demo", "--cloud", "local", "--assets", "/m", "--kubernetes-version", "\(old)", "--yes")
             return ["upgrade", "cluster", "demo", "--yes"]
         },
@@ -85,14 +85,14 @@ import Testing
             testDescription: "a cluster with a backup was deleted", sources: ["re-creates the cluster"],
             commands: ["restore cluster demo"]
         ) { shell in
-            await shell.expectDone("backup", "cluster", "demo")
+            await shell.expectSuccess("backup", "cluster", "demo")
             return ["delete", "cluster", "demo", "--yes"]
         },
         AdviceCase(
             testDescription: "the state is lost, and --cloud is needed", sources: [#"return "slipway delete cluster"#],
             commands: ["delete cluster demo --cloud simulated --uid"], end: .gone, simulator: { Simulator() }
         ) { shell in
-            await shell.expectDone("create", "cluster", "demo", "--cloud", "simulated", "--zones", "anywhere", "--yes")
+            await shell.expectSuccess("create", "cluster", "demo", "--cloud", "simulated", "--zones", "anywhere", "--yes")
             try shell.remove("state/demo")
             return ["delete", "cluster", "demo", "--cloud", "simulated", "--yes"]
         },
@@ -100,7 +100,7 @@ import Testing
             testDescription: "create finds a cluster whose state is lost", sources: [], commands: ["update cluster demo --recover"]
         ) { shell in
             // The backup includes the secrets that are needed to log in to the machines.
-            await shell.expectDone("backup", "cluster", "demo")
+            await shell.expectSuccess("backup", "cluster", "demo")
             try shell.remove("state/demo")
             return LifecycleTests.create + ["--yes"]
         },
@@ -109,11 +109,11 @@ import Testing
             commands: ["delete cluster demo --yes", "update cluster demo --recover"]
         ) { shell in
             while shell.clock.context.randomHex(8) != (try shell.uid) {}
-            await shell.expectDone("backup", "cluster", "demo")
+            await shell.expectSuccess("backup", "cluster", "demo")
             try shell.remove("state/demo")
             let there = shell.simulator.with { $0 }
             shell.simulator.with { $0 = Simulator.Contents() }
-            await shell.expectDone("create", "cluster", "demo", "--cloud", "local", "--assets", "/mirror")
+            await shell.expectSuccess("create", "cluster", "demo", "--cloud", "local", "--assets", "/mirror")
             shell.simulator.with { $0 = there }
             return LifecycleTests.create + ["--yes"]
         },
@@ -132,9 +132,9 @@ import Testing
             testDescription: "a protected cluster's state is lost", sources: [],
             commands: ["update cluster demo --recover", "set cluster demo spec.deletionProtection=false"]
         ) { shell in
-            await shell.expectDone("set", "cluster", "demo", "deletionProtection=true")
-            await shell.expectDone("update", "cluster", "demo", "--yes")
-            await shell.expectDone("backup", "cluster", "demo")
+            await shell.expectSuccess("set", "cluster", "demo", "deletionProtection=true")
+            await shell.expectSuccess("update", "cluster", "demo", "--yes")
+            await shell.expectSuccess("backup", "cluster", "demo")
             try shell.remove("state/demo")
             return ["delete", "cluster", "demo", "--uid", try shell.uid, "--yes"]
         },
@@ -154,9 +154,9 @@ import Testing
         ) { shell in
             while shell.clock.context.randomHex(8) != (try shell.uid) {}
             let copy = try FolderCopy(of: "\(shell.folder)/state/demo")
-            await shell.expectDone("delete", "cluster", "demo", "--yes")
-            await shell.expectDone("create", "cluster", "demo", "--cloud", "local", "--assets", "/mirror", "--yes")
-            await shell.expectDone("backup", "cluster", "demo")
+            await shell.expectSuccess("delete", "cluster", "demo", "--yes")
+            await shell.expectSuccess("create", "cluster", "demo", "--cloud", "local", "--assets", "/mirror", "--yes")
+            await shell.expectSuccess("backup", "cluster", "demo")
             try shell.remove("state/demo")
             try FileManager.default.createDirectory(atPath: "\(shell.folder)/state/demo", withIntermediateDirectories: false)
             try copy.write(to: "\(shell.folder)/state/demo")
@@ -167,9 +167,9 @@ import Testing
             commands: ["restore cluster demo-old --from demo --backup"], end: .healthy(["demo", "demo-old"])
         ) { shell in
             while shell.clock.context.randomHex(8) != (try shell.uid) {}
-            await shell.expectDone("backup", "cluster", "demo")
-            await shell.expectDone("delete", "cluster", "demo", "--yes")
-            await shell.expectDone("create", "cluster", "demo", "--cloud", "local", "--assets", "/mirror", "--yes")
+            await shell.expectSuccess("backup", "cluster", "demo")
+            await shell.expectSuccess("delete", "cluster", "demo", "--yes")
+            await shell.expectSuccess("create", "cluster", "demo", "--cloud", "local", "--assets", "/mirror", "--yes")
             return ["restore", "cluster", "demo", "--yes"]
         },
         // MARK: Keys and authorities
@@ -225,7 +225,7 @@ import Testing
             commands: ["--delete-emptydir-data"], end: .healthy(without: [worker])
         ) { shell in
             shell.simulator.network(try shell.uid) { $0.deploy("cache", replicas: 2, usesEmptyDir: true) }
-            await shell.expectDone("validate", "cluster", "demo")
+            await shell.expectSuccess("validate", "cluster", "demo")
             return ["rolling-update", "cluster", "demo", "--machine", worker, "--yes"]
         },
         AdviceCase(
@@ -233,7 +233,7 @@ import Testing
             commands: ["update cluster demo --yes --delete-emptydir-data"], end: .healthy(without: ["demo-nodes-a-2"])
         ) { shell in
             await shell.prepareScaleDownWithEmptyDir()
-            await shell.expectDone("backup", "cluster", "demo")
+            await shell.expectSuccess("backup", "cluster", "demo")
             return ["restore", "cluster", "demo", "--yes"]
         },
         AdviceCase(
@@ -317,10 +317,10 @@ import Testing
 extension Shell {
     /// Adds a second worker with a pod that uses an emptyDir volume, then lowers the pool's count so that it has to be removed.
     fileprivate func prepareScaleDownWithEmptyDir() async {
-        await expectDone("set", "cluster", "demo", "pools.nodes.count=2")
-        await expectDone("update", "cluster", "demo", "--yes")
+        await expectSuccess("set", "cluster", "demo", "pools.nodes.count=2")
+        await expectSuccess("update", "cluster", "demo", "--yes")
         if let uid = try? uid { simulator.network(uid) { $0.deploy("cache", replicas: 4, usesEmptyDir: true) } }
-        await expectDone("validate", "cluster", "demo")
-        await expectDone("set", "cluster", "demo", "pools.nodes.count=1")
+        await expectSuccess("validate", "cluster", "demo")
+        await expectSuccess("set", "cluster", "demo", "pools.nodes.count=1")
     }
 }

@@ -8,9 +8,9 @@ import Testing
 @Suite struct RollOutputTests {
     @Test func previewAndFinalTreeOfARoll() async throws {
         try await Shell.withCluster { shell in
-            await shell.expectDone("set", "cluster", "demo", "pools.nodes.count=6")
-            await shell.expectDone("update", "cluster", "demo", "--yes")
-            await shell.expectDone("set", "cluster", "demo", "pools.nodes.instanceType=local.medium")
+            await shell.expectSuccess("set", "cluster", "demo", "pools.nodes.count=6")
+            await shell.expectSuccess("update", "cluster", "demo", "--yes")
+            await shell.expectSuccess("set", "cluster", "demo", "pools.nodes.instanceType=local.medium")
             let preview = await shell.run("rolling-update", "cluster", "demo").output
             expectFits(preview, 80)
             try Golden.expect(preview, equals: "plans/roll-80-outline.txt")

@@ -170,22 +170,22 @@ import Testing
     @Test(arguments: [[], ["demo"]], [false, true])
     func backupsOfDeletedClusterOpenWithNewKey(names: [String], isNameReused: Bool) async throws {
         try await Shell.withCluster { shell in
-            await shell.expectDone("backup", "cluster", "demo")
-            await shell.expectDone("delete", "cluster", "demo", "--yes")
+            await shell.expectSuccess("backup", "cluster", "demo")
+            await shell.expectSuccess("delete", "cluster", "demo", "--yes")
             if isNameReused { #expect(await shell.run(LifecycleTests.create + ["--yes"]).code == 0) }
             let run = await shell.run(["state", "rotate-key"] + names + ["--new-key-file", "\(shell.folder)/next"])
             #expect(run.code == 0 && run.messages.contains("the backups of the deleted cluster demo"), "\(run.messages)")
             try FileManager.default.removeItem(atPath: "\(shell.folder)/key")
             try FileManager.default.moveItem(atPath: "\(shell.folder)/next", toPath: "\(shell.folder)/key")
-            if isNameReused { await shell.expectDone("delete", "cluster", "demo", "--yes") }
-            await shell.expectDone("restore", "cluster", "demo", "--yes")
+            if isNameReused { await shell.expectSuccess("delete", "cluster", "demo", "--yes") }
+            await shell.expectSuccess("restore", "cluster", "demo", "--yes")
         }
     }
 
     @Test func backupWithLostKeyDoesNotBlockRotation() async throws {
         try await Shell.withCluster { shell in
-            await shell.expectDone("backup", "cluster", "demo")
-            await shell.expectDone("delete", "cluster", "demo", "--yes")
+            await shell.expectSuccess("backup", "cluster", "demo")
+            await shell.expectSuccess("delete", "cluster", "demo", "--yes")
             try FileManager.default.removeItem(atPath: "\(shell.folder)/key")
             #expect(await shell.run(LifecycleTests.create + ["--yes"]).code == 0)
             let run = await shell.run("state", "rotate-key")

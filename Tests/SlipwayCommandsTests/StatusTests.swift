@@ -48,13 +48,13 @@ import Testing
     @Test func stoppedCluster() async throws {
         try await Shell.withCluster { shell in
             try await shell.clock.context.sleep(.seconds(7200))
-            await shell.expectDone("stop", "cluster", "demo", "--yes")
+            await shell.expectSuccess("stop", "cluster", "demo", "--yes")
             try await shell.clock.context.sleep(.seconds(300))
             try await expectStatus(shell, "stopped")
             #expect(await shell.run("get", "clusters").output.contains(/demo .* stopped\s/))
             let json = await shell.run("get", "cluster", "demo", "-o", "json").output
             #expect(json.contains(#""isStopped" : true"#) && json.contains(#""phase" : "created""#))
-            await shell.expectDone("start", "cluster", "demo", "--yes")
+            await shell.expectSuccess("start", "cluster", "demo", "--yes")
             #expect(await shell.run("get", "clusters").output.contains(/demo .* created\s/))
         }
     }
@@ -78,7 +78,7 @@ import Testing
 
     @Test func pendingChanges() async throws {
         try await Shell.withCluster { shell in
-            await shell.expectDone(
+            await shell.expectSuccess(
                 "set", "cluster", "demo", "pools.nodes.instanceType=local.medium", "pools.nodes.min=2", "pools.nodes.max=5",
                 "pools.nodes.count=null")
             try await expectStatus(shell, "pending")
@@ -87,7 +87,7 @@ import Testing
                 text += "$ slipway \(command)\n\(await shell.run(command.components(separatedBy: " ")).output)\n"
             }
             try Golden.expect(text, equals: "status/pending-tables.txt")
-            await shell.expectDone("reconcile", "cluster", "demo", "--yes")
+            await shell.expectSuccess("reconcile", "cluster", "demo", "--yes")
             #expect(await shell.run("status").output.contains("Pending changes: none\n"))
         }
     }
@@ -119,7 +119,7 @@ import Testing
         try await Shell.with { shell in
             let none = await shell.run("status")
             #expect(none.code == 66 && none.messages.replacing(/\s+/, with: " ").contains("has no clusters"))
-            for name in ["one", "two"] { await shell.expectDone("create", "cluster", name, "--cloud", "local", "--assets", "/mirror") }
+            for name in ["one", "two"] { await shell.expectSuccess("create", "cluster", name, "--cloud", "local", "--assets", "/mirror") }
             let several = await shell.run("status")
             #expect(several.code == 64 && several.messages.contains("2 clusters: one, two"))
             #expect(await shell.run("status", "two").output.hasPrefix("Cluster two "))

@@ -38,7 +38,7 @@ import Testing
         try await Shell.with { shell in
             // Steps take no time on the test's clock, so the run log comes from a rehearsal.
             let rehearsal = try await shell.rehearse(Self.spec)
-            await shell.expectDone("create", "cluster", "demo", "-f", try shell.write(Self.spec, to: "demo.yaml"), "--yes")
+            await shell.expectSuccess("create", "cluster", "demo", "-f", try shell.write(Self.spec, to: "demo.yaml"), "--yes")
             try shell.writeRunLog(#require(try await shell.stateStore.runs("demo").last), rehearsal.events)
             shell.simulator.machine("demo-web-b-2") { $0.services[.kubelet] = "failed" }
             let report = try await shell.report()

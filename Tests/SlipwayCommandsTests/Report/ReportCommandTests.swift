@@ -86,7 +86,7 @@ import Testing
 
     @Test func doesNotContactStoppedMachines() async throws {
         try await Shell.withCluster { shell in
-            await shell.expectDone("stop", "cluster", "demo", "--yes")
+            await shell.expectSuccess("stop", "cluster", "demo", "--yes")
             shell.simulator.scripts.clear()
             let report = try await shell.report()
             #expect(shell.simulator.scripts.all.isEmpty)
@@ -188,7 +188,7 @@ import Testing
             let secret = "{apiVersion: v1, kind: Secret, metadata: {name: db, namespace: default}, stringData: {dsn: \(manifestValue)}}"
             let file = try shell.write(password, to: "password")
             chmod(file, 0o600)
-            await shell.expectDone("login", "registry", "demo", "registry.example", "--username", "bob", "--password-file", file, "--yes")
+            await shell.expectSuccess("login", "registry", "demo", "registry.example", "--username", "bob", "--password-file", file, "--yes")
             shell.environment["AWS_SECRET_ACCESS_KEY"] = credential
             // The commands reject a spec with secret data, but a report must not depend on that.
             let owner = LockInfo.current(operation: "a test", version: SlipwayVersion.text, context: shell.clock.context)

@@ -89,7 +89,7 @@ extension Shell {
         simulator.fail(nil)
     }
 
-    func expectDone(_ command: String..., sourceLocation: SourceLocation = #_sourceLocation) async {
+    func expectSuccess(_ command: String..., sourceLocation: SourceLocation = #_sourceLocation) async {
         let answer = await run(command)
         #expect(answer.code == 0, "\(command): \(answer.messages)", sourceLocation: sourceLocation)
     }
