@@ -63,9 +63,9 @@ extension NetworkBuilder {
             let ids = desired.subnets.filter { desired.table(of: $0) == kind }.compactMap { subnets[$0.use]?[$0.zone] }
             let id = try await routeTable(kind, vpc)
             for subnet in ids where associated[subnet] != kind { try await associate(subnet, id) }
-            var door = EC2.CreateRouteRequest(destinationCidrBlock: "\(IPv4CIDR.everywhere)", routeTableId: id)
-            if case .nat(let zone) = kind { door.natGatewayId = natGateways[zone] } else { door.gatewayId = gateway }
-            try await lead(kind, by: door)
+            var defaultRoute = EC2.CreateRouteRequest(destinationCidrBlock: "\(IPv4CIDR.everywhere)", routeTableId: id)
+            if case .nat(let zone) = kind { defaultRoute.natGatewayId = natGateways[zone] } else { defaultRoute.gatewayId = gateway }
+            try await lead(kind, by: defaultRoute)
         }
     }
 
@@ -100,15 +100,15 @@ extension NetworkBuilder {
         }
     }
 
-    private func lead(_ kind: AWSRouteTable, by door: EC2.CreateRouteRequest) async throws {
+    private func lead(_ kind: AWSRouteTable, by defaultRoute: EC2.CreateRouteRequest) async throws {
         let known = found.routeTables[kind]?.routes.first(where: \.isDefault)
         if known == nil {
-            try await cloud.unlessDone("RouteAlreadyExists") { _ = try await aws.send(door) }
-        } else if known?.gatewayId != door.gatewayId || known?.natGatewayId != door.natGatewayId || known?.state == "blackhole" {
+            try await cloud.unlessDone("RouteAlreadyExists") { _ = try await aws.send(defaultRoute) }
+        } else if known?.gatewayId != defaultRoute.gatewayId || known?.natGatewayId != defaultRoute.natGatewayId || known?.state == "blackhole" {
             _ = try await aws.send(
                 EC2.ReplaceRouteRequest(
-                    destinationCidrBlock: door.destinationCidrBlock, gatewayId: door.gatewayId, natGatewayId: door.natGatewayId,
-                    routeTableId: door.routeTableId))
+                    destinationCidrBlock: defaultRoute.destinationCidrBlock, gatewayId: defaultRoute.gatewayId, natGatewayId: defaultRoute.natGatewayId,
+                    routeTableId: defaultRoute.routeTableId))
         }
     }
 }
