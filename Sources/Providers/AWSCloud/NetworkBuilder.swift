@@ -32,8 +32,8 @@ struct NetworkBuilder: Sendable {
         // Without an attached gateway, AWS accepts a NAT gateway but then fails it, and rejects an internet-facing load balancer.
         let attached = try await gateway
         async let loadBalancers: Void = loadBalancers(subnets: ids, targets: targetIDs)
-        let doors = try await natGateways(subnets: ids[.edge] ?? [:])
-        try await routeTables(vpc, subnets: ids, gateway: attached, natGateways: doors)
+        let natGatewayIDs = try await natGateways(subnets: ids[.edge] ?? [:])
+        try await routeTables(vpc, subnets: ids, gateway: attached, natGateways: natGatewayIDs)
         try await loadBalancers
         try await groups
         try await profiles
