@@ -9,7 +9,7 @@ extension AWSCloud {
         try await at(Address(.machine, request.name), doing: "creating the machine") {
             let earlier = try await instances(request.cluster, token: request.token)
             if let instance = earlier.first {
-                try await removeDoubles(earlier.dropFirst().compactMap(\.instanceId), of: request.name)
+                try await removeDuplicates(earlier.dropFirst().compactMap(\.instanceId), of: request.name)
                 try await wake(instance, request.cluster)
                 return try await settle(instance, request.cluster)
             }
@@ -109,7 +109,7 @@ extension AWSCloud {
     }
 
     /// Terminates duplicate instances. A request that got no response may have taken effect after Slipway checked for it.
-    private func removeDoubles(_ ids: [String], of name: String) async throws {
+    private func removeDuplicates(_ ids: [String], of name: String) async throws {
         guard !ids.isEmpty else { return }
         say("\(name): terminating \(ids.joined(separator: ", ")), created by a request that got no response")
         _ = try await aws.send(EC2.TerminateInstancesRequest(instanceIds: ids))
