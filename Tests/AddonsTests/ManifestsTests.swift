@@ -55,7 +55,7 @@ import Testing
         var owners = Manifests.owners(in: spec)
         let problems = Manifests.problems(text, of: "shop", owners: &owners)
         #expect(problems.map(\.message) == ["Deployment kube-system/metrics-server is also defined in the add-on metrics"])
-        #expect(problems.first?.isDoubt == true)
+        #expect(problems.first?.isWarning == true)
         spec.addons = []
         #expect(Manifests.owners(in: spec).isEmpty)
     }
@@ -152,7 +152,7 @@ import Testing
     ])
     func unquotedNonStringValueIsWarning(_ kind: String, _ rest: String, _ path: String) {
         let found = problem("{apiVersion: v1, kind: \(kind), metadata: \(rest)}")
-        #expect(found?.message.contains(": \(path) is not a string") == true && found?.isDoubt == true, "\(String(describing: found))")
+        #expect(found?.message.contains(": \(path) is not a string") == true && found?.isWarning == true, "\(String(describing: found))")
         #expect(problem("{apiVersion: v1, kind: ConfigMap, metadata: {name: a, labels: {commit: 12e4567, none: }}}") == nil)
     }
 

@@ -7,7 +7,7 @@ actor BootWatch {
     /// The minimum time between polls.
     static let interval: Duration = .seconds(2)
     /// The grace period for a machine that was never reported as running. The cloud may return a stale status right after a start.
-    static let doubt: Duration = .seconds(30)
+    static let gracePeriod: Duration = .seconds(30)
 
     private let cloud: any Cloud
     private var lastAsked: Date?
@@ -27,7 +27,7 @@ actor BootWatch {
             if let machines = try? await cloud.observe(cluster).machines { note(machines, now: now) }
         }
         guard let since = over[machine], downReports[machine, default: 0] > 1 else { return false }
-        return hasRun.contains(machine) || now.timeIntervalSince(since) >= Self.doubt / .seconds(1)
+        return hasRun.contains(machine) || now.timeIntervalSince(since) >= Self.gracePeriod / .seconds(1)
     }
 
     /// Returns whether the machine was reported down and one more report would confirm it.

@@ -9,7 +9,7 @@ public enum Manifests {
         /// The 1-based line number.
         public var line: Int?
         /// Whether this is only a warning, because the API may still accept the object.
-        public var isDoubt = false
+        public var isWarning = false
     }
 
     /// Returns all objects in a text, with the items of a `List` flattened.
@@ -101,7 +101,7 @@ public enum Manifests {
         if isAddon { owners = owners.filter { $0.value != owner } }
         return Problem(
             message: "\(reference.title) is also defined in \(isAddon ? "the add-on " : "")\(owner)",
-            suggestion: isAddon ? "remove \(owner) from addons, or remove this object" : "keep it in only one of them", isDoubt: isAddon)
+            suggestion: isAddon ? "remove \(owner) from addons, or remove this object" : "keep it in only one of them", isWarning: isAddon)
     }
 }
 
@@ -131,7 +131,7 @@ extension Manifests {
                 return Problem(
                     message:
                         "\(reference.title): \(path).\(TerminalText.clean(key)) is not a string, and Kubernetes accepts nothing else there",
-                    suggestion: "put it in quotes", isDoubt: true)
+                    suggestion: "put it in quotes", isWarning: true)
             }
         }
         return nil

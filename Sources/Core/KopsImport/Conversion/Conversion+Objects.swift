@@ -26,7 +26,7 @@ extension Conversion {
                 ledger.lose(all: object.root, "this is for kops or one of Kubernetes' components: check whether you depend on it")
                 continue
             }
-            if let problem = Manifests.problems(text, of: Self.objectsName, owners: &owners).first(where: { !$0.isDoubt }) {
+            if let problem = Manifests.problems(text, of: Self.objectsName, owners: &owners).first(where: { !$0.isWarning }) {
                 ledger.lose(all: object.root, "\(problem.message): apply it with kubectl, if you need it")
             } else {
                 texts.append(text + "\n")

@@ -29,7 +29,7 @@ extension SpecRules {
             for problem in Manifests.problems(manifest.content, of: manifest.name, owners: &owners) {
                 add(
                     Finding(
-                        severity: problem.isDoubt ? .warning : .error, path: place, message: problem.message,
+                        severity: problem.isWarning ? .warning : .error, path: place, message: problem.message,
                         suggestion: problem.suggestion, hidesSource: true, textLine: problem.line))
             }
         }
