@@ -14,7 +14,7 @@ struct Leftovers: Sendable {
     /// The security groups that GuardDuty created for its endpoints.
     var endpointGroups: [EC2.SecurityGroup] = []
     /// Descriptions of resources that have the cluster's name but no other proof of ownership. They are kept.
-    var doubtful: [String] = []
+    var ambiguous: [String] = []
 
     /// Descriptions of the resources to delete.
     var words: [String] {
@@ -25,8 +25,8 @@ struct Leftovers: Sendable {
 
     /// A warning that lists the resources that are kept, if any.
     var doubts: [String] {
-        guard !doubtful.isEmpty else { return [] }
-        return ["these stay, as they carry the cluster's name and may be another cluster's: \(doubtful.joined(separator: ", "))"]
+        guard !ambiguous.isEmpty else { return [] }
+        return ["these stay, as they carry the cluster's name and may be another cluster's: \(ambiguous.joined(separator: ", "))"]
     }
 
     static func read(_ cluster: ClusterIdentity, _ found: AWSInventory, _ aws: AWSAccount) async throws -> Leftovers {
@@ -77,13 +77,13 @@ private struct Evidence {
                 continue
             }
             usedByOthers.formUnion(balancer.groups)
-            if isCandidate(balancer.tags) { left.doubtful.append(balancer.words) }
+            if isCandidate(balancer.tags) { left.ambiguous.append(balancer.words) }
         }
         let used = admittedGroups.union(left.loadBalancers.flatMap(\.groups)).subtracting(usedByOthers)
         for group in namedGroups where isCandidate(AWSTags.read(group.tags)) {
             let hasUID = AWSTags.read(group.tags)[ClusterModel.Tag.clusterUID] == cluster.uid
             let isUsed = group.isOfController && used.contains(group.groupId ?? "")
-            if hasUID || isUsed || (isAlone && !hasNeighbours) { left.groups.append(group) } else { left.doubtful.append(group.words) }
+            if hasUID || isUsed || (isAlone && !hasNeighbours) { left.groups.append(group) } else { left.ambiguous.append(group.words) }
         }
         return left
     }
