@@ -42,8 +42,8 @@ struct Leftovers: Sendable {
         guard !hasNeighbours else { return left }
         // GuardDuty adds these to every VPC with a monitored instance, and doesn't always remove them.
         let endpoints = try await aws.pages(EC2.DescribeVpcEndpointsRequest(filters: inside)).flatMap(\.vpcEndpoints)
-        left.endpoints = endpoints.filter { isGuardDutys($0.tags) && $0.state?.lowercased() != "deleted" }.compactMap(\.vpcEndpointId)
-        left.endpointGroups = groups.filter { isGuardDutys($0.tags) }
+        left.endpoints = endpoints.filter { isGuardDutyManaged($0.tags) && $0.state?.lowercased() != "deleted" }.compactMap(\.vpcEndpointId)
+        left.endpointGroups = groups.filter { isGuardDutyManaged($0.tags) }
         return left
     }
 
@@ -55,7 +55,7 @@ struct Leftovers: Sendable {
         return living.contains { AWSTags.read($0.tags)[ClusterModel.Tag.clusterUID] != cluster.uid }
     }
 
-    private static func isGuardDutys(_ tags: [EC2.Tag]) -> Bool { AWSTags.read(tags)["GuardDutyManaged"] == "true" }
+    private static func isGuardDutyManaged(_ tags: [EC2.Tag]) -> Bool { AWSTags.read(tags)["GuardDutyManaged"] == "true" }
 }
 
 /// Distinguishes the cluster's resources from those of another cluster with the same name.
