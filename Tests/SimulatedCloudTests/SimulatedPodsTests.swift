@@ -32,7 +32,7 @@ import Testing
         #expect(network.currentBudgets[0].disruptionsAllowed == 1)
         let evicted = network.pods[0]
         network.nodes[0].unschedulable = true
-        network.beginEnd(of: evicted, moment)
+        network.beginTermination(of: evicted, moment)
         try await pass(1, in: &network)
         #expect(network.pods.count == 3 && network.pods.count(where: \.isReady) == 1 && network.pods[0].isEnding)
         #expect(network.currentBudgets[0].disruptionsAllowed == 0)
@@ -46,7 +46,7 @@ import Testing
         var network = network()
         network.nodes[0].conditions = [.init(type: "Ready", status: "Unknown", message: "")]
         let pod = network.pods[0]
-        network.beginEnd(of: pod, moment)
+        network.beginTermination(of: pod, moment)
         try await pass(60, in: &network)
         #expect(network.pods.contains { $0.uid == pod.uid && $0.isEnding })
         network.end(pod, moment)

@@ -129,7 +129,7 @@ private struct SimulatedAPI: ClusterAccess {
             if let budget = budgets.first, budget.disruptionsAllowed < 1 {
                 return .blocked(reason: "it would violate the budget \(budget.name)")
             }
-            network.beginEnd(of: pod, simulator.moment)
+            network.beginTermination(of: pod, simulator.moment)
             return .accepted
         }
     }
@@ -203,7 +203,7 @@ private struct SimulatedAPI: ClusterAccess {
             guard object["kind"] == "Pod", let pod = network.pods.first(where: { $0.uid == object["metadata"]?["uid"]?.text }) else {
                 return
             }
-            network.beginEnd(of: pod, simulator.moment)
+            network.beginTermination(of: pod, simulator.moment)
         }
     }
 

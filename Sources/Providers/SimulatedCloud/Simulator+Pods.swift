@@ -69,7 +69,7 @@ extension Simulator.Network {
     }
 
     /// Starts terminating a pod. Its ReplicaSet creates a replacement immediately.
-    mutating func beginEnd(of pod: PodObservation, _ moment: Moment) {
+    mutating func beginTermination(of pod: PodObservation, _ moment: Moment) {
         guard let index = pods.firstIndex(where: { $0.uid == pod.uid }), !pods[index].isEnding else { return }
         pods[index].isEnding = true
         pods[index].isReady = false
@@ -80,7 +80,7 @@ extension Simulator.Network {
 
     /// Deletes a pod immediately, even if its machine is unreachable.
     mutating func end(_ pod: PodObservation, _ moment: Moment) {
-        beginEnd(of: pod, moment)
+        beginTermination(of: pod, moment)
         remove(pod)
     }
 
