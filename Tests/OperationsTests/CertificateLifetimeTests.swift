@@ -62,7 +62,7 @@ import Testing
         }
 
         /// Returns the expired certificates on the machines, except the kubelet's initial one, which is no longer used.
-        func ended() throws -> [String] {
+        func expiredCertificates() throws -> [String] {
             let now = harness.clock.now
             return try harness.simulator.with { $0.machines }.flatMap { name, machine in
                 try machine.files.filter { path, file in
@@ -103,7 +103,7 @@ import Testing
             var done: [String] = []
             for checkNumber in 1...46 {
                 try await life.pass(days: 80)
-                #expect(try life.ended() == [], "at check \(checkNumber)")
+                #expect(try life.expiredCertificates() == [], "at check \(checkNumber)")
                 while done.count < 9, let remedy = try await life.remedies().min() {
                     done.append(remedy)
                     try await life.run(remedy)
@@ -120,7 +120,7 @@ import Testing
     @Test func clusterSurvivesTwoUnattendedYears() async throws {
         try await AgingCluster.with(controlPlane: 1) { life in
             try await life.pass(days: 730)
-            #expect(try life.ended() == [])
+            #expect(try life.expiredCertificates() == [])
             #expect(try await life.remedies() == [])
             try await life.replaceWorker()
             #expect(try await life.harness.validate() == [:])
@@ -134,7 +134,7 @@ import Testing
             let remedies = try await life.remedies()
             #expect(remedies == ["run: slipway start cluster demo --yes"])
             for remedy in remedies { try await life.run(remedy) }
-            #expect(try life.ended() == [])
+            #expect(try life.expiredCertificates() == [])
             #expect(try await life.harness.validate() == [:])
         }
     }
@@ -160,7 +160,7 @@ import Testing
             let problems = try await ValidateCluster(life.harness.context)("demo").conditions.first { $0.name == "certificates" }?.problems
             #expect(problems?.first?.remedy == "run: slipway update cluster demo --yes")
             try await life.harness.update()
-            #expect(try life.ended() == [])
+            #expect(try life.expiredCertificates() == [])
             #expect(try await life.harness.validate() == [:])
         }
     }
