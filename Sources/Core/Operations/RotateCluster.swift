@@ -118,7 +118,7 @@ public struct RotateCluster: Sendable {
     private func checkTokens(
         _ state: ClusterState, _ secrets: ClusterSecrets, _ refusal: (SlipwayError.Code, String, String) -> SlipwayError
     ) async throws {
-        if state.desired.spec.hasEndlessTokens {
+        if state.desired.spec.hasNonExpiringTokens {
             let release = state.desired.spec.kubernetesVersion.map { "\($0)" } ?? ""
             throw refusal(
                 .refused, "all pods of Kubernetes \(release) have tokens that never expire, which a new key would invalidate",
@@ -274,7 +274,7 @@ public struct RotateCluster: Sendable {
 
 extension ClusterSpec {
     /// Whether all pods get their tokens from Secrets. Those never expire, and a new key would invalidate them.
-    var hasEndlessTokens: Bool { kubernetesVersion.map { $0.minor < 24 } ?? false }
+    var hasNonExpiringTokens: Bool { kubernetesVersion.map { $0.minor < 24 } ?? false }
 }
 
 extension ClusterSecrets {

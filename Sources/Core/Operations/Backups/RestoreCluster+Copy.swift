@@ -55,7 +55,7 @@ extension RestoreCluster {
         }
         _ = try SpecValidation.check(desired)
         guard yes else { throw wouldBeCreated(name, "a copy of \(original.record.cluster.name) would be created from", original.record) }
-        let secrets = try original.secrets.forCopy(named: name, now: context.run.now(), keepsTokens: desired.spec.hasEndlessTokens)
+        let secrets = try original.secrets.forCopy(named: name, now: context.run.now(), keepsTokens: desired.spec.hasNonExpiringTokens)
         var state = ClusterState(lineage: UUID().uuidString.lowercased(), uid: context.run.randomHex(8), desired: desired)
         state.restoring = RestoreRecord(
             id: RestoreRecord.newID(context.run), backup: original.record.id, from: original.record.cluster.name)
