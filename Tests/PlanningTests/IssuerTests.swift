@@ -60,7 +60,7 @@ import Testing
         try model.converge()
         model.desired.spec.cloud.aws?.issuerStore = nil
         var facts = IssuerFacts()
-        facts.endsOldKey = true
+        facts.retiresOldKey = true
         let ending = try plan(model, facts)
         #expect(ending.isEmpty)
     }
@@ -121,7 +121,7 @@ import Testing
         model.desired = cluster(store: "s3://other")
         try model.converge()
         var facts = IssuerFacts()
-        facts.endsOldKey = true
+        facts.retiresOldKey = true
         let earlier = Action.cloud(.withdrawIssuers(providers: [Self.url], stores: ["s3://tokens"]))
         #expect(try plan(model, facts).steps.map(\.action) == [earlier])
 

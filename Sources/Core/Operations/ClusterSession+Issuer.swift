@@ -9,7 +9,7 @@ extension ClusterSession {
         var facts = IssuerFacts()
         guard state.issuers != nil || TokenIssuer(desired.spec, uid: state.uid) != nil, let secrets = try await secretsCache.existing()
         else { return facts }
-        if let rotation = secrets.rotation { facts.endsOldKey = rotation.stage == .ended && rotation.kinds.contains(.serviceAccountKey) }
+        if let rotation = secrets.rotation { facts.retiresOldKey = rotation.stage == .ended && rotation.kinds.contains(.serviceAccountKey) }
         guard let request = IssuerRequest(state.identity, spec: desired.spec, keys: try secrets.tokenKeys()) else { return facts }
         do {
             facts.lack = try await cloud.issuerService?.lack(ofIssuer: request)

@@ -43,9 +43,9 @@ final class DisruptionGate: Sendable {
 
     private func perform(_ step: Step, by driver: any Driver, in context: StepContext) async throws -> StepOutcome {
         let name = step.machineName
-        if step.endsPods { try await check(name, state: await context.state()) }
+        if step.terminatesPods { try await check(name, state: await context.state()) }
         let outcome = try await driver.perform(step, in: context)
-        if step.endsPods { progress.withLock { _ = $0.down.insert(name) } }
+        if step.terminatesPods { progress.withLock { _ = $0.down.insert(name) } }
         if step.action.name == .drainNode {
             let node = try? await api.access(await context.state()).node(name)
             progress.withLock { $0.drained[name] = node?.isReady == true }

@@ -55,7 +55,7 @@ struct Audit {
         for step in plan.steps where serving.contains(step.machineName) {
             if step.action.name == .drainNode || step.after.contains(where: { afterDrain[$0] == step.machineName }) {
                 afterDrain[step.id] = step.machineName
-            } else if step.endsPods, !plan.isDeferred(by: .controlPlaneResize) {
+            } else if step.terminatesPods, !plan.isDeferred(by: .controlPlaneResize) {
                 found.append("\(step.id) doesn't wait for a drain")
             }
         }

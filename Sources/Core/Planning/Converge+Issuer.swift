@@ -5,7 +5,7 @@ public struct IssuerFacts: Sendable {
     /// The difference between the published documents and the spec's issuer with the cluster's keys, or nil if they match.
     public var lack: String?
     /// Whether the key that earlier issuers published is being retired.
-    public var endsOldKey = false
+    public var retiresOldKey = false
 
     public init() {}
 }
@@ -18,7 +18,7 @@ extension Converge {
         let wanted = TokenIssuer(input.desired.spec, uid: input.state.uid)
         if let wanted { planPublication(of: wanted) }
         guard let next = input.state.nextIssuer(for: input.desired.spec) else {
-            if input.content.issuer.endsOldKey { planWithdrawal(keeping: wanted) }
+            if input.content.issuer.retiresOldKey { planWithdrawal(keeping: wanted) }
             return false
         }
         guard switches else { return false }

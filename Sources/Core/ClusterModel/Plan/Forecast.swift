@@ -40,7 +40,7 @@ extension Step {
     public var machineName: String { String(address.name.prefix { $0 != "/" }) }
 
     /// Whether the step terminates the pods of its machine without evicting them.
-    public var endsPods: Bool {
+    public var terminatesPods: Bool {
         switch action {
         case .cloud(.stopMachine), .cloud(.deleteMachine), .cluster(.deleteNode): true
         case .machine(.stopServices(let services)): services.contains(.kubelet)
