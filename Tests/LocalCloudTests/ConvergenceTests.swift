@@ -53,7 +53,7 @@ extension MachineTests {
                     "sh",
                     [
                         "-c", "for file; do echo 0 >$file; done; exec setsid --fork sleep 600 </dev/null >/dev/null 2>&1", "sh",
-                    ] + cgroups.entrances(names.machine("a")), doing: "leaving a process")
+                    ] + cgroups.procsFiles(names.machine("a")), doing: "leaving a process")
                 #expect(try await harness.status(cluster, "a") == .stopped)
 
                 let machine = try await cloud.createMachine(machineRequest)

@@ -79,7 +79,7 @@ import Testing
     @Test func cgroupHierarchiesAreFoundOnce() {
         let cgroups = Cgroups(mountinfo: Self.mountinfo)
         #expect(
-            cgroups.entrances("x") == [
+            cgroups.procsFiles("x") == [
                 "/sys/fs/cgroup/cpu/x/cgroup.procs", "/sys/fs/cgroup/cpuset/x/cgroup.procs", "/sys/fs/cgroup/systemd/x/cgroup.procs",
                 "/sys/fs/cgroup/unified/x/cgroup.procs",
             ])

@@ -43,7 +43,7 @@ struct Cgroups: Sendable, Equatable {
 
     func folders(_ name: String) -> [String] { hierarchies.map { "\($0.path)/\(unitParent)\(name)\(unitSuffix)" } }
     /// Returns the cgroup's `cgroup.procs` files. A process joins the cgroup by writing `0` to each.
-    func entrances(_ name: String) -> [String] { folders(name).map { "\($0)/cgroup.procs" } }
+    func procsFiles(_ name: String) -> [String] { folders(name).map { "\($0)/cgroup.procs" } }
 
     /// Creates the cgroup in every hierarchy, ready to accept processes.
     func make(_ name: String) throws {

@@ -49,7 +49,7 @@ struct MachineLaunch: Sendable {
         } else {
             let script = ["-c", LocalTemplates.startScript, "start", console, LocalTemplates.launchScript]
             outcome = try await Tool.attempt(
-                "sh", script + cgroups.entrances(cgroup) + ["--"] + machine, environment: .custom(Self.environment))
+                "sh", script + cgroups.procsFiles(cgroup) + ["--"] + machine, environment: .custom(Self.environment))
         }
         guard outcome.succeeded else {
             throw SlipwayError(.failed, doing: "launching the machine", cause: outcome.lastWords)

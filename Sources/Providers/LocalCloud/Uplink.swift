@@ -64,8 +64,8 @@ struct Uplink: Sendable {
         } else {
             let cgroups = try Cgroups.current()
             try cgroups.make(cgroup)
-            let entrances = cgroups.entrances(cgroup).map { "echo 0 >\($0.shellWord)\n" }.joined()
-            try await Tool.output("sh", ["-c", entrances + detach, "uplink", log] + command, doing: doing)
+            let procsFiles = cgroups.procsFiles(cgroup).map { "echo 0 >\($0.shellWord)\n" }.joined()
+            try await Tool.output("sh", ["-c", procsFiles + detach, "uplink", log] + command, doing: doing)
         }
         let isUp = try await RunContext.live.poll(every: .milliseconds(50), for: .seconds(10)) {
             try await LocalNetwork.link(Self.link, in: names.namespace)?.isUp == true ? true : nil
