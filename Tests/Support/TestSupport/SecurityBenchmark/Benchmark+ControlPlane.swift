@@ -39,8 +39,8 @@ extension Benchmark {
                 "1.1.19", "PKI files are owned by root", "etcd doesn't run as root, so it owns two certificates and their keys",
                 .deviates,
                 test: BenchmarkCheck.all(
-                    BenchmarkCheck.owner { $0.paths(under: pki).filter { !isEtcds($0) } },
-                    BenchmarkCheck.owner("etcd:etcd") { $0.paths(under: pki).filter(isEtcds) })),
+                    BenchmarkCheck.owner { $0.paths(under: pki).filter { !isEtcdOwned($0) } },
+                    BenchmarkCheck.owner("etcd:etcd") { $0.paths(under: pki).filter(isEtcdOwned) })),
             BenchmarkCheck(
                 "1.1.20", "certificates 644", "644", on: .nodes, test: BenchmarkCheck.mode(0o644) { $0.paths(under: pki, suffix: ".crt") }),
             BenchmarkCheck(
@@ -48,7 +48,7 @@ extension Benchmark {
         ]
     }()
 
-    @Sendable private static func isEtcds(_ path: String) -> Bool { path.contains("/etcd/server.") || path.contains("/etcd/peer.") }
+    @Sendable private static func isEtcdOwned(_ path: String) -> Bool { path.contains("/etcd/server.") || path.contains("/etcd/peer.") }
 
     @Sendable private static func noAdmin(_ node: BenchmarkNode) -> [String] {
         node.files.keys.filter { $0.hasSuffix("admin.conf") || $0.contains("/admin.kubeconfig") }.sorted()
