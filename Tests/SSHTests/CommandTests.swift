@@ -220,7 +220,7 @@ extension SSHTests {
                         timeout: .seconds(1))
                 }
                 let key = server.userKey.secret.revealText().split(separator: "\n")[1]
-                for secret in ["script-text", "input-text", String(key)] { #expect(!error.everything.contains(secret)) }
+                for secret in ["script-text", "input-text", String(key)] { #expect(!error.fullText.contains(secret)) }
             }
         }
     }

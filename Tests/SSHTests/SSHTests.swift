@@ -65,5 +65,5 @@ func noise(_ count: Int, seed: UInt64 = 1) -> [UInt8] {
 
 extension SlipwayError {
     /// All the text of the error that a user would see.
-    var everything: String { ([description, hint ?? ""] + log).joined(separator: "\n") }
+    var fullText: String { ([description, hint ?? ""] + log).joined(separator: "\n") }
 }

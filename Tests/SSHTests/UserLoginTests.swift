@@ -71,7 +71,7 @@ extension SSHTests {
                 let unknown = try await #require(throws: SlipwayError.self) { try await hosts.run("true", on: endpoint) }
                 #expect(unknown.code == .refused)
                 #expect(unknown.cause == "its host key is not known: it presents \(shown)")
-                #expect(unknown.everything.contains("hostKey: \"\(shown)\""))
+                #expect(unknown.fullText.contains("hostKey: \"\(shown)\""))
 
                 var behind = server.endpoint
                 behind.via = [endpoint]
@@ -81,7 +81,7 @@ extension SSHTests {
                 endpoint.hostKeyFingerprint = server.userKey.fingerprint
                 let changed = try await #require(throws: SlipwayError.self) { try await hosts.run("true", on: endpoint) }
                 #expect(changed.cause.contains(shown) && changed.cause.contains(server.userKey.fingerprint))
-                #expect(changed.everything.contains("hostKey: \"\(shown)\""))
+                #expect(changed.fullText.contains("hostKey: \"\(shown)\""))
                 #expect(!server.log.contains("publickey"))
             }
         }
@@ -111,7 +111,7 @@ extension SSHTests {
                     let refused = try await #require(throws: SlipwayError.self) { try await hosts.run("true", on: endpoint) }
                     #expect(refused.code == .failed && refused.retry == .permanent)
                     #expect(refused.cause == "it rejects the login as root with \(stranger.path)")
-                    #expect(refused.everything.contains("ssh-add"))
+                    #expect(refused.fullText.contains("ssh-add"))
                 }
             }
         }
