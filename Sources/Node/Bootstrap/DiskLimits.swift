@@ -5,10 +5,10 @@ public struct DiskLimits: Sendable {
     /// The used space at which kubelet removes unused images.
     public var removesImagesFrom: Int
     /// The free space below which kubelet evicts pods.
-    public var evictsBelow: Int
+    public var evictionFreePercent: Int
 
     /// Returns limits that remove images before evicting pods. They are looser on a disk shared with the host, which is usually fuller.
     public static func of(_ provider: CloudProvider) -> DiskLimits {
-        provider.traits.sharesHost ? DiskLimits(removesImagesFrom: 95, evictsBelow: 5) : DiskLimits(removesImagesFrom: 85, evictsBelow: 10)
+        provider.traits.sharesHost ? DiskLimits(removesImagesFrom: 95, evictionFreePercent: 5) : DiskLimits(removesImagesFrom: 85, evictionFreePercent: 10)
     }
 }

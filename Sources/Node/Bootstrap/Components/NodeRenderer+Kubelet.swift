@@ -111,9 +111,9 @@ extension NodeRenderer {
             "clusterDomain": .string(NodePaths.clusterDomain),
             "eventRecordQPS": 50,
             "evictionHard": [
-                "imagefs.available": .string("\(disk.evictsBelow)%"),
+                "imagefs.available": .string("\(disk.evictionFreePercent)%"),
                 "memory.available": .string(NodeReservation.evictionThreshold.memoryQuantity),
-                "nodefs.available": .string("\(disk.evictsBelow)%"), "nodefs.inodesFree": "3%",
+                "nodefs.available": .string("\(disk.evictionFreePercent)%"), "nodefs.inodesFree": "3%",
             ],
             // A machine's swap belongs to its host or its owner; pods are limited by their cgroups.
             "failSwapOn": false,
