@@ -94,9 +94,9 @@ struct HostsMock: Sendable {
     }
 
     /// Causes the event and waits for it to complete. After a boot, the host is up.
-    func cause(_ fate: HostEvent, _ host: Host) async throws {
-        let result = try await harness.run(Self.script, [fate.rawValue, folder, host.rawValue]).expect(0)
-        harness.say("\(text(result.seconds))  \(fate.rawValue) \(host.rawValue)")
+    func cause(_ event: HostEvent, _ host: Host) async throws {
+        let result = try await harness.run(Self.script, [event.rawValue, folder, host.rawValue]).expect(0)
+        harness.say("\(text(result.seconds))  \(event.rawValue) \(host.rawValue)")
     }
 
     /// Unpacks Debian packages on the host. The caller must do whatever their install scripts would.
