@@ -88,7 +88,7 @@ public struct AWSError: Error, Sendable, Equatable, CustomStringConvertible {
     /// Converts this to a `SlipwayError` for the activity `doing`.
     public func error(doing: String) -> SlipwayError {
         SlipwayError(
-            isFault ? .failed : .unreachable, doing: doing, cause: description, hint: advice ?? denial?.hint ?? hint,
+            isClientError ? .failed : .unreachable, doing: doing, cause: description, hint: advice ?? denial?.hint ?? hint,
             log: encoded.map { ["aws sts decode-authorization-message --encoded-message \($0)"] } ?? [],
             retry: isTransient ? .transient : .permanent)
     }
@@ -99,7 +99,7 @@ public struct AWSError: Error, Sendable, Equatable, CustomStringConvertible {
     }
 
     /// True if the request itself is wrong, rather than the credentials or the service.
-    private var isFault: Bool {
+    private var isClientError: Bool {
         operation != nil && (400..<500).contains(status) && denial == nil && !isTransient && !RetryTable.isExpired(self)
             && !Self.identities.contains(code)
     }
