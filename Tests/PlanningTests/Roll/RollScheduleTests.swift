@@ -13,7 +13,7 @@ import Testing
         var model: ModelCluster
         let pool: PoolSpec
         let maxMachines: Int
-        let fewestServing: Int
+        let minAvailable: Int
         var broken: Set<String> = []
         var generator: SeededGenerator
 
@@ -22,7 +22,7 @@ import Testing
             pool = model.desired.spec.pools[0]
             let budget = try RollBudget(pool.update, count: pool.count, unhealthy: 0, pool: pool.name, cluster: "demo")
             maxMachines = pool.count + budget.surge
-            fewestServing = pool.count - budget.allowed
+            minAvailable = pool.count - budget.allowed
             generator = SeededGenerator(seed: seed)
         }
 
@@ -67,11 +67,11 @@ import Testing
                 let before = step.action.name == .cordonNode ? serving : nil
                 model.perform(step)
                 if let before, before > serving {
-                    #expect(serving >= fewestServing, "availability")
+                    #expect(serving >= minAvailable, "availability")
                 }
                 schedule.finish(step.id, .done)
                 if failing, Int.random(in: 0..<40, using: &generator) == 0 { breakOne() }
-                if !failing { #expect(serving >= fewestServing, "availability") }
+                if !failing { #expect(serving >= minAvailable, "availability") }
             }
             #expect(schedule.isFinished)
             return complete
