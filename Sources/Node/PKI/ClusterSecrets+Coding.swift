@@ -79,7 +79,7 @@ extension ClusterSecrets {
         let sshKey = reader.readSSHKey(Part.sshKey)
         let authorities = reader.readCAs()
         let rotation = parts[Part.rotation].flatMap { _ in reader.readRotation() }
-        guard reader.isFine, let id, let serviceAccount, let encryptionKey, let number, let generation, let hostKeySeed, let sshKey,
+        guard reader.isValid, let id, let serviceAccount, let encryptionKey, let number, let generation, let hostKeySeed, let sshKey,
             let authorities
         else { throw reader.error }
         self.init(
@@ -169,7 +169,7 @@ private struct PartReader {
             sshKey: kinds.contains(.loginKey) ? readSSHKey(other + ClusterSecrets.Part.sshKey) : nil)
     }
 
-    var isFine: Bool { problems.isEmpty }
+    var isValid: Bool { problems.isEmpty }
 
     var error: SlipwayError {
         SlipwayError(
