@@ -59,7 +59,7 @@ private struct FolderStorage: FileStorage {
             let path = folder.isEmpty ? name : "\(folder)/\(name)"
             if files.isFolder("\(root)/\(path)") {
                 found.merge(try below(path)) { $1 }
-            } else if FileSystem.finished(name) == nil {
+            } else if FileSystem.finalName(name) == nil {
                 found[path] = files.size("\(root)/\(path)")
             }
         }
@@ -74,7 +74,7 @@ private struct FolderStorage: FileStorage {
             let path = "\(folder)/\(name)"
             if files.isFolder(path) {
                 try removeLeftovers(below: path)
-            } else if FileSystem.finished(name) != nil {
+            } else if FileSystem.finalName(name) != nil {
                 try files.remove(path)
             }
         }

@@ -86,11 +86,11 @@ extension ClusterFolder {
     }
 
     static func isOwn(_ name: String) -> Bool {
-        names.contains(name) || name.hasPrefix("journal.jsonl.lost-") || FileSystem.finished(name).map(isOwn) ?? false
+        names.contains(name) || name.hasPrefix("journal.jsonl.lost-") || FileSystem.finalName(name).map(isOwn) ?? false
     }
 
     private static func isOwnBackup(_ name: String) -> Bool {
-        name == "secrets.enc" || isState(name) || isAbandonedState(name) || FileSystem.finished(name).map(isOwnBackup) ?? false
+        name == "secrets.enc" || isState(name) || isAbandonedState(name) || FileSystem.finalName(name).map(isOwnBackup) ?? false
     }
 
     private static func isState(_ name: String) -> Bool { serial(ofBackup: name) != nil }

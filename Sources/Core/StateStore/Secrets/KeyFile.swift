@@ -84,7 +84,7 @@ public struct KeyFile: Sendable, Equatable {
     private func removeLeftovers(_ files: FileSystem) throws {
         let own = URL(fileURLWithPath: path)
         let folder = own.deletingLastPathComponent().path
-        for name in try files.list(folder) where FileSystem.finished(name) == own.lastPathComponent {
+        for name in try files.list(folder) where FileSystem.finalName(name) == own.lastPathComponent {
             try files.remove("\(folder)/\(name)")
         }
     }
