@@ -32,18 +32,18 @@ func trimmingEnd(_ line: String) -> String {
 func counted(_ count: Int, _ noun: String) -> String { "\(count) \(noun)\(count == 1 ? "" : "s")" }
 
 extension String {
-    private static let firmSpace: Character = "\u{A0}"
+    private static let nonBreakingSpace: Character = "\u{A0}"
 
     /// The text with non-breaking spaces inside command lines, because a wrapped command can't be copied.
     var keepingCommandsWhole: String {
         replacing(/\b(slipway|kubectl|sudo|systemctl|journalctl) [^;,()\n]*[^;,()\n ]/) { match in
-            String(match.0.map { $0 == " " ? String.firmSpace : $0 })
+            String(match.0.map { $0 == " " ? String.nonBreakingSpace : $0 })
         }
     }
 
     /// The text with all spaces made non-breaking.
-    var firm: String { replacing(" ", with: String(String.firmSpace)) }
+    var withNonBreakingSpaces: String { replacing(" ", with: String(String.nonBreakingSpace)) }
 
     /// The text with non-breaking spaces turned back into ordinary ones.
-    var withSpaces: String { String(map { $0 == String.firmSpace ? " " : $0 }) }
+    var withSpaces: String { String(map { $0 == String.nonBreakingSpace ? " " : $0 }) }
 }
