@@ -18,7 +18,7 @@ struct AWSClusterTests {
                 let cluster = AWSCluster(store: Store(harness: harness, name: "state-aws", mock: mock), mock: mock)
                 let before = try await cluster.listing()
                 try await cluster.create()
-                try await cluster.expectFirstKeysDead()
+                try await cluster.expectInitialHostKeysReplaced()
                 try await cluster.expectNothingToDo()
                 try await cluster.addPool()
                 try await cluster.expectRollWithoutFailure()

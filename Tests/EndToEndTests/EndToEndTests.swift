@@ -505,7 +505,7 @@ struct EndToEndTests {
             let kubeconfig = try String(contentsOfFile: harness.kubeconfig, encoding: .utf8)
             try check(!kubeconfig.contains("insecure"), "the kubeconfig disables verification")
             let logs = try await standing.kubectl("logs", "deployment/web")
-            try check(logs.contains(WebSite.firstWords), "the log is: \(logs)")
+            try check(logs.contains(WebSite.startupMessage), "the log is: \(logs)")
             let page = try await standing.kubectl("exec", "deployment/web", "--", "/bin/busybox", "cat", "/www/index.html")
             try check(page == WebSite.page, "exec gave: \(page)")
         }

@@ -55,7 +55,7 @@ struct AWSCluster: Sendable {
     }
 
     /// Checks that the initial host keys in user data can no longer be used to impersonate a machine.
-    func expectFirstKeysDead() async throws {
+    func expectInitialHostKeysReplaced() async throws {
         for machine in try await store.machines(Self.name) {
             let address = try unwrap(machine.accessAddress, "\(machine.name) has no public address")
             let scanned = try await harness.run("sh", ["-c", "ssh-keyscan -T 60 -t ed25519 \"$0\" 2>/dev/null | ssh-keygen -lf -", address])

@@ -4,7 +4,7 @@ import Foundation
 struct WebSite: Sendable {
     static let image = "slipway.example/web:1"
     static let page = "Hello from a pod on a cluster that Slipway created."
-    static let firstWords = "the web site opens"
+    static let startupMessage = "the web site opens"
 
     let standing: SharedCluster
 
@@ -38,7 +38,7 @@ struct WebSite: Sendable {
                   # There is no registry: the image is on the worker already.
                   imagePullPolicy: Never
                   command: [/bin/busybox, sh, -c]
-                  args: ["echo \(firstWords); exec /bin/busybox httpd -f -p 8080 -h /www"]
+                  args: ["echo \(startupMessage); exec /bin/busybox httpd -f -p 8080 -h /www"]
                   ports: [{containerPort: 8080}]
                   readinessProbe: {httpGet: {path: /, port: 8080}, periodSeconds: 1, timeoutSeconds: 10}
         ---
