@@ -61,9 +61,9 @@ struct EnterpriseRulesTests {
         let old = CloudSpec(provider: .aws, aws: AWSCloudSpec(region: "eu-central-1"))
         var new = AWSCloudSpec(region: "eu-central-1")
         new.rolePath = "/"
-        #expect(new.fixedChange(since: old, network: nil) == nil)
+        #expect(new.immutableChange(since: old, network: nil) == nil)
         new.rolePath = "/teams/"
-        #expect(new.fixedChange(since: old, network: nil)?.field == "spec.cloud.aws.rolePath")
+        #expect(new.immutableChange(since: old, network: nil)?.field == "spec.cloud.aws.rolePath")
     }
 
     @Test func volumeKeyIsRegionalAndImmutable() {
@@ -76,7 +76,7 @@ struct EnterpriseRulesTests {
         var new = AWSCloudSpec(region: "eu-central-1")
         let old = CloudSpec(provider: .aws, aws: new)
         new.volumeKey = key
-        #expect(new.fixedChange(since: old, network: nil)?.field == "spec.cloud.aws.volumeKey")
+        #expect(new.immutableChange(since: old, network: nil)?.field == "spec.cloud.aws.volumeKey")
     }
 
     @Test func extraSecurityGroupsAreUpToFourIDsInAnExistingVPC() {

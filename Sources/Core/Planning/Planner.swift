@@ -171,7 +171,7 @@ public enum Planner {
         if old.cloud.provider != new.cloud.provider {
             throw refuse("spec.cloud.provider", old.cloud.provider.rawValue, new.cloud.provider.rawValue)
         }
-        if let change = new.cloud.settings.fixedChange(since: old.cloud, network: state.network) {
+        if let change = new.cloud.settings.immutableChange(since: old.cloud, network: state.network) {
             throw refuse(change.field, change.old ?? "none", change.new ?? "none")
         }
     }

@@ -74,7 +74,7 @@ public protocol CloudSettings: Sendable {
     var sshPrefixLists: [String]? { get }
 
     /// Returns the first field that differs from `old` but is immutable once machines or a network exist, with both values.
-    func fixedChange(since old: CloudSpec, network: NetworkRecord?) -> Reason?
+    func immutableChange(since old: CloudSpec, network: NetworkRecord?) -> Reason?
 
     /// Returns a one-line description of the desired network, or nil if the network is a single resource.
     /// - Throws: `.bug` if the spec wasn't validated.

@@ -10,7 +10,7 @@ extension AWSCloudSpec: CloudSettings {
         return copy
     }
 
-    public func fixedChange(since old: CloudSpec, network: NetworkRecord?) -> Reason? {
+    public func immutableChange(since old: CloudSpec, network: NetworkRecord?) -> Reason? {
         guard let old = old.aws else { return nil }
         let subnets =
             Self.changedSubnet(old.subnets, subnets, "subnets") ?? Self.changedSubnet(old.publicSubnets, publicSubnets, "publicSubnets")

@@ -44,7 +44,7 @@ extension HostsCloudSpec: CloudSettings {
     public var podMTU: Int? { tunnel.mtu }
 
     /// The tunnel is immutable: hosts with different ports couldn't reach each other, and running pods keep their MTU.
-    public func fixedChange(since old: CloudSpec, network: NetworkRecord?) -> Reason? {
+    public func immutableChange(since old: CloudSpec, network: NetworkRecord?) -> Reason? {
         guard let old = old.hosts?.tunnel else { return nil }
         if old.port != tunnel.port { return Reason("spec.cloud.hosts.tunnel.port", old: "\(old.port)", new: "\(tunnel.port)") }
         if old.mtu != tunnel.mtu { return Reason("spec.cloud.hosts.tunnel.mtu", old: "\(old.mtu)", new: "\(tunnel.mtu)") }

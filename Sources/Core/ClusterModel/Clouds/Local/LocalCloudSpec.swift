@@ -8,7 +8,7 @@ public struct LocalCloudSpec: Codable, Sendable, Equatable {
 extension LocalCloudSpec: CloudSettings {
     public var machineRange: IPv4CIDR? { cidr }
 
-    public func fixedChange(since old: CloudSpec, network: NetworkRecord?) -> Reason? {
+    public func immutableChange(since old: CloudSpec, network: NetworkRecord?) -> Reason? {
         guard let network, let cidr, cidr != network.cidr else { return nil }
         return Reason("spec.cloud.local.cidr", old: "\(network.cidr)", new: "\(cidr)")
     }
