@@ -22,14 +22,14 @@ public enum Manifests {
             return items?.enumerated().map { index, item in
                 KubernetesText.Document(value: item, line: document.itemLines.dropFirst(index).first ?? document.line)
             } ?? [document]
-        }.filter { !isForAnotherTime($0.value) }
+        }.filter { !isSkippedHook($0.value) }
         // Standalone files each declare their namespace, so identical duplicates aren't conflicts.
         var seen: [AddonRecord.Reference: JSONValue] = [:]
         return all.filter { seen.updateValue($0.value, forKey: AddonRecord.Reference($0.value)) != $0.value }
     }
 
     /// Returns whether the object is a Helm hook that doesn't run on install or upgrade, such as an uninstall job or a test pod.
-    private static func isForAnotherTime(_ object: JSONValue) -> Bool {
+    private static func isSkippedHook(_ object: JSONValue) -> Bool {
         guard let hooks = object["metadata"]?["annotations"]?["helm.sh/hook"]?.text else { return false }
         return !hooks.split(separator: ",").contains { $0.hasSuffix("-install") || $0.hasSuffix("-upgrade") }
     }
