@@ -36,7 +36,7 @@ public struct CloudDriver: Driver {
         let state = await context.state()
         let cluster = state.identity
         if step.guards.contains(.ownership) { try await checkOwnership(step, state: state) }
-        guard case .cloud(let action) = step.action else { throw step.foreign(to: .cloud) }
+        guard case .cloud(let action) = step.action else { throw step.wrongDriverError(to: .cloud) }
         switch action {
         case .ensureNetwork(let cidr, let podCIDR, let serviceCIDR):
             return try await ensureNetwork(cidr, podCIDR, serviceCIDR, state: state, context: context)

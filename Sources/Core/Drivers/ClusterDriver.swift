@@ -48,7 +48,7 @@ public struct ClusterDriver: Driver {
     public func perform(_ step: Step, in context: StepContext) async throws -> StepOutcome {
         let state = await context.state()
         let cluster = try await api.access(state)
-        guard case .cluster(let action) = step.action else { throw step.foreign(to: .cluster) }
+        guard case .cluster(let action) = step.action else { throw step.wrongDriverError(to: .cluster) }
         switch action {
         case .waitForAPI: return try await waitForAPI(cluster, state: state, context: context)
         case .applyManifests:

@@ -15,7 +15,7 @@ public struct EtcdDriver: Driver {
 
     public func perform(_ step: Step, in context: StepContext) async throws -> StepOutcome {
         let state = await context.state()
-        guard case .etcd(let action) = step.action else { throw step.foreign(to: .etcd) }
+        guard case .etcd(let action) = step.action else { throw step.wrongDriverError(to: .etcd) }
         switch action {
         case .formEtcd(let token, let names): return try await formAll(names, token: token, state: state, context: context)
         case .joinEtcd: return try await join(step.address.name, state: state, context: context)

@@ -42,7 +42,7 @@ public struct MachineDriver: Driver {
     public func perform(_ step: Step, in context: StepContext) async throws -> StepOutcome {
         let machine = step.machineName
         let state = await context.state()
-        guard case .machine(let action) = step.action else { throw step.foreign(to: .machine) }
+        guard case .machine(let action) = step.action else { throw step.wrongDriverError(to: .machine) }
         switch action {
         case .connect: return try await connect(machine, state: state, context: context)
         case .stageBinaries(let version): return try await stageBinaries(version, on: machine, state: state, context: context)

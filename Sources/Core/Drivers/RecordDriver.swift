@@ -15,7 +15,7 @@ public struct RecordDriver: Driver {
 
     public func perform(_ step: Step, in context: StepContext) async throws -> StepOutcome {
         let state = await context.state()
-        guard case .record(let action) = step.action else { throw step.foreign(to: .record) }
+        guard case .record(let action) = step.action else { throw step.wrongDriverError(to: .record) }
         switch action {
         case .ensureSecrets:
             return try await secretsCache.ensure(clusterName: state.name, now: context.run.now()) ? .changed : .unchanged
