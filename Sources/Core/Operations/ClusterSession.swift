@@ -150,7 +150,7 @@ struct ClusterSession: Sendable {
             plan.warnings.append("\(step.address.name): \(blocker)")
         }
         return try await RunContext.waiting { [plan] in
-            try await foreseeing(plan, desired: desired, state: state, seen: seen, drain: drain)
+            try await addingObjectForecast(plan, desired: desired, state: state, seen: seen, drain: drain)
         }
     }
 
