@@ -168,7 +168,7 @@ import Testing
             #expect(left == kept.union(["Cart/shop/first"]))
             #expect(try await harness.validate() == [:])
             // Deleting data takes a flag, and the plan lists the affected objects.
-            cluster.spec.manifests = [ManifestSpec(name: "shop", content: shop.replacing("spec: {}", with: "spec: \(Self.forgetful)"))]
+            cluster.spec.manifests = [ManifestSpec(name: "shop", content: shop.replacing("spec: {}", with: "spec: \(Self.deleteClaimsPolicy)"))]
             try await harness.update(cluster)
             cluster.spec.manifests = nil
             let drain = DrainOverrides(deletesCustomObjects: true)
@@ -181,7 +181,7 @@ import Testing
     }
 
     /// A StatefulSet spec that deletes the volumes together with the StatefulSet.
-    private static let forgetful = "{persistentVolumeClaimRetentionPolicy: {whenDeleted: Delete}}"
+    private static let deleteClaimsPolicy = "{persistentVolumeClaimRetentionPolicy: {whenDeleted: Delete}}"
 
     @Test func unreadyPodsFailValidation() async throws {
         try await withShop { harness in
