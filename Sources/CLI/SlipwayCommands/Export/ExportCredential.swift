@@ -39,6 +39,6 @@ struct ExportCredential: AsyncParsableCommand {
             throw SlipwayError(.failed, doing: "looking for the path of the slipway binary", cause: "/proc cannot be read")
         }
         let who = person.map { ["--as", $0] } ?? []
-        return .program(program, arguments: ["export", "credential", name] + who + (try store.access.fromAnywhere()))
+        return .program(program, arguments: ["export", "credential", name] + who + (try store.access.portableArguments()))
     }
 }

@@ -44,7 +44,7 @@ struct StoreAccess: ParsableArguments {
     }
 
     /// Returns arguments that select the same store and key regardless of working directory and environment. They contain no secrets.
-    func fromAnywhere() throws -> [String] {
+    func portableArguments() throws -> [String] {
         let (places, surroundings) = (UserPaths.current, CommandEnvironment.current)
         var options = ["--state", try places.store(state).url, "--key-file", try places.key(keyFile).path]
         if let path = passphraseFile ?? surroundings.variable("SLIPWAY_PASSPHRASE_FILE"), path != "-" {

@@ -203,7 +203,7 @@ extension Converge {
     /// Stops a drained machine's kubelet before its node is deleted.
     mutating func stopKubelet(of machine: Retirement, after: [String]) -> String {
         let name = machine.entry.name
-        guard !machine.stopsFromOutside else {
+        guard !machine.stopsThroughCloud else {
             return builder.add(
                 Address(.machine, name), .cloud(.stopMachine), after: after,
                 reason: Reason(

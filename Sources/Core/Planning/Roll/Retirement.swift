@@ -20,7 +20,7 @@ struct Retirement: Equatable {
     var isReached: Bool
     /// Whether the machine is stopped through the cloud after its drain, before its node is deleted. A dead or unreachable kubelet would
     /// leave containers running while Kubernetes starts the same pods elsewhere.
-    var stopsFromOutside: Bool
+    var stopsThroughCloud: Bool
     /// Whether the node is not ready, or is about to be reported as not ready.
     var isDown: Bool
 
@@ -38,7 +38,7 @@ struct Retirement: Equatable {
             }
         isReached = situation.unreachable == nil
         isDown = condition != .alive || input.seen.nodes[entry.name]?.isReady != true
-        stopsFromOutside = !isReached || input.seen.nodes[entry.name]?.isReady != true
+        stopsThroughCloud = !isReached || input.seen.nodes[entry.name]?.isReady != true
     }
 }
 
