@@ -6,11 +6,11 @@ final class StandardRetry: Sendable {
     static let attempts = 3
     private static let longestPause = Duration.seconds(20)
     private static let firstPause = Duration.milliseconds(200)
-    private static let fullPurse = 500
+    private static let maxQuota = 500
     private static let price = 5
     private static let timeoutPrice = 10
 
-    private let purse = Mutex(StandardRetry.fullPurse)
+    private let purse = Mutex(StandardRetry.maxQuota)
     private let random: @Sendable () -> Double
 
     /// - Parameter random: returns a value in 0..<1.
@@ -27,7 +27,7 @@ final class StandardRetry: Sendable {
     }
 
     /// Refunds the cost of a successful request's last retry, or one token if it needed no retry.
-    func giveBack(_ paid: Int?) { purse.withLock { $0 = min(Self.fullPurse, $0 + (paid ?? 1)) } }
+    func giveBack(_ paid: Int?) { purse.withLock { $0 = min(Self.maxQuota, $0 + (paid ?? 1)) } }
 
     /// Returns the delay after `attempt`, which counts from 1.
     func pause(after attempt: Int, asked: Duration? = nil) -> Duration {
