@@ -149,7 +149,7 @@ extension ClusterDriver {
                         try await RetryingAccess(access: cluster, run: context.run).delete(pod.reference)
                     }
                 case .forceDelete(let stuck): try await forceDelete(stuck, cluster: cluster, context: context)
-                case .giveUp(let left): throw try await gaveUp(left, options: options, state: state, cluster: cluster)
+                case .giveUp(let left): throw try await timeoutError(left, options: options, state: state, cluster: cluster)
                 case .stop(let pod, let reason):
                     throw SlipwayError(
                         .refused, doing: "draining the node", cause: "the pod \(pod.title) can never be evicted: \(reason)",
@@ -219,7 +219,7 @@ extension ClusterDriver {
         return orphans
     }
 
-    private func gaveUp(
+    private func timeoutError(
         _ left: [Drain.Blocked], options: DrainOptions, state: ClusterState, cluster: any ClusterAccess
     ) async throws -> SlipwayError {
         let budgets = try await cluster.disruptionBudgets()
