@@ -47,7 +47,7 @@ extension ClusterDriver {
         var progress = HookProgress.runs
         var pods: [PodObservation] = []
         var standstill: Duration = .zero
-        var getsOn = true
+        var isProgressing = true
         repeat {
             let ended = try await context.run.poll(every: .milliseconds(500), for: Self.hookTimeout, ridingOut: { _ in }) {
                 () async throws -> HookProgress? in
@@ -61,8 +61,8 @@ extension ClusterDriver {
             }
             let isAtWork = pods.contains { $0.phase == "Running" && $0.waiting == nil }
             standstill = isAtWork ? .zero : standstill + Self.hookTimeout
-            getsOn = isAtWork || standstill < Self.pullTimeout && pods.contains(where: \.mayRunYet)
-        } while progress == .runs && getsOn
+            isProgressing = isAtWork || standstill < Self.pullTimeout && pods.contains(where: \.mayRunYet)
+        } while progress == .runs && isProgressing
         throw await SlipwayError(
             .failed, doing: "waiting for the chart hook \(reference.title) to finish",
             cause: pods.compactMap(\.waiting).first ?? (progress == .failed ? "the hook failed" : "none of its pods is running"),

@@ -10,7 +10,7 @@ public enum ObservationScript {
         + NodeTemplates.observeScript
 
     /// The prefix of the entry in etcd's errors that warns of a nearly full database.
-    public static let etcdGetsFull = "its data takes"
+    public static let etcdNearlyFullPrefix = "its data takes"
 
     /// Parses the script's output.
     /// - Throws: `SlipwayError` if the output is malformed.
@@ -119,7 +119,7 @@ private struct EtcdctlOutput: Decodable {
         // etcd's default quota is 2 GiB.
         let quota = quota ?? 2 << 30
         guard let size = status?.first?.Status.dbSize, size / 4 >= quota / 5 else { return nil }
-        return "\(ObservationScript.etcdGetsFull) \(size * 100 / quota) % of its \(quota >> 30) GiB quota"
+        return "\(ObservationScript.etcdNearlyFullPrefix) \(size * 100 / quota) % of its \(quota >> 30) GiB quota"
     }
 }
 
