@@ -8,7 +8,7 @@ import Testing
 @Suite struct PodRolesTests {
     /// Adds an issuer to the stored spec. Both commands only read the store, so AWS settings in the state are enough.
     /// - Returns: the cluster's uid.
-    private func giveIssuer(in shell: Shell) async throws -> String {
+    private func addIssuer(in shell: Shell) async throws -> String {
         let store = FileStateStore(root: "\(shell.folder)/state", keyFile: KeyFile(path: "\(shell.folder)/key"))
         let state = try #require(try await store.readState("demo"))
         var aws = AWSCloudSpec(region: "eu-central-1")
@@ -24,7 +24,7 @@ import Testing
 
     @Test func policyTrustsOneServiceAccountOfOneCluster() async throws {
         try await Shell.withCluster { shell in
-            let uid = try await giveIssuer(in: shell)
+            let uid = try await addIssuer(in: shell)
             let issuer = "id.example.com/\(uid)"
             let run = await shell.run("export", "trust-policy", "demo", "shop/web")
             #expect(run.code == 0 && run.messages.contains("eu-central-1"), "\(run.messages)")
@@ -41,7 +41,7 @@ import Testing
 
     @Test func documentPathsMatchTheirURLs() async throws {
         try await Shell.withCluster { shell in
-            let uid = try await giveIssuer(in: shell)
+            let uid = try await addIssuer(in: shell)
             let run = await shell.run("export", "issuer", "demo", "--out", "\(shell.folder)/site")
             #expect(run.code == 0, "\(run.messages)")
             let folder = "\(shell.folder)/site/\(uid)"

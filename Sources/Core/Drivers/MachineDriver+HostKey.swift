@@ -17,7 +17,7 @@ extension MachineDriver {
     }
 
     /// Generates, records, activates and verifies a new key, and only then pins it. Safe to rerun after an interruption at any point.
-    func giveOwnHostKey(_ machine: String, context: StepContext) async throws {
+    func replaceInitialHostKey(_ machine: String, context: StepContext) async throws {
         guard let cloud else { return }
         context.progress("replacing its initial host key")
         var key = await context.state().machines[machine]?.hostKey

@@ -101,7 +101,7 @@ public struct MachineDriver: Driver {
         if try await needsOwnHostKey(machine, state: state) {
             // Check for programs afterwards: the first boot may still install some, and the new key waits for it to finish.
             _ = try await firstLogin("true", on: machine, state: state, context: context)
-            try await giveOwnHostKey(machine, context: context)
+            try await replaceInitialHostKey(machine, context: context)
             let endpoint = try await login.endpoint(machine, state: await context.state())
             result = try await login.hosts.run(check, on: endpoint, timeout: .seconds(20))
         } else {

@@ -178,7 +178,7 @@ public actor FileStateSession: StateSession {
         folder = grave
         phase = .removed
         journalFile = nil
-        let stuck = giveBack(foreign, from: grave, to: former)
+        let stuck = moveBack(foreign, from: grave, to: former)
         try files.syncFolder(store.root)
         try files.syncFolder(store.graveyard)
         try store.purge(grave)
@@ -188,7 +188,7 @@ public actor FileStateSession: StateSession {
     /// Moves the user's files back to their original folder. A file that can't be moved blocks neither the others nor the removal of the
     /// secrets.
     /// - Returns: The first failure.
-    private func giveBack(_ foreign: [ClusterFolder.Foreign], from grave: ClusterFolder, to former: ClusterFolder) -> SlipwayError? {
+    private func moveBack(_ foreign: [ClusterFolder.Foreign], from grave: ClusterFolder, to former: ClusterFolder) -> SlipwayError? {
         var failures: [SlipwayError] = []
         for file in foreign {
             let below = file.folder.map { "/\($0)" } ?? ""

@@ -87,7 +87,7 @@ final class AWSClient: Sendable {
                 let answer = try await transport.send(signed(request, by: credentials, at: time), within: request.timeout)
                 if (200..<300).contains(answer.status) {
                     let value = try reading(answer)
-                    retry.giveBack(paid)
+                    retry.refund(paid)
                     rate?.record(throttled: false, at: context.now())
                     return value
                 }

@@ -27,7 +27,7 @@ final class StandardRetry: Sendable {
     }
 
     /// Refunds the cost of a successful request's last retry, or one token if it needed no retry.
-    func giveBack(_ paid: Int?) { purse.withLock { $0 = min(Self.maxQuota, $0 + (paid ?? 1)) } }
+    func refund(_ paid: Int?) { purse.withLock { $0 = min(Self.maxQuota, $0 + (paid ?? 1)) } }
 
     /// Returns the delay after `attempt`, which counts from 1.
     func pause(after attempt: Int, asked: Duration? = nil) -> Duration {
