@@ -69,7 +69,7 @@ import Testing
     @Test func conflictWithExistingClusterRangeIsNamed() throws {
         let own = try cidr("10.1.4.0/24")
         func hint(_ used: [UsedRange]) -> String? {
-            let error = #expect(throws: SlipwayError.self) { try RangeChoice.check(own, used: used, isGiven: true) }
+            let error = #expect(throws: SlipwayError.self) { try RangeChoice.check(own, used: used, isAssigned: true) }
             #expect(error?.code == .refused)
             return error?.hint
         }

@@ -146,7 +146,7 @@ extension HostsCloud {
     private func answers(_ host: HostSpec, as name: String, in cluster: ClusterIdentity, doing: String) async throws -> Bool {
         try await survey([host])
         guard case .failure(let error)? = surveys[host.address] else { return true }
-        guard !isGivenUp(host) else { return false }
+        guard !isAbandoned(host) else { return false }
         throw SlipwayError(
             .unreachable, at: Address(.machine, name), doing: doing, cause: error.cause,
             hint: (error.hint.map { "\($0); " } ?? "")

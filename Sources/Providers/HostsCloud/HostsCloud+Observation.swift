@@ -126,7 +126,7 @@ extension HostsCloud {
 
     /// Returns true if the user has declared an unreachable host gone. Removing it from the spec doesn't count if it responded in this run,
     /// only lacks sudo or has a claim file from a later release, because such a host would keep running unchanged.
-    func isGivenUp(_ host: HostSpec) -> Bool {
+    func isAbandoned(_ host: HostSpec) -> Bool {
         guard case .failure(let error)? = surveys[host.address] else { return false }
         if inventory.forgetsUnreachableHosts { return true }
         return inventory.listed[host.address] == nil && !heard.contains(host.address)
@@ -137,7 +137,7 @@ extension HostsCloud {
     /// worker is drained, because its pods may still be running.
     private func record(ofSilent member: HostInventory.Member, in cluster: ClusterIdentity) -> MachineRecord? {
         let design = member.design
-        guard let address = member.address, design.role == .worker || !isGivenUp(member.host) else { return nil }
+        guard let address = member.address, design.role == .worker || !isAbandoned(member.host) else { return nil }
         let claimFile = HostClaimFile(
             cluster: cluster, machine: design.name, token: "", role: design.role, zone: design.zone, address: address, since: "", tags: [:])
         var record = MachineRecord(claimFile, at: member.host.address, isStopped: false)

@@ -120,7 +120,7 @@ extension LocalCloud {
                 try records.write(network)
             }
             // Something else may have taken the range while the network was down, for example after a reboot.
-            try RangeChoice.check(network.cidr, used: try await rangesOfHost(besides: names.hostLink), isGiven: true)
+            try RangeChoice.check(network.cidr, used: try await rangesOfHost(besides: names.hostLink), isAssigned: true)
             return network
         }
         if let cidr = request.cidr { _ = try AddressPlan(cidr) }

@@ -30,15 +30,15 @@ enum RangeChoice {
             hint: "set spec.cloud.local.cidr to a range that is free on this host")
     }
 
-    /// Throws `.refused`, listing the conflicts, if any part of the range is in use. `isGiven` means that the cluster already has the range
+    /// Throws `.refused`, listing the conflicts, if any part of the range is in use. `isAssigned` means that the cluster already has the range
     /// and can't change it.
-    static func check(_ cidr: IPv4CIDR, used: [UsedRange], isGiven: Bool = false) throws {
+    static func check(_ cidr: IPv4CIDR, used: [UsedRange], isAssigned: Bool = false) throws {
         let conflicts = used.filter { $0.cidr.overlaps(cidr) }
         guard !conflicts.isEmpty else { return }
         throw SlipwayError(
             .refused, doing: "taking the range \(cidr) for the machines",
             cause: "the range is in use: " + conflicts.map { "\($0.cidr) by \($0.by)" }.joined(separator: ", "),
-            hint: isGiven ? remedy(conflicts) : "choose another cidr, or none: then a free one is chosen")
+            hint: isAssigned ? remedy(conflicts) : "choose another cidr, or none: then a free one is chosen")
     }
 
     private static func remedy(_ conflicts: [UsedRange]) -> String {
