@@ -420,7 +420,7 @@ extension Harness {
             change(&context)
             return Keeper.ConnectionScope(context) {}
         }
-        keeper.glance = .milliseconds(50)
+        keeper.pollInterval = .milliseconds(50)
         return keeper
     }
 

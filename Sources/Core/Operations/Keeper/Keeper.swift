@@ -32,7 +32,7 @@ public struct Keeper: Sendable {
     let open: @Sendable (Interrupt) -> ConnectionScope
     var identity: LockInfo
     /// How often a pass checks for a request to stop. Measured in real time, because requests come from other processes.
-    var glance = Duration.seconds(1)
+    var pollInterval = Duration.seconds(1)
 
     /// How often the store is checked for new clusters.
     private static let listing = Duration.seconds(60)

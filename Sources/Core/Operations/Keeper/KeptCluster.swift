@@ -169,7 +169,7 @@ final class KeptCluster: Sendable {
 
     /// Interrupts the pass when a command requests the lock or a user pauses the keeper. Also keeps the heartbeat and scaler current.
     private func yieldOnRequest(in session: any StateSession, after request: [UInt8], by interrupt: Interrupt) async {
-        while (try? await Task.sleep(for: keeper.glance)) != nil {
+        while (try? await Task.sleep(for: keeper.pollInterval)) != nil {
             let latest = try? await files.request()
             let pause = try? await files.pause(uid: status.uid, at: now)
             if (latest ?? request) != request || pause != nil { interrupt.request() }
