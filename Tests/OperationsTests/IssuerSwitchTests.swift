@@ -105,10 +105,10 @@ import Testing
             try await Self.made.copy { harness in
                 let next = try await switchOn(harness, through: Failpoints(last: max(1, part * all.names.count / parts)))
                 #expect(Self.agree(Self.issuers(in: next.simulator)), "\(part)")
-                let goesOn = part % 2 == 1
-                try await next.update(Self.cluster(goesOn ? "https://one.example.com" : nil))
+                let resumes = part % 2 == 1
+                try await next.update(Self.cluster(resumes ? "https://one.example.com" : nil))
                 let uid = try await next.uid
-                let signer = goesOn ? "https://one.example.com/\(uid)" : TokenIssuer.inCluster
+                let signer = resumes ? "https://one.example.com/\(uid)" : TokenIssuer.inCluster
                 #expect(Self.issuers(in: next.simulator).compactMap(\.first) == [signer, signer, signer], "\(part)")
             }
         }

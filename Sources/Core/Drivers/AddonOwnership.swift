@@ -41,9 +41,9 @@ public struct AddonOwnership: Sendable {
     /// An object that is no longer part of the add-on.
     public struct Leftover: Sendable {
         public enum Fate: Sendable {
-            case goes
+            case deleted
             /// Deleting the object also deletes user data.
-            case goesWithData
+            case deletedWithData
             /// The object is only deleted if the plan lists it, because the side effects are unknown.
             case staysUnlessNamed
             /// Kubernetes needs the object, so only the fields that the add-on set are removed.
@@ -71,7 +71,7 @@ public struct AddonOwnership: Sendable {
             let fate: Leftover.Fate =
                 isReleased
                 ? .isReleased
-                : reference.isCustom && !Addon.isOwn(name) ? .staysUnlessNamed : there.takesClaimsAlong ? .goesWithData : .goes
+                : reference.isCustom && !Addon.isOwn(name) ? .staysUnlessNamed : there.takesClaimsAlong ? .deletedWithData : .deleted
             return Leftover(reference: reference, fate: fate, object: there)
         }.compactMap(\.self)
     }

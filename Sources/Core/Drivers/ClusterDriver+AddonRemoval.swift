@@ -18,7 +18,7 @@ extension ClusterDriver {
         // The plan lists no deletions if the API was unreachable during planning. The add-on's record keeps the object, so the next plan
         // lists it.
         let withData = Set((named ?? []).filter { $0.holdsData == true }.map(\.title))
-        let unnamed = leftovers.filter { $0.fate == .goesWithData && !$0.isGoing }.map(\.reference.title).filter { !withData.contains($0) }
+        let unnamed = leftovers.filter { $0.fate == .deletedWithData && !$0.isGoing }.map(\.reference.title).filter { !withData.contains($0) }
         guard unnamed.isEmpty else {
             throw SlipwayError(
                 .refused, doing: "deleting objects that were removed from the spec",

@@ -43,7 +43,7 @@ extension ClusterDriver {
         let namespace = reference.namespace.isEmpty ? "default" : reference.namespace
         context.progress("waiting for \(reference.title) to finish")
         // A Job with a TTL may be deleted before the next poll sees it finish.
-        let goesByItself = hook["spec"]?["ttlSecondsAfterFinished"] != nil
+        let hasTTL = hook["spec"]?["ttlSecondsAfterFinished"] != nil
         var progress = HookProgress.runs
         var pods: [PodObservation] = []
         var standstill: Duration = .zero
@@ -52,7 +52,7 @@ extension ClusterDriver {
             let ended = try await context.run.poll(every: .milliseconds(500), for: Self.hookTimeout, ridingOut: { _ in }) {
                 () async throws -> HookProgress? in
                 let progress = try await cluster.get(hook).map(HookProgress.init)
-                return progress == .runs ? nil : progress ?? (goesByItself ? .succeeded : .failed)
+                return progress == .runs ? nil : progress ?? (hasTTL ? .succeeded : .failed)
             }
             progress = ended ?? .runs
             if progress == .succeeded { return }

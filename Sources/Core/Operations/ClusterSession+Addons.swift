@@ -27,8 +27,8 @@ extension ClusterSession {
             let note = notes.first { $0.name == name }
             let left = (note?.objects ?? []).filter { !wanted.contains($0) }
             let leftovers = try await ownership.leftovers(of: left)
-            let goes = leftovers.compactMap { DeletedObject($0, deletesCustomObjects: drain.deletesCustomObjects == true) }
-            plan.steps[index].deletes = goes.isEmpty ? nil : goes
+            let deleted = leftovers.compactMap { DeletedObject($0, deletesCustomObjects: drain.deletesCustomObjects == true) }
+            plan.steps[index].deletes = deleted.isEmpty ? nil : deleted
             let stays = leftovers.filter { $0.fate == .staysUnlessNamed }.map(\.reference.title)
             if !stays.isEmpty, drain.deletesCustomObjects != true {
                 plan.warnings.append(
@@ -76,8 +76,8 @@ extension DeletedObject {
     /// Returns nil if the object stays in the cluster.
     fileprivate init?(_ leftover: AddonOwnership.Leftover, deletesCustomObjects: Bool) {
         switch leftover.fate {
-        case .goes: self.init(leftover.reference.title)
-        case .goesWithData: self.init(leftover.reference.title, holdsData: true)
+        case .deleted: self.init(leftover.reference.title)
+        case .deletedWithData: self.init(leftover.reference.title, holdsData: true)
         case .staysUnlessNamed where deletesCustomObjects: self.init(leftover.reference.title, holdsData: true)
         case .staysUnlessNamed, .isReleased: return nil
         }

@@ -5,7 +5,7 @@ extension Converge {
     mutating func planPoolChanges() throws {
         for changeSet in poolChanges {
             let settled = (changeSet.kept + changeSet.added).filter { !isBroken($0.name) }.compactMap { lastStep(of: $0.name) }
-            for machine in changeSet.lost + changeSet.leaving.filter(goesAtOnce) { retire(machine, changeSet: changeSet) }
+            for machine in changeSet.lost + changeSet.leaving.filter(isRemovedImmediately) { retire(machine, changeSet: changeSet) }
             planSucceeded(changeSet, after: settled)
             planSwaps(changeSet, after: settled + controlPlaneChanged)
             try planChanges(changeSet, after: settled + controlPlaneChanged)
@@ -40,11 +40,11 @@ extension Converge {
 
     /// Returns whether the machine is removed without waiting. During an upgrade, waiting with a down node would deadlock: new workers wait
     /// for the add-ons, and a DaemonSet waits for that node to be removed.
-    private func goesAtOnce(_ machine: Retirement) -> Bool { !machine.isCreated || (machine.isDown && !addonsUpgraded.isEmpty) }
+    private func isRemovedImmediately(_ machine: Retirement) -> Bool { !machine.isCreated || (machine.isDown && !addonsUpgraded.isEmpty) }
 
     /// Returns the running machines whose replacements an earlier rolling update created. Each counts against the surge from the start.
     private func succeeded(_ changeSet: PoolChanges) -> [Retirement] {
-        changeSet.budget == nil ? [] : changeSet.leaving.prefix(changeSet.succeeded).filter { $0.condition != .dead && !goesAtOnce($0) }
+        changeSet.budget == nil ? [] : changeSet.leaving.prefix(changeSet.succeeded).filter { $0.condition != .dead && !isRemovedImmediately($0) }
     }
 
     private mutating func planSucceeded(_ changeSet: PoolChanges, after settled: [String]) {
@@ -60,7 +60,7 @@ extension Converge {
         arrived += validationsOfUnfinishedWorkers()
         for changeSet in poolChanges {
             let planned = Set(succeeded(changeSet).map(\.entry.name))
-            let leaving = changeSet.leaving.filter { !goesAtOnce($0) && !planned.contains($0.entry.name) }
+            let leaving = changeSet.leaving.filter { !isRemovedImmediately($0) && !planned.contains($0.entry.name) }
             guard let first = leaving.first else { continue }
             var before = arrived + changeSet.machines.filter { !isBroken($0.name) }.compactMap { lastStep(of: $0.name) }
             // Draining at the same time as a replaced machine could evict an application's last ready pod.
