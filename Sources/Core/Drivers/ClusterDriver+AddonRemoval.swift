@@ -13,12 +13,12 @@ extension ClusterDriver {
         let titles = Set((named ?? []).map(\.title))
         // Delete dependents before their dependencies.
         let leftovers = try await ownership.leftovers(of: references.reversed()).filter { leftover in
-            leftover.fate != .staysUnlessNamed || titles.contains(leftover.reference.title) || leftover.isGoing
+            leftover.fate != .staysUnlessNamed || titles.contains(leftover.reference.title) || leftover.isTerminating
         }
         // The plan lists no deletions if the API was unreachable during planning. The add-on's record keeps the object, so the next plan
         // lists it.
         let withData = Set((named ?? []).filter { $0.holdsData == true }.map(\.title))
-        let unnamed = leftovers.filter { $0.fate == .deletedWithData && !$0.isGoing }.map(\.reference.title).filter { !withData.contains($0) }
+        let unnamed = leftovers.filter { $0.fate == .deletedWithData && !$0.isTerminating }.map(\.reference.title).filter { !withData.contains($0) }
         guard unnamed.isEmpty else {
             throw SlipwayError(
                 .refused, doing: "deleting objects that were removed from the spec",
@@ -74,6 +74,6 @@ extension ClusterDriver {
 
 extension AddonOwnership.Leftover {
     /// Whether an earlier run deleted the object and its controller is still cleaning up.
-    fileprivate var isGoing: Bool { object["metadata"]?["deletionTimestamp"] != nil }
+    fileprivate var isTerminating: Bool { object["metadata"]?["deletionTimestamp"] != nil }
     fileprivate var hasFinalizers: Bool { object["metadata"]?["finalizers"]?.elements.isEmpty == false }
 }
