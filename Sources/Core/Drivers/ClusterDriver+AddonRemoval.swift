@@ -31,7 +31,7 @@ extension ClusterDriver {
         let heldUp = going.filter { $0.reference.isCustom || $0.hasFinalizers }
         for leftover in heldUp { try await cluster.delete(leftover.object) }
         for leftover in heldUp {
-            try await waitUntilGone(leftover.reference.object, state: ownership.state, cluster: cluster.access, context: context)
+            try await waitUntilDeleted(leftover.reference.object, state: ownership.state, cluster: cluster.access, context: context)
         }
         let rest = going.filter { leftover in !heldUp.contains { $0.reference == leftover.reference } }
         // A webhook whose pods are gone would refuse the deletions that follow.
@@ -40,14 +40,14 @@ extension ClusterDriver {
         // By reference, because an interrupted run may have deleted the workload already.
         for workload in references where workload.isWorkload {
             guard try await cluster.get(workload.object) == nil || first.contains(where: { $0.reference == workload }) else { continue }
-            try await waitUntilPodsAreGone(of: workload, state: ownership.state, cluster: cluster.access, context: context)
+            try await waitUntilPodsAreDeleted(of: workload, state: ownership.state, cluster: cluster.access, context: context)
         }
         for leftover in rest where !first.contains(where: { $0.reference == leftover.reference }) {
             try await cluster.delete(leftover.object)
         }
     }
 
-    private func waitUntilPodsAreGone(
+    private func waitUntilPodsAreDeleted(
         of workload: AddonRecord.Reference, state: ClusterState, cluster: any ClusterAccess, context: StepContext
     ) async throws {
         let lines = ProgressOnChange(context.progress)

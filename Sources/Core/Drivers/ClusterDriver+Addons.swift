@@ -136,7 +136,7 @@ extension ClusterDriver {
         for other in state.desired.spec.wantedAddons where other.name != name {
             for object in try other.objects(input) where object["kind"] == "Namespace" {
                 guard let namespace = object["metadata"]?["name"]?.text, used.contains(namespace) else { continue }
-                try await waitUntilGone(object, state: state, cluster: cluster, context: context)
+                try await waitUntilDeleted(object, state: state, cluster: cluster, context: context)
                 let access = RetryingAccess(access: cluster, run: context.run)
                 if try await access.get(object) == nil { try await access.apply(object) }
             }
@@ -149,11 +149,11 @@ extension ClusterDriver {
         context: StepContext
     ) async throws {
         let cluster = RetryingAccess(access: access, run: context.run)
-        if object["kind"] == "Namespace" { try await waitUntilGone(object, state: state, cluster: access, context: context) }
+        if object["kind"] == "Namespace" { try await waitUntilDeleted(object, state: state, cluster: access, context: context) }
         let reference = AddonRecord.Reference(object)
         if reference.isReplaceable, present.contains(reference), try await cluster.forecast(applying: object).isFixed {
             try await cluster.delete(object)
-            try await waitUntilGone(object, state: state, cluster: access, context: context)
+            try await waitUntilDeleted(object, state: state, cluster: access, context: context)
         }
         try await cluster.apply(object)
         if object["kind"] == "CustomResourceDefinition" {
@@ -162,7 +162,7 @@ extension ClusterDriver {
     }
 
     /// Waits for a pending deletion to finish. A terminating object rejects changes, and a terminating namespace rejects new objects.
-    func waitUntilGone(_ object: JSONValue, state: ClusterState, cluster: any ClusterAccess, context: StepContext) async throws {
+    func waitUntilDeleted(_ object: JSONValue, state: ClusterState, cluster: any ClusterAccess, context: StepContext) async throws {
         let reference = AddonRecord.Reference(object)
         let title = reference.title
         let lines = ProgressOnChange(context.progress)

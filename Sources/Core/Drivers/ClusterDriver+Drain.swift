@@ -87,7 +87,7 @@ extension ClusterDriver {
             let outcome = try await drained(name, options, moving: evicted, state: state, cluster: cluster, context: context)
             try await waitForPods(moved, state: state, cluster: cluster, context: context)
             try await waitForVolumes(toLeave: name, cluster: cluster, context: context)
-            try await targets.untilGone(name, state: state, context: context)
+            try await targets.untilDeregistered(name, state: state, context: context)
             return outcome
         } catch  where (error as? SlipwayError)?.retry != .transient {
             // The node stays after a failure or an interrupt, so return it to service.

@@ -26,7 +26,7 @@ extension ClusterDriver {
             if there?["metadata"]?["annotations"]?[Self.annotation]?.text != digest || there.map(HookProgress.init) == .failed {
                 if there != nil {
                     try await cluster.delete(object)
-                    try await waitUntilGone(object, state: state, cluster: access, context: context)
+                    try await waitUntilDeleted(object, state: state, cluster: access, context: context)
                 }
                 try await cluster.apply(object)
             }

@@ -10,7 +10,7 @@ extension MachineDriver {
         try await endpoint.leaveEndpoint(state.identity, machine: machine)
         let wait = TargetWait(endpoint)
         try await wait.untilDraining(machine, state: state, context: context)
-        try await wait.untilGone(machine, state: state, context: context)
+        try await wait.untilDeregistered(machine, state: state, context: context)
     }
 
     /// Returns the endpoint that the machine must leave while these services restart. Returns nil if leaving wouldn't prevent failed

@@ -50,7 +50,7 @@ struct TargetWait {
     }
 
     /// Waits for deregistration to finish. A draining target still gets new connections for minutes, and existing ones continue.
-    func untilGone(_ machine: String, state: ClusterState, context: StepContext) async throws {
+    func untilDeregistered(_ machine: String, state: ClusterState, context: StepContext) async throws {
         guard let balancers else { return }
         let lines = ProgressOnChange(context.progress)
         _ = try await context.run.poll(every: Self.interval, for: Self.departure, ridingOut: { lines.say($0.cause) }) { () -> Bool? in
