@@ -35,14 +35,14 @@ import Testing
     }
 
     /// Most severe first. When a run has two failures, the earlier one in this list sets the exit code.
-    static let gravity: [SlipwayError.Code] = [
+    static let severityOrder: [SlipwayError.Code] = [
         .bug, .refused, .failed, .invalidSpec, .notFound, .exists, .unreachable, .no, .usage, .tryAgain,
     ]
 
     @Test func mostSevereFailureSetsTheExitCode() {
-        #expect(Set(ExitCodeTests.gravity) == Set(SlipwayError.Code.allCases))
-        for (index, grave) in ExitCodeTests.gravity.enumerated() {
-            for light in ExitCodeTests.gravity[index...] {
+        #expect(Set(ExitCodeTests.severityOrder) == Set(SlipwayError.Code.allCases))
+        for (index, grave) in ExitCodeTests.severityOrder.enumerated() {
+            for light in ExitCodeTests.severityOrder[index...] {
                 for codes in [[grave, light], [light, grave]] {
                     var report = RunReport()
                     report.errors = codes.map { SlipwayError($0, doing: "testing", cause: "it") }

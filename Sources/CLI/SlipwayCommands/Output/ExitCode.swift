@@ -22,10 +22,10 @@ enum SlipwayExit {
 
     /// Returns the exit code of the most severe error: bugs first, then refusals, then plain failures, and retryable errors last.
     static func code(of failure: RunFailure) -> Int32 {
-        let gravity: [SlipwayError.Code] = [
+        let severityOrder: [SlipwayError.Code] = [
             .bug, .refused, .failed, .invalidSpec, .notFound, .exists, .unreachable, .no, .usage, .tryAgain,
         ]
         let codes = Set(failure.report.errors.map(\.code))
-        return code(of: gravity.first { codes.contains($0) } ?? .failed)
+        return code(of: severityOrder.first { codes.contains($0) } ?? .failed)
     }
 }
