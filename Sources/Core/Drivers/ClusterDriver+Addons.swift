@@ -37,12 +37,12 @@ extension ClusterDriver {
         try await cluster.apply(begun.object(cluster: state.identity))
         try await createNamespaces(for: objects, of: name, state: state, cluster: access, context: context)
         let own = objects.filter { ChartHook($0) == nil }
-        func isGround(_ object: JSONValue) -> Bool { ["Namespace", "CustomResourceDefinition"].contains(object["kind"]?.text) }
-        for object in own where isGround(object) {
+        func isPrerequisite(_ object: JSONValue) -> Bool { ["Namespace", "CustomResourceDefinition"].contains(object["kind"]?.text) }
+        for object in own where isPrerequisite(object) {
             try await apply(object, replacing: present, state: state, cluster: access, context: context)
         }
         var ended = try await run(.before, of: objects, upgrade: isUpgrade, digest: digest, state: state, cluster: access, context: context)
-        for object in AddonOrder.injectorsFirst(own) where !isGround(object) {
+        for object in AddonOrder.injectorsFirst(own) where !isPrerequisite(object) {
             try await apply(object, replacing: present, state: state, cluster: access, context: context)
         }
         // Removed objects may hold a port, volume or address that the new pods are waiting for.

@@ -79,7 +79,7 @@ extension Converge {
     /// Adds the steps that create, start and delete bastions. Logins to nodes depend on them.
     mutating func planBastions() {
         let changeSet = bastions
-        for (entry, reason) in changeSet.leaving { removeMachine(entry, after: ground, reason: reason) }
+        for (entry, reason) in changeSet.leaving { removeMachine(entry, after: prerequisites, reason: reason) }
         // Don't wait for an unreachable bastion that is being replaced anyway.
         if changeSet.comesFirst, changeSet.swap != nil { return planBastionSwap() }
         for machine in changeSet.kept { planBastion(machine) }
@@ -89,13 +89,13 @@ extension Converge {
     private mutating func planBastion(_ machine: MachineSituation) {
         let name = machine.design.name
         if machine.needsCreation {
-            bastionSteps.append(bringUp(machine.design, after: ground))
+            bastionSteps.append(bringUp(machine.design, after: prerequisites))
         } else if machine.needsStart {
             let started = builder.add(
-                Address(.machine, name), .cloud(.startMachine), after: ground, reason: Reason("status", old: "stopped", new: "running"))
+                Address(.machine, name), .cloud(.startMachine), after: prerequisites, reason: Reason("status", old: "stopped", new: "running"))
             bastionSteps.append(connect(name, after: [started], reason: Reason("login", new: "verified")))
         } else if machine.facts == nil || !isKnownByItsOwnKey(machine) {
-            bastionSteps.append(connect(name, after: ground, reason: Reason("login", old: machine.unreachable, new: "verified")))
+            bastionSteps.append(connect(name, after: prerequisites, reason: Reason("login", old: machine.unreachable, new: "verified")))
         }
         deliverLogins(to: machine)
     }
@@ -109,7 +109,7 @@ extension Converge {
         let host = Address(.host, machine.design.name)
         let connected = Step.id(host, .connect)
         builder.add(
-            host, .machine(.installContent(specDigest: digest)), after: builder.contains(connected) ? [connected] : ground,
+            host, .machine(.installContent(specDigest: digest)), after: builder.contains(connected) ? [connected] : prerequisites,
             reason: Reason("logins", old: machine.facts?.specDigest.map(short), new: short(digest)))
     }
 
@@ -118,7 +118,7 @@ extension Converge {
         let others = builder.steps.map(\.id)
         if let (entry, reason) = bastions.replaced { removeMachine(entry, after: others, reason: reason) }
         guard let swap = bastions.swap else { return }
-        let ready = bringUp(swap.new, after: ground)
+        let ready = bringUp(swap.new, after: prerequisites)
         deliverLogins(to: MachineSituation(swap.new, input: input))
         removeMachine(swap.old, after: others + [ready], reason: swap.reason)
     }

@@ -11,7 +11,7 @@ extension Converge {
             let token = "\(name)-\(input.state.uid)"
             // An earlier run may have formed etcd with more machines. Delete those first, so that they don't keep that etcd alive.
             let surplus = (control.dead + control.leaving).map { Step.id(Address(.machine, $0.entry.name), .deleteMachine) }
-            var before = controlPlaneSteps + ground + surplus
+            var before = controlPlaneSteps + prerequisites + surplus
             let forming = EtcdMark.initialising(token: token, members: members)
             // The mark is written in two places, and a crash in between leaves one stale.
             if input.state.etcd != forming || taggedMark != forming {
@@ -33,7 +33,7 @@ extension Converge {
             if input.state.etcd != mark || taggedMark != mark {
                 let behind = input.state.etcd != mark ? "the state" : "the network's tag"
                 builder.add(
-                    Address(.state, "etcd-initialised"), .record(.markEtcd(mark: .initialised(token: token))), after: ground,
+                    Address(.state, "etcd-initialised"), .record(.markEtcd(mark: .initialised(token: token))), after: prerequisites,
                     reason: Reason("etcd", old: "not yet noted in \(behind)", new: "initialised"))
             }
             for machine in controlPlane where !isJoining(machine) && (!machine.isActive(.etcd) || machine.needsStart) {
@@ -57,7 +57,7 @@ extension Converge {
             // This member lost its data while the others kept theirs, so it has to rejoin as a new member.
             membership = [
                 builder.add(
-                    address, .etcd(.leaveEtcd), after: membership + ground, tokens: [.etcdMembership], guards: [.etcdQuorum],
+                    address, .etcd(.leaveEtcd), after: membership + prerequisites, tokens: [.etcdMembership], guards: [.etcdQuorum],
                     reason: Reason("etcd member", old: "its data is gone"))
             ]
         }

@@ -8,7 +8,7 @@ extension Converge {
         if machine.needsCreation {
             prepared[machine.design.name] = [
                 builder.add(
-                    address, .cloud(.createMachine(design: machine.design)), after: ground,
+                    address, .cloud(.createMachine(design: machine.design)), after: prerequisites,
                     reason: Reason("machine", new: machine.design.host.map { "\($0.address)" } ?? machine.design.instanceType))
             ]
         }
@@ -30,18 +30,18 @@ extension Converge {
         if lacksRoute {
             routes[design.name] = builder.add(
                 Address(.route, design.name), .cloud(.setRoute(podCIDR: design.podCIDR, machine: design.name)),
-                after: ground + (prepared[design.name] ?? []), reason: Reason("pod range", new: "\(design.podCIDR)"))
+                after: prerequisites + (prepared[design.name] ?? []), reason: Reason("pod range", new: "\(design.podCIDR)"))
         }
         if machine.needsStart, !startsFirst { planStart(machine) }
     }
 
     private mutating func planStart(_ machine: MachineSituation) {
         let design = machine.design
-        var before = ground + [routes[design.name]].compactMap { $0 }
+        var before = prerequisites + [routes[design.name]].compactMap { $0 }
         if let old = machine.entry?.instanceType, old != design.instanceType {
             before.append(
                 builder.add(
-                    Address(.machine, design.name), .cloud(.resizeMachine(instanceType: design.instanceType)), after: ground,
+                    Address(.machine, design.name), .cloud(.resizeMachine(instanceType: design.instanceType)), after: prerequisites,
                     reason: Reason("instanceType", old: old, new: design.instanceType)))
         }
         prepared[design.name, default: []].append(
@@ -52,7 +52,7 @@ extension Converge {
 
     mutating func planContent(_ machine: MachineSituation) throws {
         let name = machine.design.name
-        guard !changedInPlace.contains(name), let delivered = try deliver(machine, after: prepared[name] ?? ground) else { return }
+        guard !changedInPlace.contains(name), let delivered = try deliver(machine, after: prepared[name] ?? prerequisites) else { return }
         prepared[name] = delivered
     }
 
@@ -62,7 +62,7 @@ extension Converge {
         var turn = membership + controlPlane.filter { !isServing($0) }.flatMap { prepared[$0.design.name] ?? [] }
         for machine in controlPlane where isServing(machine) {
             let name = machine.design.name
-            guard !changedInPlace.contains(name), let delivered = try deliver(machine, after: prepared[name] ?? ground, turn: turn) else {
+            guard !changedInPlace.contains(name), let delivered = try deliver(machine, after: prepared[name] ?? prerequisites, turn: turn) else {
                 continue
             }
             prepared[name] = delivered

@@ -21,7 +21,7 @@ struct Converge {
     private(set) var networkSummary: String?
 
     /// The prerequisite steps for everything else, such as secrets and network. Empty if they already exist.
-    private(set) var ground: [String] = []
+    private(set) var prerequisites: [String] = []
     /// The steps that logins to nodes wait for. Empty if the nodes are already reachable.
     var bastionSteps: [String] = []
     /// The steps that must finish before a machine's services start, by machine.
@@ -70,7 +70,7 @@ struct Converge {
         try ControlPlaneRules.check(input, mark: mark)
         try refuseUnknown()
         try planSecrets()
-        if forgetsNodes { ground += planReturnedHosts() }
+        if forgetsNodes { prerequisites += planReturnedHosts() }
         try planNetwork()
         planBastions()
         guard !bastions.comesFirst else {
@@ -127,7 +127,7 @@ struct Converge {
             try planContent(machine)
             builder.add(
                 Address(.service, "\(machine.design.name)/etcd"), .machine(.startEtcd),
-                after: prepared[machine.design.name] ?? ground + bastionSteps,
+                after: prepared[machine.design.name] ?? prerequisites + bastionSteps,
                 reason: Reason("etcd", old: "inactive", new: "says who its members are"))
         }
         warnings.append("only etcd knows its members: the remaining changes are planned once it is running")
@@ -151,7 +151,7 @@ struct Converge {
                     + "access.sshPublicKeys: slipway update cluster \(name) --recover --ssh-key FILE; where the store has a backup of the "
                     + "cluster, --recover alone is enough")
         }
-        ground.append(
+        prerequisites.append(
             builder.add(
                 Address(.secrets, name), .record(.ensureSecrets),
                 reason: Reason("certificate authorities and keys", new: "created once, stored encrypted")))
@@ -168,10 +168,10 @@ struct Converge {
         let cidr = input.state.network?.cidr ?? spec.cloud.settings.machineRange
         let summary: String? = observed == nil ? try spec.networkSummary() : nil
         networkSummary = summary
-        ground.append(
+        prerequisites.append(
             builder.add(
                 Address(.network, name),
-                .cloud(.ensureNetwork(cidr: cidr, podCIDR: spec.network.podCIDR, serviceCIDR: spec.network.serviceCIDR)), after: ground,
+                .cloud(.ensureNetwork(cidr: cidr, podCIDR: spec.network.podCIDR, serviceCIDR: spec.network.serviceCIDR)), after: prerequisites,
                 reason: observed == nil
                     ? Reason("network", new: summary ?? cidr.map { "\($0)" } ?? "a free range")
                     : NetworkDifference.summary(differences) ?? Reason("network", old: "down", new: "up")))

@@ -47,7 +47,7 @@ extension Converge {
         let ready = members.flatMap { prepared[$0.design.name] ?? [] }
         builder.add(
             Address(.etcd, name),
-            .etcd(.restoreEtcd(backup: backup, machine: seat.design.name, members: members.map(\.design.name))), after: ground + ready,
+            .etcd(.restoreEtcd(backup: backup, machine: seat.design.name, members: members.map(\.design.name))), after: prerequisites + ready,
             tokens: [.etcdMembership], reason: Reason("etcd's data", old: "all that was written since is lost", new: backup))
         if !EtcdBackup.raisesRevisions(version) { stopWatching() }
         builder.sort()
@@ -78,7 +78,7 @@ extension Converge {
             machine.facts?.services[$0].map { $0 != "inactive" } ?? false
         }
         guard !services.isEmpty else { return try planContent(machine) }
-        let before = prepared[name] ?? ground
+        let before = prepared[name] ?? prerequisites
         let address = Address(.service, "\(name)/control-plane")
         guard let delivered = try deliver(machine, after: before + [Step.id(address, .stopServices)]) else { return }
         builder.add(

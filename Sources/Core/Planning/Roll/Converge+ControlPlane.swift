@@ -10,10 +10,10 @@ extension Converge {
             let entry = machine.entry
             guard mark.isInitialised else {
                 // The machine was never in use.
-                removeMachine(entry, after: ground, reason: machine.reason)
+                removeMachine(entry, after: prerequisites, reason: machine.reason)
                 continue
             }
-            var before = [leaveEtcd(entry.name, after: membership + ground, reason: machine.reason)]
+            var before = [leaveEtcd(entry.name, after: membership + prerequisites, reason: machine.reason)]
             membership = before
             switch machine.condition {
             case .alive: before = [stopKubelet(of: machine, after: drain(machine, after: before))]
@@ -30,7 +30,7 @@ extension Converge {
     mutating func planLeavingControlPlane() {
         for machine in control.leaving {
             guard mark.isInitialised else {
-                removeMachine(machine.entry, after: ground, reason: machine.reason)
+                removeMachine(machine.entry, after: prerequisites, reason: machine.reason)
                 continue
             }
             controlPlaneChanged = [retireControlPlaneNode(machine, after: controlPlaneSettled)]
@@ -50,7 +50,7 @@ extension Converge {
     /// The steps that the next control plane change waits for: the previous change, or else all other control plane work.
     var controlPlaneSettled: [String] {
         guard controlPlaneChanged.isEmpty else { return controlPlaneChanged }
-        return ground + membership + apiReady + [manifests].compactMap { $0 }
+        return prerequisites + membership + apiReady + [manifests].compactMap { $0 }
             + controlPlane.flatMap { machine in
                 (prepared[machine.design.name] ?? []) + [lastStep(of: machine.design.name)].compactMap { $0 }
             }

@@ -65,7 +65,7 @@ extension Converge {
         if let old = change.machine.entry.version, change.machine.isReached {
             before.append(
                 builder.add(
-                    Address(.host, name), .machine(.stageBinaries(version: version)), after: ground + bastionSteps,
+                    Address(.host, name), .machine(.stageBinaries(version: version)), after: prerequisites + bastionSteps,
                     reason: Reason("kubernetesVersion", old: "\(old)", new: "\(version)")))
         }
         if change.machine.condition == .alive {
