@@ -132,12 +132,12 @@ struct PodRanges {
     }
 
     /// Makes a range available to machines that are planned after this call.
-    mutating func handOn(_ share: IPv4CIDR, by predecessor: Predecessors) {
+    mutating func release(_ share: IPv4CIDR, by predecessor: Predecessors) {
         if predecessor == .lost { left.append(share) } else { handedOn.append(share) }
     }
 
     /// Offers a range to the very next machine that finds none free, because the pool is one machine short until then.
-    mutating func handOnNext(_ share: IPv4CIDR) { handedOn.insert(share, at: 0) }
+    mutating func releaseToNext(_ share: IPv4CIDR) { handedOn.insert(share, at: 0) }
 
     private mutating func free() -> IPv4CIDR? {
         while let share = range.subrange(prefix: NetworkSpec.machinePodPrefix, at: next) {

@@ -79,14 +79,14 @@ struct ControlPlaneChanges: Equatable {
                         ?? Reason("control plane", old: "above the count")
                 let machine = retirement(victim, reason)
                 if isDead(machine) { self.dead.append(machine) } else { leaving.append(machine) }
-                ranges.handOn(victim.podCIDR, by: isDead(machine) ? .lost : .replaced)
+                ranges.release(victim.podCIDR, by: isDead(machine) ? .lost : .replaced)
             }
         }
         let superseded = left.filter { input.isSuperseded($0, by: [spec.instanceType]) }
         left.removeAll(where: superseded.contains)
         for entry in superseded where scope.removes {
             dead.append(retirement(entry, Reason("instanceType", old: entry.instanceType, new: spec.instanceType)))
-            ranges.handOn(entry.podCIDR, by: .lost)
+            ranges.release(entry.podCIDR, by: .lost)
         }
         if !scope.removes {
             // Keep etcd members, whether or not they have a node.
@@ -150,7 +150,7 @@ struct ControlPlaneChanges: Equatable {
                 }
             }
             let isDead = isDead(old)
-            if isDead { ranges.handOn(entry.podCIDR, by: .lost) }
+            if isDead { ranges.release(entry.podCIDR, by: .lost) }
             let zone = names.zone(replacing: entry, input: input)
             var design = try names.next(
                 zone: zone, after: isDead ? .lost : .replaced, ranges: &ranges)
@@ -161,7 +161,7 @@ struct ControlPlaneChanges: Equatable {
                 added.append(design)
             } else {
                 swaps.append(Swap(old: old, new: design, style: .surge))
-                ranges.handOn(entry.podCIDR, by: .replaced)
+                ranges.release(entry.podCIDR, by: .replaced)
                 // Its repair may never succeed, so its replacement must not wait for that.
                 if !old.isReached || MachineSituation(entry.design, input: input).isBroken { kept.removeAll { $0.name == entry.name } }
             }

@@ -106,13 +106,13 @@ struct PoolChanges: Equatable {
                     ? Reason("spec.pools", old: "the pool is no longer in it")
                     : Reason("spec.pools[\(pool)].count", old: "\(entries.count)", new: "\(count)")
                 leaving.append(victim.retirement(scope.reason(victim.entry, differs: victim.outdated) ?? reason, input))
-                if !victim.isCreated { ranges.handOn(victim.entry.podCIDR, by: .lost) }
+                if !victim.isCreated { ranges.release(victim.entry.podCIDR, by: .lost) }
             }
         }
         members += moving
         for member in members where input.isSuperseded(member.entry, by: spec?.instanceTypes) && scope.removes {
             leaving.append(member.retirement(member.outdated ?? Reason("instanceType"), input))
-            ranges.handOn(member.entry.podCIDR, by: .lost)
+            ranges.release(member.entry.podCIDR, by: .lost)
         }
         members.removeAll { input.isSuperseded($0.entry, by: spec?.instanceTypes) }
         least = max(0, count - members.count { !$0.isHealthy })
@@ -176,7 +176,7 @@ struct PoolChanges: Equatable {
             }
             hasMover = hasMover || moves
             leaving.append(member.retirement(.unlisted(member.entry), input))
-            if !member.isCreated { ranges.handOn(member.entry.podCIDR, by: .lost) }
+            if !member.isCreated { ranges.release(member.entry.podCIDR, by: .lost) }
         }
         members.removeAll { hosts?.lists($0.entry.design) != true }
         if !moving.isEmpty { deferral = .hostInUse }
@@ -189,7 +189,7 @@ struct PoolChanges: Equatable {
         ranges: inout PodRanges
     ) throws {
         let chosen = members.compactMap { member in selection.reason(member.entry, differs: member.outdated).map { (member, $0) } }
-        for machine in leaving.prefix(succeeded) where machine.condition != .dead { ranges.handOn(machine.entry.podCIDR, by: .replaced) }
+        for machine in leaving.prefix(succeeded) where machine.condition != .dead { ranges.release(machine.entry.podCIDR, by: .replaced) }
         guard !chosen.isEmpty else {
             // Machines that an earlier rolling update replaced are removed under the same budget.
             if succeeded > 0 { budget = try RollBudget(spec.update, count: count, unhealthy: 0, pool: pool, cluster: input.state.name) }
@@ -237,9 +237,9 @@ struct PoolChanges: Equatable {
             }
             let zone = names.zone(replacing: member.entry, input: input)
             let style = budget.style(index)
-            if style == .unavailable { ranges.handOnNext(member.entry.podCIDR) }
+            if style == .unavailable { ranges.releaseToNext(member.entry.podCIDR) }
             var design = try names.next(zone: zone, after: .replaced, ranges: &ranges)
-            if style == .surge { ranges.handOn(member.entry.podCIDR, by: .replaced) }
+            if style == .surge { ranges.release(member.entry.podCIDR, by: .replaced) }
             design.replaces = member.entry.name
             replaced.insert(member.entry.name)
             swaps.append(Swap(old: member.retirement(reason, input), new: design, style: style))
