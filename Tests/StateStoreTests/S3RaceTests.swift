@@ -38,7 +38,7 @@ import Testing
                 for _ in 0..<draw(0..<40) { await Task.yield() }
             }
             let acknowledged = Shared<Set<String>>([])
-            let handed = Shared<Set<String>>([])
+            let submitted = Shared<Set<String>>([])
             try await withThrowingTaskGroup(of: Void.self) { group in
                 for writer in 0..<4 {
                     group.addTask {
@@ -52,7 +52,7 @@ import Testing
                             for number in 0..<5 {
                                 var entry = try Sample.machine(writer * 1000 + turn * 10 + number + 1)
                                 entry.name = "demo-w\(writer)-\(turn)-\(number)"
-                                handed.change { [name = entry.name] in _ = $0.insert(name) }
+                                submitted.change { [name = entry.name] in _ = $0.insert(name) }
                                 do {
                                     try await session.record(.machineIntended(entry))
                                     acknowledged.change { [name = entry.name] in _ = $0.insert(name) }
@@ -81,7 +81,7 @@ import Testing
             objects.before { _, _ in }
             let last = try await fixture.forceLock()
             let names = Set(try #require(await last.state).machines.keys)
-            #expect(acknowledged.value.isSubset(of: names) && names.isSubset(of: handed.value))
+            #expect(acknowledged.value.isSubset(of: names) && names.isSubset(of: submitted.value))
             written.change { $0 = acknowledged.value.count }
             await last.release()
             #expect(try await fixture.names(fixture.keys.journal) == [])

@@ -89,7 +89,7 @@ extension PlanningInput {
 }
 
 /// Allocates a pod subnet to each machine, lowest first. If none is free, a new machine reuses the subnet of one that is deleted before it.
-/// `Converge.planHandedOnRanges` orders those steps.
+/// `Converge.planReusedPodRanges` orders those steps.
 struct PodRanges {
     /// The machines whose deletion a new machine may wait for.
     enum Predecessors {
@@ -108,7 +108,7 @@ struct PodRanges {
     private var next = 0
     private var given = 0
     private var left: [IPv4CIDR]
-    private var handedOn: [IPv4CIDR] = []
+    private var released: [IPv4CIDR] = []
 
     /// - Parameter left: The ranges of lost machines.
     init(range: IPv4CIDR, taken: Set<IPv4CIDR>, left: Set<IPv4CIDR> = []) {
@@ -119,8 +119,8 @@ struct PodRanges {
 
     /// - Parameter remedy: The hint for the error if no range is left.
     mutating func take(after predecessors: Predecessors = .nobody, remedy: String? = nil) throws -> IPv4CIDR {
-        let waits = savesFreeOnes && predecessors == .replaced && !handedOn.isEmpty
-        guard let share = waits ? handedOn.removeFirst() : free() ?? freed(by: predecessors) else {
+        let waits = savesFreeOnes && predecessors == .replaced && !released.isEmpty
+        guard let share = waits ? released.removeFirst() : free() ?? freed(by: predecessors) else {
             let size = "/\(NetworkSpec.machinePodPrefix)"
             throw SlipwayError(
                 .invalidSpec, doing: "giving each machine its pod range",
@@ -133,11 +133,11 @@ struct PodRanges {
 
     /// Makes a range available to machines that are planned after this call.
     mutating func release(_ share: IPv4CIDR, by predecessor: Predecessors) {
-        if predecessor == .lost { left.append(share) } else { handedOn.append(share) }
+        if predecessor == .lost { left.append(share) } else { released.append(share) }
     }
 
     /// Offers a range to the very next machine that finds none free, because the pool is one machine short until then.
-    mutating func releaseToNext(_ share: IPv4CIDR) { handedOn.insert(share, at: 0) }
+    mutating func releaseToNext(_ share: IPv4CIDR) { released.insert(share, at: 0) }
 
     private mutating func free() -> IPv4CIDR? {
         while let share = range.subrange(prefix: NetworkSpec.machinePodPrefix, at: next) {
@@ -149,7 +149,7 @@ struct PodRanges {
 
     private mutating func freed(by predecessors: Predecessors) -> IPv4CIDR? {
         if predecessors != .nobody, !left.isEmpty { return left.removeFirst() }
-        if predecessors == .replaced, !handedOn.isEmpty { return handedOn.removeFirst() }
+        if predecessors == .replaced, !released.isEmpty { return released.removeFirst() }
         return nil
     }
 }

@@ -11,7 +11,7 @@ extension Converge {
             try planChanges(changeSet, after: settled + controlPlaneChanged)
         }
         planLeaving()
-        planHandedOnRanges()
+        planReusedPodRanges()
         let takers = Set(builder.steps.flatMap { $0.takes ?? [] })
         for changeSet in poolChanges {
             let surge = changeSet.budget.map { max(0, $0.surge - succeeded(changeSet).count) } ?? 1
