@@ -25,7 +25,7 @@ struct AdviceCase: Sendable, CustomTestStringConvertible {
     /// The simulator to start with, or nil for the one of `Shell.withCluster`.
     var simulator: (@Sendable () -> Simulator)?
     /// Sets up the situation, and returns the command line that prints the advice.
-    var happen: @Sendable (Shell) async throws -> [String]
+    var arrange: @Sendable (Shell) async throws -> [String]
 }
 
 extension Shell {
@@ -34,7 +34,7 @@ extension Shell {
         var shell = self
         // Wide enough that no command is wrapped.
         shell.width = 120
-        var command = try await situation.happen(shell)
+        var command = try await situation.arrange(shell)
         var answer = await shell.run(command)
         let machines = shell.simulator.with { Set($0.machines.keys) }
         var printed = answer.output + answer.messages
