@@ -20,12 +20,12 @@ private struct InterceptingTransport: AWSTransport {
 }
 
 extension Account {
-    /// Returns a cloud that runs `happening` before each call of `operation`, to simulate other activity in the account.
+    /// Returns a cloud that runs `action` before each call of `operation`, to simulate other activity in the account.
     func cloud(
         before operation: String, progress: @escaping @Sendable (String) -> Void = { _ in },
-        _ happening: @escaping @Sendable () async throws -> AWSHTTPResponse?
+        _ action: @escaping @Sendable () async throws -> AWSHTTPResponse?
     ) throws -> AWSCloud {
-        let transport = InterceptingTransport(operation: operation, account: self, before: happening)
+        let transport = InterceptingTransport(operation: operation, account: self, before: action)
         return try AWSCloud(settings: try settings, region: "us-east-1", transport: transport, context: .hurried, say: progress)
     }
 
