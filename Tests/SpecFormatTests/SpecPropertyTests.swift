@@ -39,7 +39,7 @@ import Testing
             let read = try JSONValue.documents(yaml: yaml).first?["a"]?.elements.first
             #expect(
                 read?["b"]?.text.map { Array($0.utf8) } == Array(text.utf8) && read?["c"] == 1, "seed \(seed): \(yaml.debugDescription)")
-            #expect(TerminalText.harmless(yaml, styles: false) == yaml, "seed \(seed)")
+            #expect(TerminalText.sanitized(yaml, styles: false) == yaml, "seed \(seed)")
             #expect(try SpecText(Array(yaml.utf8), file: "").text == yaml, "seed \(seed)")
         }
     }

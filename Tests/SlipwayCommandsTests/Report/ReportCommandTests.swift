@@ -201,8 +201,8 @@ import Testing
             let stored = try #require(try await shell.stateStore.readSecrets("demo")).filter { $0.key != "id" && !$0.key.hasSuffix(".crt") }
             let values = stored.values.map { $0.revealText() }.filter { $0.count > 8 } + [manifestValue, password, credential]
             #expect(values.count >= 11)
-            let harmless = "client-key=, client-cert-auth = true --client-cert-auth=true end"
-            let leak = (values + values.map { Data($0.utf8).base64EncodedString() } + [harmless]).joined(separator: "\n")
+            let sanitized = "client-key=, client-cert-auth = true --client-cert-auth=true end"
+            let leak = (values + values.map { Data($0.utf8).base64EncodedString() } + [sanitized]).joined(separator: "\n")
             try shell.writeRunLog("3000-update", [RunEvent(.stepStarted, "m", at: 0), RunEvent(.stepFailed, "m", at: 1, message: leak)])
             shell.simulator.machine("demo-nodes-a-1") { $0.services[.kubelet] = manifestValue }
             let leaking = shell.answeringJournals { machine, _ in
@@ -216,7 +216,7 @@ import Testing
                 #expect(!needles.contains { Data(text.utf8).range(of: $0) != nil }, "\(path) has a secret")
             }
             for path in ["journals/demo-nodes-a-1.log", "runs/3000-update.jsonl", "summary.txt", "report.html"] {
-                #expect(try report.text(path).contains(harmless), "\(path)")
+                #expect(try report.text(path).contains(sanitized), "\(path)")
             }
             for path in ["spec.yaml", "state.json", "observation.json", "validation.json"] {
                 #expect(try report.text(path).contains("[redacted]"), "\(path)")

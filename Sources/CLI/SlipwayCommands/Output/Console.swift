@@ -86,7 +86,7 @@ struct Console: Sendable {
     private func message(_ text: String) -> String { line(json?.line(text) ?? text, messages) }
 
     private func line(_ text: String, _ page: Page) -> String {
-        let safe = TerminalText.harmless(text, styles: page.color)
+        let safe = TerminalText.sanitized(text, styles: page.color)
         return safe.hasSuffix("\n") ? safe : safe + "\n"
     }
 }

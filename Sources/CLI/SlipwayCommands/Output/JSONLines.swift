@@ -49,7 +49,7 @@ struct JSONLines: Sendable {
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
         encoder.dateEncodingStrategy = .iso8601
         do {
-            return TerminalText.harmless(json: String(decoding: try encoder.encode(value), as: UTF8.self))
+            return TerminalText.sanitized(json: String(decoding: try encoder.encode(value), as: UTF8.self))
         } catch {
             // Encoding fails only for numbers that JSON can't represent, such as infinity, and no event contains one.
             return "{\"kind\":\"message\",\"message\":\"an event that JSON cannot hold\"}"

@@ -43,7 +43,7 @@ enum Render {
         // In JSON Lines mode, the document must also fit on one line.
         if Console.current.json == nil { encoder.outputFormatting.insert(.prettyPrinted) }
         encoder.dateEncodingStrategy = .iso8601
-        return TerminalText.harmless(json: String(decoding: try encoder.encode(value), as: UTF8.self)) + "\n"
+        return TerminalText.sanitized(json: String(decoding: try encoder.encode(value), as: UTF8.self)) + "\n"
     }
 
     static func yaml(_ value: some Encodable) throws -> String {

@@ -14,7 +14,7 @@ struct HTML: ExpressibleByStringInterpolation {
 
         /// The result is safe in element content and in quoted attributes.
         mutating func appendInterpolation(_ text: String) {
-            for scalar in TerminalText.harmless(text, styles: false).unicodeScalars {
+            for scalar in TerminalText.sanitized(text, styles: false).unicodeScalars {
                 switch scalar {
                 case "&": markup += "&amp;"
                 case "<": markup += "&lt;"

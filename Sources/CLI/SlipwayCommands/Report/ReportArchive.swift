@@ -12,13 +12,13 @@ struct ReportArchive {
 
     init(_ report: ClusterReport) throws {
         add("report.html", ReportPage(report: report).html.markup)
-        add("summary.txt", TerminalText.harmless(Self.summary(of: report), styles: false))
+        add("summary.txt", TerminalText.sanitized(Self.summary(of: report), styles: false))
         if let spec = report.spec { add("spec.yaml", spec) }
         if let state = report.state { files.append(("state.json", state)) }
         if let observation = report.observation { files.append(("observation.json", observation)) }
         if let validation = report.validation {
             let text = ReportText.text(validation, page: Page(width: 120, color: false))
-            add("validation.txt", TerminalText.harmless(text, styles: false))
+            add("validation.txt", TerminalText.sanitized(text, styles: false))
             add("validation.json", try Render.json(Render.Document(kind: "ValidationReport", content: validation)))
         }
         for run in report.runs { files.append(("runs/\(Self.fileName(run.id)).jsonl", try run.events.flatMap(StateCoding.line))) }

@@ -2,7 +2,7 @@
 public enum TerminalText {
     /// Sanitizes output; everything that is printed passes through here. Keeps newlines and tabs, and with `styles` also styles that are
     /// reset again. Replaces all other terminal control characters.
-    public static func harmless(_ text: String, styles: Bool) -> String {
+    public static func sanitized(_ text: String, styles: Bool) -> String {
         guard !text.utf8.allSatisfy({ (0x20..<0x7F).contains($0) || $0 == 0x0A || $0 == 0x09 }) else { return text }
         var scalars = String.UnicodeScalarView()
         var rest = text.unicodeScalars[...]
@@ -21,7 +21,7 @@ public enum TerminalText {
     }
 
     /// Returns equivalent JSON in which all terminal control characters are escaped.
-    public static func harmless(json: String) -> String {
+    public static func sanitized(json: String) -> String {
         guard !json.utf8.allSatisfy({ (0x20..<0x7F).contains($0) || $0 == 0x0A }) else { return json }
         return json.unicodeScalars.reduce(into: "") { text, scalar in
             if scalar != "\n", isControlCharacter(scalar) {

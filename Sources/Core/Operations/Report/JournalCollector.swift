@@ -47,6 +47,6 @@ struct JournalCollector: Sendable {
         // The script limits its output, but a broken machine can print anything.
         var output = result.output.suffix(JournalScript.maximumBytes)
         if output.count < result.output.count { output = output.drop(while: { $0 != UInt8(ascii: "\n") }).dropFirst() }
-        return TerminalText.harmless(redactor.redact(String(decoding: output, as: UTF8.self)), styles: false)
+        return TerminalText.sanitized(redactor.redact(String(decoding: output, as: UTF8.self)), styles: false)
     }
 }
