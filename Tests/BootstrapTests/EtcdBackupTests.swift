@@ -194,7 +194,7 @@ import Testing
         #expect(files("data") == ["member"])
         try folder.write("#!/bin/sh\necho 1\n", to: "bin/stat", mode: 0o755)
         let full = try await unpack("one")
-        #expect(full.status == EtcdBackup.hasNoRoom && full.errors.contains("1 bytes are free"))
+        #expect(full.status == EtcdBackup.noSpaceStatus && full.errors.contains("1 bytes are free"))
         #expect(files("data") == ["member"])
     }
 }

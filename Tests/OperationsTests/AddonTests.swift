@@ -436,7 +436,7 @@ import Testing
 
     /// The enforcer is skipped with a message where it can't work, and silently where something else may enforce the policies.
     @Test func networkPolicyEnforcerIsInstalledByDefault() async throws {
-        func hasThem(_ change: (inout ClusterSpec, Simulator) -> Void = { _, _ in }) async throws -> (Bool, Bool) {
+        func enforcerOutcome(_ change: (inout ClusterSpec, Simulator) -> Void = { _, _ in }) async throws -> (Bool, Bool) {
             let simulator = Simulator(versions: [SupportedVersions.example])
             var cluster = Fixtures.cluster()
             cluster.spec.kubernetesVersion = SupportedVersions.example
@@ -450,13 +450,13 @@ import Testing
                 return (names.contains(AddonSpec.networkPolicies), told)
             }
         }
-        #expect(try await hasThem() == (true, false))
-        #expect(try await hasThem { spec, _ in spec.kubernetesVersion = Fixtures.version } == (false, true))
-        let lacksModule = try await hasThem { _, simulator in simulator.obstruct(AddonSpec.networkPolicies, cause: "no nft_queue") }
+        #expect(try await enforcerOutcome() == (true, false))
+        #expect(try await enforcerOutcome { spec, _ in spec.kubernetesVersion = Fixtures.version } == (false, true))
+        let lacksModule = try await enforcerOutcome { _, simulator in simulator.obstruct(AddonSpec.networkPolicies, cause: "no nft_queue") }
         #expect(lacksModule == (false, true))
-        #expect(try await hasThem { spec, _ in spec.network.provider = .other } == (false, false))
+        #expect(try await enforcerOutcome { spec, _ in spec.network.provider = .other } == (false, false))
         let own = "{apiVersion: apps/v1, kind: DaemonSet, metadata: {name: kube-network-policies, namespace: kube-system}}"
-        #expect(try await hasThem { spec, _ in spec.manifests = [ManifestSpec(name: "mine", content: own)] } == (false, false))
+        #expect(try await enforcerOutcome { spec, _ in spec.manifests = [ManifestSpec(name: "mine", content: own)] } == (false, false))
     }
 
     /// Requesting the enforcer where it can't work produces a warning.

@@ -89,7 +89,7 @@ extension EtcdDriver {
         let result = try await login.hosts.run(script, on: login.endpoint(seat, state: state), timeout: Self.unpacking)
         guard result.exitStatus != 0 else { return }
         let output = result.errorText.split(separator: "\n").suffix(15).map(String.init)
-        guard result.exitStatus == EtcdBackup.hasNoRoom else {
+        guard result.exitStatus == EtcdBackup.noSpaceStatus else {
             throw SlipwayError(
                 .failed, at: Address(.host, seat), doing: "unpacking backup \(snapshot)",
                 cause: "the command ended with status \(result.exitStatus)",

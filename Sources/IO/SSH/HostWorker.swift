@@ -148,7 +148,7 @@ final class HostWorker: Sendable {
         let end = idleSince + options.idleLimit
         do {
             let next = try session.keepAlive()
-            let waiter = Waiter(wakeUp: wakeUp, check: { if self.hasNews { throw WorkerStopped() } })
+            let waiter = Waiter(wakeUp: wakeUp, check: { if self.needsAttention { throw WorkerStopped() } })
             try waiter.wait(for: session.descriptor, SSHSession.hangUp, until: min(next, end))
             return false
         } catch is DeadlinePassed {
@@ -160,7 +160,7 @@ final class HostWorker: Sendable {
         }
     }
 
-    private var hasNews: Bool { state.withLock { $0.isStopping || !$0.queue.isEmpty } }
+    private var needsAttention: Bool { state.withLock { $0.isStopping || !$0.queue.isEmpty } }
 
     private func perform(_ job: HostJob, _ session: inout SSHSession?) {
         guard job.begin() else { return }

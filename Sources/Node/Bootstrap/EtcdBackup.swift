@@ -74,7 +74,7 @@ public enum EtcdBackup {
     }
 
     /// The exit status of `unpackScript` when the disk has too little space.
-    public static let hasNoRoom: Int32 = 28
+    public static let noSpaceStatus: Int32 = 28
 
     /// Returns a script that unpacks a backup into the data of a single-member cluster on this machine. It changes nothing else, and fails
     /// if the backup is corrupt.
@@ -104,7 +104,7 @@ public enum EtcdBackup {
             free=$(($(stat --file-system --format='%a * %S' .)))
             if [ "$free" -lt "$needed" ]; then
                 echo "$free bytes are free in \(NodePaths.etcdData), and it takes $needed" >&2
-                exit \(hasNoRoom)
+                exit \(noSpaceStatus)
             fi
             gzip -dcf \(path(name).shellWord) >restored.db
             revision=$(\(status(of: "restored.db", version)) | \(revision))

@@ -29,7 +29,7 @@ extension CommandContext {
         } catch {
             // The cluster exists, and the user needs kubectl to find out why an application doesn't run.
             let isCreated = (error as? RunFailure)?.report.errors.allSatisfy { $0.address?.kind == .addon } ?? false
-            guard await early.hasServed() || isCreated else { throw error }
+            guard await early.apiCameUp() || isCreated else { throw error }
             do {
                 try await KubeconfigFile.current.export(name, ttl: ttl, context: context, console: console)
             } catch let other as SlipwayError {
@@ -37,7 +37,7 @@ extension CommandContext {
             }
             throw error
         }
-        _ = await early.hasServed()
+        _ = await early.apiCameUp()
         try await KubeconfigFile.current.exportCreated(name, ttl: ttl, context: context, console: console)
     }
 }

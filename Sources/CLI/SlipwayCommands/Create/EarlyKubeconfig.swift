@@ -29,7 +29,7 @@ final class EarlyKubeconfig: Sendable {
     }
 
     /// Returns whether the API came up during this run, after waiting for the export to finish.
-    func hasServed() async -> Bool {
+    func apiCameUp() async -> Bool {
         guard let export = export.withLock({ $0 }) else { return false }
         await export.value
         return true
