@@ -21,7 +21,7 @@ import Testing
 
     @Test(arguments: [MockResponse.silence, .stall(#"{"kind":"NodeList","#)])
     func slowResponsesTimeOut(answer: MockResponse) async throws {
-        try await scenario([(Self.nodes, [answer])], limits: .hasty) { client, _ in
+        try await scenario([(Self.nodes, [answer])], limits: .shortTimeouts) { client, _ in
             let began = ContinuousClock.now
             let error = await #expect(throws: SlipwayError.self) { try await client.nodes() }
             expectUnreachable(error, "timed out after 10 s", retry: .transient)
@@ -31,7 +31,7 @@ import Testing
 
     /// The connection of a timed-out request must not be reused.
     @Test func worksAgainAfterATimeout() async throws {
-        try await scenario([(Self.nodes, [.silence, Self.none])], limits: .hasty) { client, _ in
+        try await scenario([(Self.nodes, [.silence, Self.none])], limits: .shortTimeouts) { client, _ in
             await #expect(throws: SlipwayError.self) { try await client.nodes() }
             let nodes = try await client.nodes()
             #expect(nodes.isEmpty)

@@ -32,7 +32,7 @@ import Testing
     }
 
     @Test func timeoutIsUnreachable() async throws {
-        try await scenario([(Self.readyz, [.silence])], limits: .hasty) { client, server in
+        try await scenario([(Self.readyz, [.silence])], limits: .shortTimeouts) { client, server in
             #expect(
                 await client.health()
                     == APIHealth(status: .unreachable, details: ["https://127.0.0.1:\(server.port): timed out after 10 s"]))

@@ -42,7 +42,7 @@ extension KubernetesClient.Limits {
     /// Timeouts long enough that a busy machine never causes a failure.
     static let longTimeouts = KubernetesClient.Limits(connect: .seconds(1200), call: .seconds(1200))
     /// Short timeouts, for tests that wait for them to expire.
-    static let hasty = KubernetesClient.Limits(connect: .seconds(30), call: .seconds(10))
+    static let shortTimeouts = KubernetesClient.Limits(connect: .seconds(30), call: .seconds(10))
 }
 
 /// Records the client's sleeps without waiting.
