@@ -133,7 +133,7 @@ import Testing
 
             """
         try await with(["shop.yaml": object, "demo.yaml": spec]) { (folder) async throws -> Void in
-            let (console, printed) = Console.heard()
+            let (console, printed) = Console.capturing()
             let read = try await SpecFile.read("\(folder)/demo.yaml", console: console)
             #expect(read.spec.manifests == [ManifestSpec(name: "shop", content: object)])
             try FileManager.default.removeItem(atPath: "\(folder)/shop.yaml")
@@ -161,7 +161,7 @@ import Testing
             "a.yaml": object, "k/b.yaml": object.replacing("{name: a}", with: "{name: b}") + "---\nkind: Pod\n", "demo.yaml": spec,
         ]
         try await with(files) { (folder) async throws -> Void in
-            let (console, _) = Console.heard()
+            let (console, _) = Console.capturing()
             let found = await #expect(throws: SpecDiagnostics.self) { _ = try await SpecFile.read("\(folder)/demo.yaml", console: console) }
             #expect(
                 found?.errors.map { "\($0.line ?? 0): \($0.message)" } == [

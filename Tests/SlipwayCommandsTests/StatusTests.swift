@@ -151,7 +151,7 @@ import Testing
 
     @Test(arguments: OutputFormat.allCases) func watchInAPipePrintsOnlyChanges(_ output: OutputFormat) async throws {
         try await Shell.withCluster { shell in
-            let (console, text) = Console.heard()
+            let (console, text) = Console.capturing()
             var watch = StatusWatch(console: console, output: output, terminal: { console.messages })
             for round in 1...3 {
                 if round == 3 { shell.simulator.machine("demo-nodes-a-1") { $0.record.status = .stopped } }

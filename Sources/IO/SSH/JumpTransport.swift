@@ -9,18 +9,18 @@ final class JumpTransport: SSHTransport {
 
     private let gateways = Mutex<[Gateway]>([])
     /// The user-provided hosts that have accepted a connection.
-    private let heard = Mutex<Set<HostWorker.Key>>([])
+    private let reachedHosts = Mutex<Set<HostWorker.Key>>([])
 
     func connect(to host: HostEndpoint, options: SSHOptions, waiter: Waiter, until deadline: Deadline) throws -> Int32 {
         let key = HostWorker.Key(host)
-        let isHeard: Bool = heard.withLock { $0.contains(key) }
+        let isHeard: Bool = reachedHosts.withLock { $0.contains(key) }
         var tried: Deadline?
         guard host.personal != nil, !isHeard else {
             return try reach(host, options, waiter, until: deadline, hostTimeout: nil, tried: &tried)
         }
         do {
             let descriptor = try reach(host, options, waiter, until: deadline, hostTimeout: options.connectTimeout, tried: &tried)
-            heard.withLock { _ = $0.insert(key) }
+            reachedHosts.withLock { _ = $0.insert(key) }
             return descriptor
         } catch {
             guard let since = tried else { throw error }

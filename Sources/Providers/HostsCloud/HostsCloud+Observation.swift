@@ -57,7 +57,7 @@ extension HostsCloud {
     func survey(_ hosts: [HostSpec]) async throws {
         for (address, answer) in try await hosts.concurrentMap(atOnce: Self.atOnce, { ($0.address, try await self.answer(of: $0)) }) {
             surveys[address] = answer
-            if case .success = answer { heard.insert(address) }
+            if case .success = answer { responsiveHosts.insert(address) }
         }
     }
 
@@ -77,7 +77,7 @@ extension HostsCloud {
             return .success(
                 try HostSurvey(await run(HostTemplates.surveyScript, on: host, doing: "checking who owns it", timeout: Self.responseTimeout)))
         } catch let error as SlipwayError {
-            await logins.recordFailure(of: host, claimedKey: claimedKey(of: host), hasResponded: heard.contains(host.address), error)
+            await logins.recordFailure(of: host, claimedKey: claimedKey(of: host), hasResponded: responsiveHosts.contains(host.address), error)
             return .failure(error)
         }
     }
@@ -129,7 +129,7 @@ extension HostsCloud {
     func isAbandoned(_ host: HostSpec) -> Bool {
         guard case .failure(let error)? = surveys[host.address] else { return false }
         if inventory.forgetsUnreachableHosts { return true }
-        return inventory.listed[host.address] == nil && !heard.contains(host.address)
+        return inventory.listed[host.address] == nil && !responsiveHosts.contains(host.address)
             && ![HostLogins.becomingRoot, HostSurvey.readingClaimFile].contains(error.doing)
     }
 

@@ -28,7 +28,7 @@ public actor HostsCloud: CloudWithDefaults {
     /// The hosts that the preflight surveyed. An observation that immediately follows reuses their results.
     var preflighted: (hosts: Set<IPv4Address>, until: ContinuousClock.Instant)?
     /// The hosts that have responded at least once.
-    var heard: Set<IPv4Address> = []
+    var responsiveHosts: Set<IPv4Address> = []
     /// Members that are being removed and are no longer in the peer table.
     var unrouted: Set<String> = []
     /// True if the current peer table has been sent to the hosts.

@@ -4,14 +4,14 @@ import Synchronization
 
 /// Returns everything that `body` prints to a console, on both streams.
 func printed(width: Int = 80, color: Bool = false, _ body: (Console) throws -> Void) rethrows -> String {
-    let (console, text) = Console.heard(width: width, color: color)
+    let (console, text) = Console.capturing(width: width, color: color)
     try body(console)
     return text.all
 }
 
 extension Console {
     /// Returns a console, and a buffer that captures both of its streams.
-    static func heard(width: Int = 80, color: Bool = false) -> (Console, Text) {
+    static func capturing(width: Int = 80, color: Bool = false) -> (Console, Text) {
         let text = Text()
         let page = Page(width: width, color: color)
         return (Console(write: { text.add($0) }, writeError: { text.add($0) }, output: page, messages: page), text)
