@@ -19,7 +19,7 @@ final class Lease: Sendable {
     private let status: Mutex<Status>
     /// Serializes all access to the lock object, so that no check sees an ETag before it is recorded.
     private let queue = SerialQueue()
-    private let heart = Mutex<Task<Void, Never>?>(nil)
+    private let renewalTask = Mutex<Task<Void, Never>?>(nil)
 
     private struct Status {
         var document: LockDocument
@@ -51,13 +51,13 @@ final class Lease: Sendable {
                 guard let self, (try? await self.renew()) != nil || !self.isOver else { return }
             }
         }
-        heart.withLock { $0 = task }
+        renewalTask.withLock { $0 = task }
     }
 
     /// Whether the lock was lost or released.
     private var isOver: Bool { status.withLock { $0.loss != nil || $0.isReleased } }
 
-    deinit { heart.withLock { $0?.cancel() } }
+    deinit { renewalTask.withLock { $0?.cancel() } }
 
     // MARK: Holding
 
@@ -178,9 +178,9 @@ final class Lease: Sendable {
 
     /// Stops renewing the lock without freeing it.
     func stop() {
-        heart.withLock { heart in
-            heart?.cancel()
-            heart = nil
+        renewalTask.withLock { renewalTask in
+            renewalTask?.cancel()
+            renewalTask = nil
         }
     }
 }
