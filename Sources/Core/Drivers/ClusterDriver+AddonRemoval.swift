@@ -28,12 +28,12 @@ extension ClusterDriver {
         let cluster = ownership.cluster
         for leftover in leftovers where leftover.fate == .isReleased { try await cluster.apply(leftover.reference.object) }
         let going = leftovers.filter { $0.fate != .isReleased }
-        let heldUp = going.filter { $0.reference.isCustom || $0.hasFinalizers }
-        for leftover in heldUp { try await cluster.delete(leftover.object) }
-        for leftover in heldUp {
+        let needingCleanup = going.filter { $0.reference.isCustom || $0.hasFinalizers }
+        for leftover in needingCleanup { try await cluster.delete(leftover.object) }
+        for leftover in needingCleanup {
             try await waitUntilDeleted(leftover.reference.object, state: ownership.state, cluster: cluster.access, context: context)
         }
-        let rest = going.filter { leftover in !heldUp.contains { $0.reference == leftover.reference } }
+        let rest = going.filter { leftover in !needingCleanup.contains { $0.reference == leftover.reference } }
         // A webhook whose pods are gone would refuse the deletions that follow.
         let first = rest.filter { $0.reference.isWorkload || $0.reference.kind.hasSuffix("WebhookConfiguration") }
         for leftover in first { try await cluster.delete(leftover.object) }

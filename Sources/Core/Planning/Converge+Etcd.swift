@@ -75,11 +75,11 @@ extension Converge {
             start([.apiAddress, .apiserver], part: "api", on: machine, after: prepared[machine.design.name] ?? [])
         }
         // An unreachable node only blocks the nodes that are changed after it, because the others still serve the API.
-        let isHeldUp = controlPlane.contains(where: isSilent)
+        let isBlocked = controlPlane.contains(where: isSilent)
         // Workers need the API, not all of its servers. While a majority serves, they don't wait for the others to be repaired or replaced.
         let serving = controlPlane.count(where: isServing)
         let isDegraded = input.observation.cluster.api.status == .ready && serving < controlPlane.count && serving * 2 > controlPlane.count
-        let awaited = isDegraded ? [] : controlPlane.filter { !isHeldUp || !isSilent($0) && !isServing($0) }
+        let awaited = isDegraded ? [] : controlPlane.filter { !isBlocked || !isSilent($0) && !isServing($0) }
         let changes = awaited.flatMap { prepared[$0.design.name] ?? [] }
         if !changes.isEmpty || input.observation.cluster.api.status != .ready {
             apiReady = [

@@ -56,8 +56,8 @@ public enum Planner {
         let stoppedEtcdMachines = ControlPlaneRules.stoppedEtcdMachines(input)
         var fleet = try Fleet(input, scope: stoppedEtcdMachines.isEmpty ? scope : .start)
         // Don't remove machines whose workload is unknown, because they may be in use.
-        let isHeldUp = !input.knowsWorkload && fleet.takesAway
-        if isHeldUp { fleet = try Fleet(input, scope: .grow) }
+        let isBlocked = !input.knowsWorkload && fleet.takesAway
+        if isBlocked { fleet = try Fleet(input, scope: .grow) }
         // An update also completes an interrupted restore. Only the API knows which nodes the backup brought back.
         let isRestoring = input.state.restoring != nil
         let isBlind = isRestoring && [.update, .restore, .roll].contains(intent) && !input.knowsWorkload
@@ -74,7 +74,7 @@ public enum Planner {
         } else {
             try converge.buildStart(ofEtcdOn: stoppedEtcdMachines)
         }
-        if isHeldUp { converge.warnings.append("the API is down, so workloads are unknown: removals are planned once it responds") }
+        if isBlocked { converge.warnings.append("the API is down, so workloads are unknown: removals are planned once it responds") }
         if !fleet.deferrals.isEmpty, input.usesExistingHosts {
             let rest =
                 intent == .roll
@@ -90,7 +90,7 @@ public enum Planner {
         }
         var deferrals = fleet.deferrals
         if !stoppedEtcdMachines.isEmpty { deferrals.append(.etcdStopped) }
-        if isHeldUp { deferrals.append(.apiDown) }
+        if isBlocked { deferrals.append(.apiDown) }
         if isBlind { deferrals.append(.restore) }
         if intent != .repair, try leavesZone(fleet, input) { deferrals.append(.networkZones) }
         // A failed publication would block a rolling update's replacements.
