@@ -14,7 +14,7 @@ struct AWSPrivateTests {
                 let vpc = try await cluster.makeForeignParts()
                 let before = (try await cluster.listing(), try await cluster.records())
                 try await cluster.create(cluster.privateSpecification(in: vpc))
-                try await cluster.expectHidden()
+                try await cluster.expectPrivate()
                 // This takes more calls, to read the existing VPC, the NAT gateways and the DNS record.
                 try await cluster.expectNothingToDo(most: 40)
                 try await cluster.expectEgressThroughNAT()

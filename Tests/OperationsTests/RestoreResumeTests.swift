@@ -255,14 +255,14 @@ import Testing
         let sealed = try AES._CBC.encrypt(copy, using: SymmetricKey(data: derived.prefix(32)), iv: AES._CBC.IV(ivBytes: derived.suffix(16)))
         let body = Array("Salted__".utf8) + salt + [UInt8](sealed)
         let code = HMAC<SHA256>.authenticationCode(for: body, using: SymmetricKey(data: SHA256.hash(data: Data("backup ".utf8) + text)))
-        func open(_ bytes: [UInt8]) throws -> (hidden: TemporaryFile, file: AssetFile)? {
+        func open(_ bytes: [UInt8]) throws -> (temporary: TemporaryFile, file: AssetFile)? {
             let file = try TemporaryFile()
             try file.append(bytes)
             return try BackupKey(secrets).openSent(file)
         }
         let opened = try #require(try open(body + Array(code)))
         #expect(opened.file.size == copy.count && opened.file.sha256 == SHA256.hash(data: copy).hexadecimal)
-        #expect(try opened.hidden.read(from: 17 << 20, count: 9) == [1, 2, 3])
+        #expect(try opened.temporary.read(from: 17 << 20, count: 9) == [1, 2, 3])
         #expect(try open(body) == nil && open(Array(body.dropLast()) + [0] + Array(code)) == nil && open([1]) == nil)
     }
 }

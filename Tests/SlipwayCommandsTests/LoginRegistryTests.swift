@@ -9,7 +9,7 @@ import Testing
     @Test func passwordIsOnlyStoredEncrypted() async throws {
         try await Shell.withCluster { shell in
             var asked = shell
-            asked.hiddenAnswers = ["correct horse"]
+            asked.secretAnswers = ["correct horse"]
             let preview = await shell.run(Self.arguments)
             #expect(preview.code == 0 && preview.output.contains("demo-nodes-a-1"), "a preview doesn't prompt: \(preview.messages)")
             let done = await asked.run(Self.arguments + ["--yes"])

@@ -218,15 +218,15 @@ import Testing
             #expect(await shell.run("export", "kubeconfig", "demo").code == 0)
             // On a terminal, the user is prompted.
             var asked = original
-            asked.hiddenAnswers = ["correct horse battery"]
+            asked.secretAnswers = ["correct horse battery"]
             #expect(await asked.run("export", "kubeconfig", "demo").code == 0)
             // Rotating away from a passphrase needs an explicit new key.
             let next = await shell.run("state", "rotate-key", "demo")
             #expect([64, 66].contains(next.code), "\(next.messages)")
-            asked.hiddenAnswers = ["correct horse battery", "seven words that nobody knows", "seven words that nobody knew"]
+            asked.secretAnswers = ["correct horse battery", "seven words that nobody knows", "seven words that nobody knew"]
             let differing = await asked.run("state", "rotate-key", "demo", "--new-passphrase-file", "-")
             #expect(differing.code == 64 && differing.messages.contains("the passphrases don't match"), "\(differing.messages)")
-            asked.hiddenAnswers = ["correct horse battery", "seven words that nobody knows", "seven words that nobody knows"]
+            asked.secretAnswers = ["correct horse battery", "seven words that nobody knows", "seven words that nobody knows"]
             #expect(await asked.run("state", "rotate-key", "demo", "--new-passphrase-file", "-").code == 0)
             #expect(await shell.run("export", "kubeconfig", "demo").code == 77)
             #expect(await original.run("state", "rotate-key", "--new-passphrase-file", file, "--new-key-file", "x").code == 64)

@@ -114,7 +114,7 @@ extension AWSCluster {
     }
 
     /// Checks that only the bastion has a public address, that logins go through it, and that the API has its DNS name.
-    func expectHidden() async throws {
+    func expectPrivate() async throws {
         let machines = try await store.machines(Self.name)
         let shown = machines.filter { $0.accessAddress != nil }.map(\.name)
         try check(shown == [Self.bastion], "\(shown) have a public address")

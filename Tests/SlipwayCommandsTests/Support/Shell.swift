@@ -24,7 +24,7 @@ struct Shell: Sendable {
     /// The user's replies to prompts. Once they run out, prompts behave as without a terminal.
     var answers: [String] = []
     /// The user's replies to password prompts.
-    var hiddenAnswers: [String] = []
+    var secretAnswers: [String] = []
     var parser: CachingParser?
 
     struct Run: Sendable {
@@ -84,7 +84,7 @@ struct Shell: Sendable {
         let messages = Text()
         let page = Page(width: width, color: color, height: height)
         let typed = Mutex(answers)
-        let hidden = Mutex(hiddenAnswers)
+        let hidden = Mutex(secretAnswers)
         let surroundings = CommandEnvironment(
             console: Console(write: { output.add($0) }, writeError: { messages.add($0) }, output: page, messages: page),
             environment: environment, input: { Array(input.utf8) },

@@ -43,7 +43,7 @@ struct BackupKey: Sendable {
     /// Decrypts a file that `slipway-etcd-backup-send` encrypted with openssl: a salt, the AES-256 ciphertext, then an HMAC. Works in
     /// chunks, because a backup may not fit in memory.
     /// - Returns: nil if none of the keys decrypts the file.
-    func openSent(_ sealed: TemporaryFile) throws -> (hidden: TemporaryFile, file: AssetFile)? {
+    func openSent(_ sealed: TemporaryFile) throws -> (temporary: TemporaryFile, file: AssetFile)? {
         let end = sealed.size - SHA256.byteCount
         let head = try sealed.read(from: 0, count: Self.saltMark.count + 8)
         guard head.starts(with: Self.saltMark), end > head.count, (end - head.count).isMultiple(of: 16),
@@ -55,7 +55,7 @@ struct BackupKey: Sendable {
         let bytes = derived.withUnsafeBytes { [UInt8]($0) }
         let key = SymmetricKey(data: bytes.prefix(32))
         var previous = Array(bytes.suffix(16))
-        let hidden = try TemporaryFile()
+        let temporary = try TemporaryFile()
         var (hash, size) = (SHA256(), 0)
         for offset in stride(from: head.count, to: end, by: Self.chunk) {
             let part = try sealed.read(from: offset, count: min(Self.chunk, end - offset))
@@ -66,10 +66,10 @@ struct BackupKey: Sendable {
             }
             previous = Array(part.suffix(16))
             hash.update(data: opened)
-            try hidden.append([UInt8](opened))
+            try temporary.append([UInt8](opened))
             size += opened.count
         }
-        return (hidden, AssetFile(path: hidden.path, sha256: hash.finalize().hexadecimal, size: size))
+        return (temporary, AssetFile(path: temporary.path, sha256: hash.finalize().hexadecimal, size: size))
     }
 
     /// Returns the base64 text of the key that authenticates the whole file, or nil if none does.

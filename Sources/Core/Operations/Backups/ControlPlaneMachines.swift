@@ -131,17 +131,17 @@ struct ControlPlaneMachines: Sendable {
     }
 
     /// Downloads a snapshot into a temporary file.
-    func fetch(_ snapshot: String, from machine: String) async throws -> (hidden: TemporaryFile, file: AssetFile) {
-        let hidden = try TemporaryFile()
+    func fetch(_ snapshot: String, from machine: String) async throws -> (temporary: TemporaryFile, file: AssetFile) {
+        let temporary = try TemporaryFile()
         var (hash, size, part) = (SHA256(), 0, 0)
         while true {
             let bytes = try await read(snapshot, part: part, size: BackupStore.partSize, on: machine)
             hash.update(data: bytes)
-            try hidden.append(bytes)
+            try temporary.append(bytes)
             size += bytes.count
             part += 1
             if bytes.count < BackupStore.partSize { break }
         }
-        return (hidden, AssetFile(path: hidden.path, sha256: hash.finalize().hexadecimal, size: size))
+        return (temporary, AssetFile(path: temporary.path, sha256: hash.finalize().hexadecimal, size: size))
     }
 }

@@ -68,7 +68,7 @@ public struct RestoreCluster: Sendable {
         var id: String
         var machine: String?
         var file: AssetFile?
-        var hidden: TemporaryFile?
+        var temporary: TemporaryFile?
         /// The highest revision of all known backups.
         var highestRevision = 0
     }
@@ -119,8 +119,8 @@ public struct RestoreCluster: Sendable {
             if let holder = holders.first(where: { release($0) == oldest }) {
                 found = LocatedBackup(id: id, machine: holder)
             } else {
-                let (hidden, file) = try await machines.fetch(id, from: first)
-                found = LocatedBackup(id: id, file: file, hidden: hidden)
+                let (temporary, file) = try await machines.fetch(id, from: first)
+                found = LocatedBackup(id: id, file: file, temporary: temporary)
             }
         } else {
             let key = BackupKey(try ClusterSecrets(decoding: secrets))
@@ -160,16 +160,16 @@ public struct RestoreCluster: Sendable {
 
     func open(_ record: BackupRecord, on backupStore: BackupStore, key: BackupKey) async throws -> LocatedBackup {
         if let sent = record.sent { return try await open(record.id, sentTo: sent, by: record.cluster, record.desired.spec, key: key) }
-        let hidden = try await backupStore.open(record, key: key)
-        return LocatedBackup(id: record.id, file: AssetFile(path: hidden.path, sha256: record.sha256, size: record.size), hidden: hidden)
+        let temporary = try await backupStore.open(record, key: key)
+        return LocatedBackup(id: record.id, file: AssetFile(path: temporary.path, sha256: record.sha256, size: record.size), temporary: temporary)
     }
 
     private func open(
         _ id: String, sentTo store: String, by cluster: ClusterIdentity, _ spec: ClusterSpec, key: BackupKey
     ) async throws -> LocatedBackup {
         guard let sent = try UploadedBackups(store, of: cluster, spec, context) else { throw missing(id, of: cluster.name, known: []) }
-        let (hidden, file) = try await sent.open(id, key: key)
-        return LocatedBackup(id: id, file: file, hidden: hidden)
+        let (temporary, file) = try await sent.open(id, key: key)
+        return LocatedBackup(id: id, file: file, temporary: temporary)
     }
 
     private static func file(_ path: String) throws -> LocatedBackup {

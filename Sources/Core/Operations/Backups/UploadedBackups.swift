@@ -43,7 +43,7 @@ struct UploadedBackups: Sendable {
     }
 
     /// Downloads and decrypts a backup into a private temporary file. Reads in ranges, so that a slow connection doesn't time out.
-    func open(_ id: String, key: BackupKey) async throws -> (hidden: TemporaryFile, file: AssetFile) {
+    func open(_ id: String, key: BackupKey) async throws -> (temporary: TemporaryFile, file: AssetFile) {
         let sealed = try TemporaryFile()
         var size = 0
         while true {
