@@ -9,7 +9,7 @@ import Testing
     static let versions = ["1.20.2", "1.36.3"]
 
     @Test(arguments: MachineRole.ofNodes) func nodeContentMatchesGolden(role: MachineRole) throws {
-        try hold(
+        try expectGolden(
             listing(try NodeContent.render(Fixture.input(role))) { !$0.path.hasPrefix(NodePaths.scripts) }, "\(role.rawValue)-1.20.2.txt")
     }
 
@@ -29,7 +29,7 @@ import Testing
     @Test(arguments: versions) func versionDependentFilesMatchGolden(version: String) throws {
         let base = try NodeContent.render(Fixture.input(.controlPlane, version: "1.20.2"))
         let content = try NodeContent.render(Fixture.input(.controlPlane, version: version))
-        try hold(listing(content) { Self.gated.contains($0.path) }, "gated-\(version).txt")
+        try expectGolden(listing(content) { Self.gated.contains($0.path) }, "gated-\(version).txt")
         #expect(base.files.filter { !Self.gated.contains($0.path) } == content.files.filter { !Self.gated.contains($0.path) })
     }
 
@@ -58,7 +58,7 @@ import Testing
                 }
             }
         }
-        try hold(text, "changes.txt")
+        try expectGolden(text, "changes.txt")
     }
 
     @Test func manifests() throws {
@@ -66,7 +66,7 @@ import Testing
         encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
         let version = try #require(KubernetesVersion("1.20.2"))
         let objects = ClusterManifests.objects(cluster: Fixture.cluster, version: version)
-        try hold(String(decoding: try encoder.encode(objects), as: UTF8.self) + "\n", "manifests-1.20.2.json")
+        try expectGolden(String(decoding: try encoder.encode(objects), as: UTF8.self) + "\n", "manifests-1.20.2.json")
     }
 
     private func listing(_ content: NodeContent, where isListed: (NodeFile) -> Bool) -> String {
@@ -96,7 +96,7 @@ import Testing
         }
     }
 
-    private func hold(_ text: String, _ name: String) throws {
+    private func expectGolden(_ text: String, _ name: String) throws {
         let url = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "Golden/\(name)")
         if ProcessInfo.processInfo.environment["SLIPWAY_REFRESH_GOLDEN"] == "1" {
             try Data(text.utf8).write(to: url)
