@@ -105,7 +105,7 @@ import Testing
             try Data(text.utf8).write(to: url)
         }
         #expect(text.contains(Benchmark.markdown), "the table in docs/reference/cis-benchmark.md is out of date")
-        let passed = Benchmark.checks.filter { $0.verdict == .holds }.count
+        let passed = Benchmark.checks.filter { $0.verdict == .passes }.count
         #expect(text.contains("pass \(passed) of the \(Benchmark.checks.count) checks"))
     }
 }

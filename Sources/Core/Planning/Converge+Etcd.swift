@@ -91,7 +91,7 @@ extension Converge {
         for machine in controlPlane {
             let after = (prepared[machine.design.name] ?? []) + apiReady
             // Nodes can register without these services, so no step waits for them.
-            start([.controllerManager, .scheduler, .etcdBackup], part: "controllers", on: machine, after: after, holdsUpOthers: false)
+            start([.controllerManager, .scheduler, .etcdBackup], part: "controllers", on: machine, after: after, blocksLaterSteps: false)
         }
     }
 

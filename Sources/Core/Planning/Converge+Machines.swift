@@ -129,7 +129,7 @@ extension Converge {
         let name = machine.design.name
         guard !mark.isInitialised, !changedInPlace.contains(name) else { return }
         let delivered = prepared[name] ?? []
-        let started = start([.podBridge, .containerd], part: "runtime", on: machine, after: delivered, holdsUpOthers: false)
+        let started = start([.podBridge, .containerd], part: "runtime", on: machine, after: delivered, blocksLaterSteps: false)
         runtimes[name] = started.map { [$0] } ?? delivered
     }
 }

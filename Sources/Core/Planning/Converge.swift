@@ -182,7 +182,7 @@ struct Converge {
     /// Adds a step that starts the inactive services. By default, the machine's later steps wait for it.
     @discardableResult
     mutating func start(
-        _ services: [NodeService], part: String, on machine: MachineSituation, after: [String], holdsUpOthers: Bool = true
+        _ services: [NodeService], part: String, on machine: MachineSituation, after: [String], blocksLaterSteps: Bool = true
     ) -> String? {
         // This machine is stopped through the cloud anyway, and all its services are started afterwards.
         guard machine.unreachable == nil || !changedInPlace.contains(machine.design.name) else { return nil }
@@ -191,7 +191,7 @@ struct Converge {
         let id = builder.add(
             Address(.service, "\(machine.design.name)/\(part)"), .machine(.startServices(services: missing)), after: after,
             reason: Reason("services", old: machine.facts.map { statuses(missing, $0) }, new: "active"))
-        if holdsUpOthers { prepared[machine.design.name, default: []].append(id) }
+        if blocksLaterSteps { prepared[machine.design.name, default: []].append(id) }
         return id
     }
 

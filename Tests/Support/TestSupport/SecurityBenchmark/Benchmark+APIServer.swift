@@ -10,7 +10,7 @@ extension Benchmark {
             test: BenchmarkCheck.flag(program, "anonymous-auth", is: "false")),
         BenchmarkCheck("1.2.2", "no static token file", "none", test: BenchmarkCheck.absent(program, "token-auth-file")),
         BenchmarkCheck(
-            "1.2.3", "DenyServiceExternalIPs", "Kubernetes 1.20 doesn't have this plugin", .holdsFrom(minor: 21),
+            "1.2.3", "DenyServiceExternalIPs", "Kubernetes 1.20 doesn't have this plugin", .passesFrom(minor: 21),
             test: BenchmarkCheck.flag(program, "enable-admission-plugins", has: "DenyServiceExternalIPs")),
         BenchmarkCheck(
             "1.2.4", "client certificate for connections to kubelets", "yes",

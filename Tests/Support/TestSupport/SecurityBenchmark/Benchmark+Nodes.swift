@@ -22,7 +22,7 @@ extension Benchmark {
     }()
 
     private static func kubelet(
-        _ number: Int, _ requirement: String, _ how: String, _ field: String, _ verdict: BenchmarkCheck.Verdict = .holds,
+        _ number: Int, _ requirement: String, _ how: String, _ field: String, _ verdict: BenchmarkCheck.Verdict = .passes,
         _ isGood: @escaping @Sendable (JSONValue?) -> Bool
     ) -> BenchmarkCheck {
         BenchmarkCheck(
@@ -62,7 +62,7 @@ extension Benchmark {
         kubelet(13, "a PID limit for pods", "4096", "podPidsLimit") { $0?.number ?? 0 > 0 },
         kubelet(
             14, "seccomp is on by default", "older kubelets have it behind a disabled feature gate", "seccompDefault",
-            .holdsFrom(minor: 25)
+            .passesFrom(minor: 25)
         ) { $0?.flag == true },
         BenchmarkCheck(
             "4.3.1", "kube-proxy's metrics on 127.0.0.1", "yes", on: .nodes,

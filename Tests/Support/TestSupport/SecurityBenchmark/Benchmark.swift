@@ -12,8 +12,8 @@ public enum Benchmark {
         for check in checks {
             let verdict: String
             switch check.verdict {
-            case .holds: continue
-            case .holdsFrom(let minor): verdict = "1.\(minor) and later: \(check.how)"
+            case .passes: continue
+            case .passesFrom(let minor): verdict = "1.\(minor) and later: \(check.how)"
             case .deviates: verdict = "**no**: \(check.how)"
             case .users: verdict = "up to you: \(check.how)"
             }

@@ -3,9 +3,9 @@ import ClusterModel
 /// One check of the CIS benchmark (1.12, for Kubernetes 1.32 to 1.34) and how Slipway meets it.
 public struct BenchmarkCheck: Sendable {
     public enum Verdict: Sendable, Equatable {
-        case holds
+        case passes
         /// Passes from this Kubernetes minor release on, the first that supports the setting.
-        case holdsFrom(minor: Int)
+        case passesFrom(minor: Int)
         /// Slipway deviates for the reason given in `how`. The test verifies Slipway's alternative.
         case deviates
         /// The result depends on what users deploy.
@@ -27,7 +27,7 @@ public struct BenchmarkCheck: Sendable {
     var test: Test?
 
     init(
-        _ id: String, _ requirement: String, _ how: String, _ verdict: Verdict = .holds, on scope: Scope = .controlPlane, test: Test? = nil
+        _ id: String, _ requirement: String, _ how: String, _ verdict: Verdict = .passes, on scope: Scope = .controlPlane, test: Test? = nil
     ) {
         self.id = id
         self.requirement = requirement
@@ -42,7 +42,7 @@ public struct BenchmarkCheck: Sendable {
 
     /// Returns whether the check has a test that applies to the node.
     public func appliesTo(_ node: BenchmarkNode) -> Bool {
-        if case .holdsFrom(let minor) = verdict, node.minor < minor { return false }
+        if case .passesFrom(let minor) = verdict, node.minor < minor { return false }
         return test != nil && (scope == .nodes || node.isControlPlane)
     }
 
