@@ -5,16 +5,16 @@ enum FieldNames {
     static let document = ["apiVersion", "kind", "metadata", "spec"]
     static let metadata = ["name"]
 
-    private static let homes: [(path: String, fields: [String])] =
-        [("the document", document), ("metadata", metadata)] + homes(of: ClusterSpec.fields.map(\.outline), at: "spec")
+    private static let mappings: [(path: String, fields: [String])] =
+        [("the document", document), ("metadata", metadata)] + mappings(of: ClusterSpec.fields.map(\.outline), at: "spec")
 
-    private static func homes(of fields: [FieldOutline], at path: String) -> [(path: String, fields: [String])] {
+    private static func mappings(of fields: [FieldOutline], at path: String) -> [(path: String, fields: [String])] {
         [(path, fields.map(\.key))]
-            + fields.filter { !$0.fields.isEmpty }.flatMap { homes(of: $0.fields, at: "\(path).\($0.key)\($0.isList ? "[]" : "")") }
+            + fields.filter { !$0.fields.isEmpty }.flatMap { mappings(of: $0.fields, at: "\(path).\($0.key)\($0.isList ? "[]" : "")") }
     }
 
     /// The field names of all mappings.
-    static var all: Set<String> { Set(homes.flatMap(\.fields)) }
+    static var all: Set<String> { Set(mappings.flatMap(\.fields)) }
 
     /// The names that other tools use for our fields.
     private static let synonyms: [String: String] = [
@@ -37,7 +37,7 @@ enum FieldNames {
         if let near = Suggestion.nearest(to: key, among: known) { return "did you mean '\(near)'?" }
         let folded = key.lowercased().filter { $0.isLetter || $0.isNumber }
         if let meant = synonyms[folded], known.contains(meant) { return "did you mean '\(meant)'?" }
-        let elsewhere = homes.filter { $0.fields.contains(key) }
+        let elsewhere = mappings.filter { $0.fields.contains(key) }
         if elsewhere.count == 1 { return "'\(key)' belongs in \(elsewhere[0].path)" }
         return "known here: \(known.joined(separator: ", "))"
     }
