@@ -56,7 +56,7 @@ public struct Drain: Sendable {
     private var blocked: [String: (until: Date, reason: String, isBroken: Bool)] = [:]
     /// The time at which the node stopped being ready.
     private var silentSince: Date?
-    private var hopeless: (pod: PodObservation, reason: String)?
+    private var unevictable: (pod: PodObservation, reason: String)?
 
     public init(options: DrainOptions, start: Date) {
         self.options = options
@@ -71,7 +71,7 @@ public struct Drain: Sendable {
     public mutating func next(
         pods: [PodObservation], orphans: Set<String> = [], nodeIsReady: Bool = true, now: Date
     ) -> Move {
-        if let hopeless, nodeIsReady, options.isForced != true { return .stop(pod: hopeless.pod, reason: hopeless.reason) }
+        if let unevictable, nodeIsReady, options.isForced != true { return .stop(pod: unevictable.pod, reason: unevictable.reason) }
         var going: [PodObservation] = []
         var refused: [Refused] = []
         for pod in pods.sorted(by: { $0.title < $1.title }) {
@@ -128,7 +128,7 @@ public struct Drain: Sendable {
         case .failed(let reason): blocked[pod.uid] = (now.addingTimeInterval(Drain.pause), reason, true)
         case .impossible(let reason):
             blocked[pod.uid] = (now.addingTimeInterval(Drain.pause), reason, false)
-            hopeless = hopeless ?? (pod, reason)
+            unevictable = unevictable ?? (pod, reason)
         }
     }
 
