@@ -22,11 +22,11 @@ extension Benchmark {
     }()
 
     private static func kubelet(
-        _ number: Int, _ requirement: String, _ how: String, _ field: String, _ verdict: BenchmarkCheck.Verdict = .passes,
+        _ number: Int, _ requirement: String, _ explanation: String, _ field: String, _ verdict: BenchmarkCheck.Verdict = .passes,
         _ isGood: @escaping @Sendable (JSONValue?) -> Bool
     ) -> BenchmarkCheck {
         BenchmarkCheck(
-            "4.2.\(number)", requirement, how, verdict, on: .nodes,
+            "4.2.\(number)", requirement, explanation, verdict, on: .nodes,
             test: BenchmarkCheck.all(
                 BenchmarkCheck.flag("kubelet", "config", is: configuration), BenchmarkCheck.field(field, of: configuration, isGood)))
     }

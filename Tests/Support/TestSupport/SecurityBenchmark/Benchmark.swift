@@ -13,9 +13,9 @@ public enum Benchmark {
             let verdict: String
             switch check.verdict {
             case .passes: continue
-            case .passesFrom(let minor): verdict = "1.\(minor) and later: \(check.how)"
-            case .deviates: verdict = "**no**: \(check.how)"
-            case .users: verdict = "up to you: \(check.how)"
+            case .passesFrom(let minor): verdict = "1.\(minor) and later: \(check.explanation)"
+            case .deviates: verdict = "**no**: \(check.explanation)"
+            case .users: verdict = "up to you: \(check.explanation)"
             }
             text += "| \(check.id) | \(check.requirement) | \(verdict) |\n"
         }

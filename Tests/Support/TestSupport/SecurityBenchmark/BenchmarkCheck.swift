@@ -6,7 +6,7 @@ public struct BenchmarkCheck: Sendable {
         case passes
         /// Passes from this Kubernetes minor release on, the first that supports the setting.
         case passesFrom(minor: Int)
-        /// Slipway deviates for the reason given in `how`. The test verifies Slipway's alternative.
+        /// Slipway deviates for the reason given in `explanation`. The test verifies Slipway's alternative.
         case deviates
         /// The result depends on what users deploy.
         case users
@@ -22,17 +22,17 @@ public struct BenchmarkCheck: Sendable {
     /// A short paraphrase of the requirement.
     public var requirement: String
     public var verdict: Verdict
-    public var how: String
+    public var explanation: String
     public var scope: Scope
     var test: Test?
 
     init(
-        _ id: String, _ requirement: String, _ how: String, _ verdict: Verdict = .passes, on scope: Scope = .controlPlane, test: Test? = nil
+        _ id: String, _ requirement: String, _ explanation: String, _ verdict: Verdict = .passes, on scope: Scope = .controlPlane, test: Test? = nil
     ) {
         self.id = id
         self.requirement = requirement
         self.verdict = verdict
-        self.how = how
+        self.explanation = explanation
         self.scope = scope
         self.test = test
     }
