@@ -26,7 +26,7 @@ extension Account {
         _ action: @escaping @Sendable () async throws -> AWSHTTPResponse?
     ) throws -> AWSCloud {
         let transport = InterceptingTransport(operation: operation, account: self, before: action)
-        return try AWSCloud(settings: try settings, region: "us-east-1", transport: transport, context: .hurried, say: progress)
+        return try AWSCloud(settings: try settings, region: "us-east-1", transport: transport, context: .withoutDelays, say: progress)
     }
 
     /// Returns a cloud that is denied `operation`, as under the IAM policy of an older release.

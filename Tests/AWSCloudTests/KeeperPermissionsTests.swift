@@ -24,7 +24,7 @@ struct KeeperPermissionsTests {
         var environment = account.server.environment
         environment["AWS_ENDPOINT_URL"] = account.server.url
         environment["AWS_ACCESS_KEY_ID"] = lent?.accessKeyId
-        return try AWSCloud(settings: try AWSSettings(environment), region: "us-east-1", context: .hurried, say: { _ in })
+        return try AWSCloud(settings: try AWSSettings(environment), region: "us-east-1", context: .withoutDelays, say: { _ in })
     }
 
     @Test func `The role can repair workers but not control plane machines, and its policies are removed with the field or the cluster`()

@@ -34,7 +34,7 @@ struct PermissionsTests {
         environment["AWS_ACCESS_KEY_ID"] = lent?.accessKeyId
         let transport = FaultyTransport(server: account.server, base: HTTPTransport(), faults: nil)
         let settings = try AWSSettings(environment)
-        return try AWSCloud(settings: settings, region: "us-east-1", transport: transport, context: .hurried, say: { _ in })
+        return try AWSCloud(settings: settings, region: "us-east-1", transport: transport, context: .withoutDelays, say: { _ in })
     }
 
     private func check(_ cloud: AWSCloud, _ spec: ClusterSpec = Sample.spec()) async throws -> [String] {

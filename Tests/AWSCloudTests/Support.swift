@@ -24,7 +24,7 @@ struct Account: Sendable {
 
     /// Returns a cloud with full permissions.
     func ownersCloud() throws -> AWSCloud {
-        try AWSCloud(settings: try settings(key: "AKIDEXAMPLE"), region: "us-east-1", context: .hurried, say: { _ in })
+        try AWSCloud(settings: try settings(key: "AKIDEXAMPLE"), region: "us-east-1", context: .withoutDelays, say: { _ in })
     }
 
     private func settings(key: String) throws -> AWSSettings {
@@ -36,7 +36,7 @@ struct Account: Sendable {
         let settings = try settings
         return try AWSCloud(
             settings: settings, region: "us-east-1", transport: FaultyTransport(server: server, base: HTTPTransport(), faults: faults),
-            context: .hurried,
+            context: .withoutDelays,
             say: progress)
     }
 
@@ -95,7 +95,7 @@ struct Problem: Error, CustomStringConvertible {
 
 extension RunContext {
     /// A context whose clock advances only by sleeping. Sleeps return immediately.
-    static var hurried: RunContext {
+    static var withoutDelays: RunContext {
         let clock = Shared(Date())
         return RunContext(
             now: { clock.value.withLock { $0 } },

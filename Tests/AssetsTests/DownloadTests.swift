@@ -20,7 +20,7 @@ import Testing
 
     /// Runs `work` against a server on which `misbehave` handles requests for the file. Other requests get normal responses.
     func serving(
-        _ misbehave: @escaping Misbehaviour, context: RunContext = .hurried, idle: Duration = .seconds(30),
+        _ misbehave: @escaping Misbehaviour, context: RunContext = .withoutDelays, idle: Duration = .seconds(30),
         slowTimeout: Duration = .seconds(60),
         largest: Int = Download.largest,
         _ work: (HTTPMirror, LoopbackServer, _ seen: @Sendable () -> [AssetProgress]) async throws -> Void
@@ -222,7 +222,7 @@ import Testing
     func invalidChecksumFileIsReported(_ text: String) async throws {
         let server = try LoopbackServer { path, _ in path.hasSuffix(".sha256") ? .ok(text) : .ok(Self.body) }
         defer { server.stop() }
-        let mirror = HTTPMirror(url: server.url, cache: AssetCache(root: cache.path), context: .hurried)
+        let mirror = HTTPMirror(url: server.url, cache: AssetCache(root: cache.path), context: .withoutDelays)
         let error = await failure { try await mirror.binary(.kubelet, version: Sample.version) }
         await mirror.close()
         #expect(error?.cause.contains("\(Self.path).sha256") == true)
@@ -307,7 +307,7 @@ import Testing
             return answer
         }
         defer { server.stop() }
-        let mirror = HTTPMirror(url: server.url, cache: AssetCache(root: cache.path), context: .hurried, slowTimeout: .seconds(2))
+        let mirror = HTTPMirror(url: server.url, cache: AssetCache(root: cache.path), context: .withoutDelays, slowTimeout: .seconds(2))
         let error = await failure { try await mirror.newestVersion() }
         await mirror.close()
         #expect(error?.cause.contains("the server is too slow") == true && server.requests.count == 4, "\(error?.cause ?? "")")
@@ -369,7 +369,7 @@ import Testing
                 says ? .ok(Self.body) : LoopbackServer.Response(head: "200 OK", body: Self.body)
             }
             try await serving(answer) { (mirror, server, _) async throws -> Void in
-                let mine = HTTPMirror(url: mirror.url, cache: AssetCache(root: small.path), context: .hurried)
+                let mine = HTTPMirror(url: mirror.url, cache: AssetCache(root: small.path), context: .withoutDelays)
                 let error = await failure { try await mine.binary(.kubelet, version: Sample.version) }
                 await mine.close()
                 #expect(error?.code == .failed && error?.retry == .permanent)

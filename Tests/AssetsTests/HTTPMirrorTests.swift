@@ -32,7 +32,7 @@ import Testing
             }
         }
         defer { server.stop() }
-        let mirror = HTTPMirror(url: "\(server.url)/release", cache: AssetCache(root: cache.path), context: .hurried)
+        let mirror = HTTPMirror(url: "\(server.url)/release", cache: AssetCache(root: cache.path), context: .withoutDelays)
         do {
             try await work(mirror, server)
         } catch {
@@ -165,7 +165,7 @@ import Testing
         let port = try ReservedPort()
         defer { withExtendedLifetime(port) {} }
         let url = "http://127.0.0.1:\(port.number)"
-        let mirror = HTTPMirror(url: url, name: "the user's word", cache: AssetCache(root: cache.path), context: .hurried)
+        let mirror = HTTPMirror(url: url, name: "the user's word", cache: AssetCache(root: cache.path), context: .withoutDelays)
         let error = await failure { try await mirror.newestVersion() }
         await mirror.close()
         #expect(error?.code == .unreachable)

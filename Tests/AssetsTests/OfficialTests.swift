@@ -46,7 +46,7 @@ import Testing
     func source(_ server: LoopbackServer, _ architecture: Architecture = .amd64) throws -> any ClosableAssetSource {
         HTTPMirror(
             name: "official", addresses: try .official(environment: ReleaseServer.environment(server.url)), isOfficial: true,
-            architecture: architecture, cache: AssetCache(root: cache.path), context: .hurried)
+            architecture: architecture, cache: AssetCache(root: cache.path), context: .withoutDelays)
     }
 
     @Test(arguments: Architecture.allCases) func nodeAssetsAreFetchedOnceAndVerified(_ architecture: Architecture) async throws {
@@ -175,7 +175,7 @@ import Testing
                 folder.bytes(String(request.path.dropFirst())).map { .file($0, tag: "\"1\"", to: request) } ?? .missing
             }
             defer { server.stop() }
-            let remote = HTTPMirror(url: server.url, cache: AssetCache(root: cache.path), context: .hurried)
+            let remote = HTTPMirror(url: server.url, cache: AssetCache(root: cache.path), context: .withoutDelays)
             #expect(try await remote.pauseImage(named: "slipway.dev/pause:1", for: Self.version).sha256 == image.sha256)
             await remote.close()
         }
@@ -217,7 +217,7 @@ import Testing
         }
         defer { server.stop() }
         let local = DirectoryMirror(path: folder.path, architecture: .amd64, cache: AssetCache(root: cache.path))
-        let remote = HTTPMirror(url: server.url, cache: AssetCache(root: "\(cache.path)/other"), context: .hurried)
+        let remote = HTTPMirror(url: server.url, cache: AssetCache(root: "\(cache.path)/other"), context: .withoutDelays)
         for source in [local, remote] as [any ClosableAssetSource] {
             #expect(try await source.binary(binary).sha256 == ReleaseServer.digest(ReleaseServer.binary("bin/ctr", in: archive)))
             // The mirror doesn't have this release.

@@ -14,7 +14,7 @@ import Testing
         var text: String?
         let error = await failure {
             text = String(
-                decoding: try await PinnedFile.bytes(address, limit: 100, environment: environment, context: .hurried), as: UTF8.self)
+                decoding: try await PinnedFile.bytes(address, limit: 100, environment: environment, context: .withoutDelays), as: UTF8.self)
         }
         return (text, error)
     }

@@ -98,5 +98,5 @@ extension HTTPMirror {
 
 extension RunContext {
     /// A context whose sleeps return immediately.
-    static let hurried = RunContext(now: RunContext.live.now, sleep: { _ in await Task.yield() }, randomHex: RunContext.live.randomHex)
+    static let withoutDelays = RunContext(now: RunContext.live.now, sleep: { _ in await Task.yield() }, randomHex: RunContext.live.randomHex)
 }
