@@ -101,11 +101,11 @@ public struct AWSError: Error, Sendable, Equatable, CustomStringConvertible {
     /// True if the request itself is wrong, rather than the credentials or the service.
     private var isClientError: Bool {
         operation != nil && (400..<500).contains(status) && denial == nil && !isTransient && !RetryTable.isExpired(self)
-            && !Self.identities.contains(code)
+            && !Self.authenticationCodes.contains(code)
     }
 
     /// Error codes for failed authentication.
-    private static let identities: Set<String> = [
+    private static let authenticationCodes: Set<String> = [
         "AuthFailure", "InvalidClientTokenId", "InvalidAccessKeyId", "SignatureDoesNotMatch", "InvalidSignatureException",
         "UnrecognizedClientException", "IncompleteSignature", "MissingAuthenticationToken", "OptInRequired", "InvalidToken",
         "RequestTimeTooSkewed", "RequestInTheFuture",
