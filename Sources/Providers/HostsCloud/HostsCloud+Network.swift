@@ -53,10 +53,10 @@ extension HostsCloud {
 
     private func publish(_ cluster: ClusterIdentity) async throws {
         try await surveyOnce()
-        try await publishing.run { try await self.publishInTurn(cluster) }
+        try await publishing.run { try await self.publishSerially(cluster) }
     }
 
-    private func publishInTurn(_ cluster: ClusterIdentity) async throws {
+    private func publishSerially(_ cluster: ClusterIdentity) async throws {
         guard !isPublished else { return }
         // Set this before suspending, so that changes made in the meantime trigger another round.
         isPublished = true
@@ -94,7 +94,7 @@ extension HostsCloud {
     /// Stores the network's tags. Before the first claim they are only kept in memory; each claim writes them to its host.
     public func tagNetwork(_ cluster: ClusterIdentity, tags: [String: String]) async throws {
         try await surveyOnce()
-        try await tagging.run { try await self.tagInTurn(cluster, tags: tags) }
+        try await tagging.run { try await self.tagSerially(cluster, tags: tags) }
     }
 
     func mergedTags(of cluster: ClusterIdentity) -> NetworkTags { networkTags.merged(with: storedTags(of: cluster)) }
@@ -105,7 +105,7 @@ extension HostsCloud {
     }
 
     /// Writes the tags to the control plane hosts. One copy is enough, so a full disk on one host blocks nothing.
-    private func tagInTurn(_ cluster: ClusterIdentity, tags: [String: String]) async throws {
+    private func tagSerially(_ cluster: ClusterIdentity, tags: [String: String]) async throws {
         var next = mergedTags(of: cluster)
         if tags.contains(where: { next.tags[$0.key] != $0.value }) {
             next.tags.merge(tags) { _, new in new }

@@ -59,7 +59,7 @@ extension S3StateSession {
         for entry in batch { entry.done?.resume() }
         if segments.count > store.foldingSegments || journalSize > max(store.foldingSize, 4 * (stored?.bytes.count ?? 0)) {
             // If folding fails, the journal still has everything and the next flush retries.
-            try? await foldInTurn()
+            try? await foldOnQueue()
         }
     }
 
@@ -86,11 +86,11 @@ extension S3StateSession {
     func fold() async throws {
         try await queue.run { [self] in
             try await flush()
-            try await foldInTurn()
+            try await foldOnQueue()
         }
     }
 
-    private func foldInTurn() async throws {
+    private func foldOnQueue() async throws {
         if let failure { throw failure }
         try await resolveUnanswered()
         guard case .live(let document) = phase, document.body.sequence > foldedSequence, let before = stored else { return }
