@@ -47,7 +47,7 @@ struct NetworkRemoval: Sendable {
     }
 
     func remove(targetGroup: String) async throws {
-        try await insist("ResourceInUse", on: "target group") {
+        try await explainingBlockers("ResourceInUse", on: "target group") {
             try await cloud.unlessDone("TargetGroupNotFound") {
                 _ = try await aws.send(ELBv2.DeleteTargetGroupRequest(targetGroupArn: targetGroup))
             }
@@ -77,7 +77,7 @@ struct NetworkRemoval: Sendable {
     }
 
     func remove(group: EC2.SecurityGroup) async throws {
-        try await insist("DependencyViolation", on: group.words) {
+        try await explainingBlockers("DependencyViolation", on: group.words) {
             try await cloud.unlessDone("InvalidGroup.NotFound") {
                 _ = try await aws.send(EC2.DeleteSecurityGroupRequest(groupId: group.groupId))
             }
@@ -87,7 +87,7 @@ struct NetworkRemoval: Sendable {
     private func natGateways() async throws {
         try await cloud.end(found.natGateways)
         try await each(found.addresses.compactMap(\.allocationId)) { id in
-            try await insist("InvalidIPAddress.InUse", on: "address of a NAT gateway") {
+            try await explainingBlockers("InvalidIPAddress.InUse", on: "address of a NAT gateway") {
                 try await cloud.unlessDone("InvalidAllocationID.NotFound") {
                     _ = try await aws.send(EC2.ReleaseAddressRequest(allocationId: id))
                 }
@@ -102,14 +102,14 @@ struct NetworkRemoval: Sendable {
             }
         }
         try await each(found.ownSubnets) { subnet in
-            try await insist("DependencyViolation", on: "subnet \(subnet.availabilityZone ?? "")") {
+            try await explainingBlockers("DependencyViolation", on: "subnet \(subnet.availabilityZone ?? "")") {
                 try await cloud.unlessDone("InvalidSubnetID.NotFound") {
                     _ = try await aws.send(EC2.DeleteSubnetRequest(subnetId: subnet.subnetId))
                 }
             }
         }
         for table in found.ownTables.compactMap(\.routeTableId) {
-            try await insist("DependencyViolation", on: "route table") {
+            try await explainingBlockers("DependencyViolation", on: "route table") {
                 try await cloud.unlessDone("InvalidRouteTableID.NotFound") {
                     _ = try await aws.send(EC2.DeleteRouteTableRequest(routeTableId: table))
                 }
@@ -134,7 +134,7 @@ struct NetworkRemoval: Sendable {
         guard !found.sharesVPC, let id = found.gateway?.internetGatewayId else { return }
         for attachment in found.gateway?.attachments ?? [] {
             // Recently released public addresses block the detach for a while.
-            try await insist("DependencyViolation", on: "internet gateway") {
+            try await explainingBlockers("DependencyViolation", on: "internet gateway") {
                 try await cloud.unlessDone("Gateway.NotAttached") {
                     _ = try await aws.send(EC2.DetachInternetGatewayRequest(internetGatewayId: id, vpcId: attachment.vpcId))
                 }
@@ -147,7 +147,7 @@ struct NetworkRemoval: Sendable {
 
     private func vpc() async throws {
         guard !found.sharesVPC, let id = found.vpc?.vpcId else { return }
-        try await insist("DependencyViolation", on: "VPC \(id)") {
+        try await explainingBlockers("DependencyViolation", on: "VPC \(id)") {
             try await cloud.unlessDone("InvalidVpcID.NotFound") { _ = try await aws.send(EC2.DeleteVpcRequest(vpcId: id)) }
         }
     }
@@ -204,7 +204,7 @@ struct NetworkRemoval: Sendable {
     }
 
     /// Runs `work`. If AWS still reports the resource as in use after the usual wait, the error lists what may be using it.
-    func insist(_ code: String, on what: String, _ work: () async throws -> Void) async throws {
+    func explainingBlockers(_ code: String, on what: String, _ work: () async throws -> Void) async throws {
         do {
             try await work()
         } catch let error as AWSError where error.code == code {

@@ -16,11 +16,11 @@ extension HostsCloud {
         if unrouted.remove(machine) != nil { isPublished = false }
         try await publish(cluster)
         guard let member = members[machine] else { return }
-        try await publishing.run { try await self.insist(on: member, in: cluster) }
+        try await publishing.run { try await self.requireTable(on: member, in: cluster) }
     }
 
     /// Sends the table if the route's own machine has none, and throws on failure. Failures on other hosts are tolerated.
-    private func insist(on member: HostInventory.Member, in cluster: ClusterIdentity) async throws {
+    private func requireTable(on member: HostInventory.Member, in cluster: ClusterIdentity) async throws {
         guard (try? surveys[member.host.address]?.get().peersDigest) == nil else { return }
         try await send(table(of: cluster), to: member, in: cluster)
     }
