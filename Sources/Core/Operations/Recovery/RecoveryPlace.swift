@@ -22,17 +22,17 @@ struct RecoveryPlace {
     }
 
     /// The location for the first search.
-    var first: CloudLocation { place(adding: [:], insists: false) }
+    var first: CloudLocation { place(adding: [:], requiresAllHosts: false) }
 
     /// Returns the location with the additional hosts in the control plane's spec, or nil on other clouds.
     func widened(by known: Cluster) -> CloudLocation? {
-        spec.place.inventory == nil ? nil : place(adding: known.spec.listedHosts, insists: false)
+        spec.place.inventory == nil ? nil : place(adding: known.spec.listedHosts, requiresAllHosts: false)
     }
 
     /// The location for a search that fails if a listed host is unreachable. Nil on other clouds.
-    var strict: CloudLocation? { spec.place.inventory == nil ? nil : place(adding: [:], insists: true) }
+    var strict: CloudLocation? { spec.place.inventory == nil ? nil : place(adding: [:], requiresAllHosts: true) }
 
-    private func place(adding more: [IPv4Address: HostSpec], insists: Bool) -> CloudLocation {
+    private func place(adding more: [IPv4Address: HostSpec], requiresAllHosts: Bool) -> CloudLocation {
         var place = spec.place
         guard var inventory = place.inventory else { return place }
         inventory.listed.merge(more) { first, _ in first }
@@ -40,7 +40,7 @@ struct RecoveryPlace {
             guard let address = entry.host?.address, inventory.listed[address]?.hostKey == nil else { continue }
             inventory.listed[address]?.hostKey = entry.hostKeyFingerprint
         }
-        inventory.skipsUnreachableHosts = !insists
+        inventory.skipsUnreachableHosts = !requiresAllHosts
         place.inventory = inventory
         return place
     }
