@@ -72,7 +72,7 @@ import Testing
         defer { folder.remove() }
         let server = try LoopbackServer { _, _ in .missing }
         let url = server.url
-        #expect(try await fetch("\(url)/kubelet", digest(Self.program)).status == BinaryFetch.isOutOfReach)
+        #expect(try await fetch("\(url)/kubelet", digest(Self.program)).status == BinaryFetch.unreachableStatus)
         #expect(server.requests.count == 2)
         server.stop()
     }

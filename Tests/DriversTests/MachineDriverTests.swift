@@ -251,7 +251,7 @@ import Testing
         hosts.on("cat /opt/slipway/bin/.version")
         hosts.on("sha256sum /opt")
         hosts.on("check /opt/slipway/bin/")
-        hosts.on("https://releases.example/1.20.2/kube-proxy", status: BinaryFetch.isOutOfReach)
+        hosts.on("https://releases.example/1.20.2/kube-proxy", status: BinaryFetch.unreachableStatus)
         hosts.allowUploads()
         _ = try await fetching(hosts).perform(install, in: harness().context)
         #expect(hosts.uploads.map(\.path) == ["kube-proxy", "kubelet", ".version"].map { "/opt/slipway/bin/\($0)" })

@@ -84,8 +84,8 @@ import Testing
             let refusal = "spec.template: field is immutable"
             for expected in [
                 ApplyForecast(), ApplyForecast(overwritten: overwritten),
-                ApplyForecast(overwritten: overwritten, refusal: refusal, isFixed: true),
-                ApplyForecast(refusal: refusal, isFixed: true),
+                ApplyForecast(overwritten: overwritten, refusal: refusal, needsRecreation: true),
+                ApplyForecast(refusal: refusal, needsRecreation: true),
             ] {
                 let forecast = try await client.forecast(applying: object)
                 #expect(forecast == expected)

@@ -28,7 +28,7 @@ public struct AddonOwnership: Sendable {
             present.insert(reference)
             let owner = there.addon
             if owner == name || owner == nil && reference.isCreatedByKubernetes(there) { continue }
-            if let owner, try !wanted(by: { $0 == owner }).contains(where: { reference.isNamesake(of: $0, there) }) { continue }
+            if let owner, try !wanted(by: { $0 == owner }).contains(where: { reference.mayBeSameObject(of: $0, there) }) { continue }
             throw SlipwayError(
                 .refused, doing: "installing the add-on",
                 cause: "the cluster has a \(reference.title) that \(owner.map { "belongs to \($0)" } ?? "Slipway did not create")",
@@ -63,7 +63,7 @@ public struct AddonOwnership: Sendable {
         let wanted = try wanted { _ in true }
         return try await references.concurrentMap { reference -> Leftover? in
             guard let there = try await cluster.get(reference.object), there.addon == name else { return nil }
-            for namesake in wanted where reference.isNamesake(of: namesake, there) {
+            for namesake in wanted where reference.mayBeSameObject(of: namesake, there) {
                 if try await cluster.get(namesake.object)?["metadata"]?["uid"] == there["metadata"]?["uid"] { return nil }
             }
             let isReleased = reference.isCreatedByKubernetes(there)
@@ -96,7 +96,7 @@ extension AddonRecord.Reference {
     /// Returns whether `other` could be the same object. The API version may differ, and so may the namespace of a cluster-scoped kind,
     /// which the API ignores.
     /// - Parameter there: The live object with this name.
-    fileprivate func isNamesake(of other: Self, _ there: JSONValue) -> Bool {
+    fileprivate func mayBeSameObject(of other: Self, _ there: JSONValue) -> Bool {
         func place(_ namespace: String) -> String { namespace.isEmpty ? "default" : namespace }
         return kind == other.kind && name == other.name
             && (there["metadata"]?["namespace"] == nil || place(namespace) == place(other.namespace))

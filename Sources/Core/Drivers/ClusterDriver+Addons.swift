@@ -151,7 +151,7 @@ extension ClusterDriver {
         let cluster = RetryingAccess(access: access, run: context.run)
         if object["kind"] == "Namespace" { try await waitUntilDeleted(object, state: state, cluster: access, context: context) }
         let reference = AddonRecord.Reference(object)
-        if reference.isReplaceable, present.contains(reference), try await cluster.forecast(applying: object).isFixed {
+        if reference.isReplaceable, present.contains(reference), try await cluster.forecast(applying: object).needsRecreation {
             try await cluster.delete(object)
             try await waitUntilDeleted(object, state: state, cluster: access, context: context)
         }

@@ -158,8 +158,8 @@ public struct Schedule: Sendable {
     /// machine that no such work waits for: an unhealthy machine that stays in the cluster blocks only its own steps.
     private mutating func fail(_ index: Int) -> [Step] {
         var skipped = skipDependents(of: index)
-        let isOfOneMachine = [.machine, .host, .service, .node, .route].contains(steps[index].address.kind)
-        guard !isOfOneMachine || ([steps[index]] + skipped).contains(where: { $0.takes != nil || $0.gives != nil }) else { return skipped }
+        let affectsOneMachine = [.machine, .host, .service, .node, .route].contains(steps[index].address.kind)
+        guard !affectsOneMachine || ([steps[index]] + skipped).contains(where: { $0.takes != nil || $0.gives != nil }) else { return skipped }
         for beginning in steps.indices where steps[beginning].takes != nil && statuses[beginning] == .waiting {
             statuses[beginning] = .skipped
             skipped.append(steps[beginning])

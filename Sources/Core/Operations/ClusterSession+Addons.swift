@@ -64,7 +64,7 @@ extension ClusterSession {
         }
         if let refusal = forecast.refusal {
             lines.append(
-                object.isReplaceable && forecast.isFixed
+                object.isReplaceable && forecast.needsRecreation
                     ? "\(addon): \(object.title) cannot be changed: it is deleted and re-created"
                     : "\(addon): the API will reject \(object.title): \(refusal)")
         }

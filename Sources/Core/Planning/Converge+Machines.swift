@@ -91,7 +91,7 @@ extension Converge {
         let renewal = CertificateRenewal.reason(for: facts, now: input.now)
         guard needsBinaries || differs || !damaged.isEmpty || renewal != nil else { return nil }
         // If the machine is just starting or is unreachable, the steps inspect it again when they run.
-        let unseen = machine.isOpaque && machine.entry?.providerID != nil
+        let unseen = machine.lacksFacts && machine.entry?.providerID != nil
         let connected = builder.add(
             host, .machine(.connect), after: after + bastionSteps,
             reason: machine.unreachable.map { Reason("login", old: $0, new: "verified") } ?? Reason("login", new: "verified"))

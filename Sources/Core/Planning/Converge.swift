@@ -186,7 +186,7 @@ struct Converge {
     ) -> String? {
         // This machine is stopped through the cloud anyway, and all its services are started afterwards.
         guard machine.unreachable == nil || !changedInPlace.contains(machine.design.name) else { return nil }
-        let missing = machine.needsStart || machine.isOpaque ? services : services.filter { !machine.isActive($0) }
+        let missing = machine.needsStart || machine.lacksFacts ? services : services.filter { !machine.isActive($0) }
         guard !missing.isEmpty else { return nil }
         let id = builder.add(
             Address(.service, "\(machine.design.name)/\(part)"), .machine(.startServices(services: missing)), after: after,

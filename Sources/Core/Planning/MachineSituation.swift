@@ -28,7 +28,7 @@ struct MachineSituation {
     var needsCreation: Bool { !isLost && (record == nil || record?.status == .terminated || entry?.providerID == nil) }
     var needsStart: Bool { record?.status == .stopped && !needsCreation }
     /// Whether the machine couldn't be inspected, because it is stopped or unreachable.
-    var isOpaque: Bool { facts == nil }
+    var lacksFacts: Bool { facts == nil }
 
     var isBroken: Bool { health.isBroken(node: node) }
 

@@ -13,9 +13,9 @@ final class JumpTransport: SSHTransport {
 
     func connect(to host: HostEndpoint, options: SSHOptions, waiter: Waiter, until deadline: Deadline) throws -> Int32 {
         let key = HostWorker.Key(host)
-        let isHeard: Bool = reachedHosts.withLock { $0.contains(key) }
+        let wasReached: Bool = reachedHosts.withLock { $0.contains(key) }
         var tried: Deadline?
-        guard host.personal != nil, !isHeard else {
+        guard host.personal != nil, !wasReached else {
             return try reach(host, options, waiter, until: deadline, hostTimeout: nil, tried: &tried)
         }
         do {

@@ -216,7 +216,7 @@ private struct SimulatedAPI: ClusterAccess {
             let applied = network.appliedObjects?[key]?.members ?? [:]
             let changed = there.members.filter { $0.value != applied[$0.key] && $0.value != object[$0.key] }.keys.sorted()
             let fixed = Self.fixedField(there, object)
-            return ApplyForecast(overwritten: changed.map { ".\($0) (kubectl-edit)" }, refusal: fixed, isFixed: fixed != nil)
+            return ApplyForecast(overwritten: changed.map { ".\($0) (kubectl-edit)" }, refusal: fixed, needsRecreation: fixed != nil)
         }
     }
 

@@ -21,7 +21,7 @@ public final class JSONSchemaValidator {
             switch word {
             case "type":
                 let types = rule.text.map { [$0] } ?? rule.elements.compactMap(\.text)
-                if !types.contains(where: { Self.isOf(value, $0) }) { found.append("\(path): is not \(types.joined(separator: " or "))") }
+                if !types.contains(where: { Self.hasType(value, $0) }) { found.append("\(path): is not \(types.joined(separator: " or "))") }
             case "enum": if !rule.elements.contains(value) { found.append("\(path): is not one of the allowed values") }
             case "const": if rule != value { found.append("\(path): does not equal the constant") }
             case "pattern": if let text = value.text, !matches(text, rule.text ?? "") { found.append("\(path): does not match") }
@@ -46,7 +46,7 @@ public final class JSONSchemaValidator {
         return found
     }
 
-    private static func isOf(_ value: JSONValue, _ type: String) -> Bool {
+    private static func hasType(_ value: JSONValue, _ type: String) -> Bool {
         switch (type, value) {
         case ("object", .object), ("array", .array), ("string", .string), ("boolean", .bool), ("null", .null), ("integer", .int),
             ("number", .int), ("number", .double):

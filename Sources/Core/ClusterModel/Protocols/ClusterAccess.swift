@@ -99,12 +99,12 @@ public struct ApplyForecast: Sendable, Equatable {
     /// The reason why the API would reject the object.
     public var refusal: String?
     /// Whether the API only rejects changes to immutable fields, and would accept the object as a new one.
-    public var isFixed: Bool
+    public var needsRecreation: Bool
 
-    public init(overwritten: [String] = [], refusal: String? = nil, isFixed: Bool = false) {
+    public init(overwritten: [String] = [], refusal: String? = nil, needsRecreation: Bool = false) {
         self.overwritten = overwritten
         self.refusal = refusal
-        self.isFixed = isFixed
+        self.needsRecreation = needsRecreation
     }
 }
 

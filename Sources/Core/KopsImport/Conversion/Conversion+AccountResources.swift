@@ -35,12 +35,12 @@ extension Conversion {
 
     private mutating func convertPolicies(_ items: [KopsValue], of role: KopsObject.Role, to place: String) -> [String]? {
         // kops doesn't attach policies to the role of an instance profile that it didn't create.
-        let isOfAll = groups(role).allSatisfy { $0.spec["iam.profile"].text == nil }
+        let appliesToAll = groups(role).allSatisfy { $0.spec["iam.profile"].text == nil }
         var arns: [String] = []
         for item in items {
             guard let arn = item.text else { continue }
             let all: [String] = arns.contains(arn) ? arns : arns + [arn]
-            if !isOfAll {
+            if !appliesToAll {
                 ledger.record(item, .lost("groups with their own iam.profile did not have it: to use it for all, add it to \(place)"))
             } else if let objection = Self.objection(to: { $0.spec.cloud.aws?.nodePolicies = all }) {
                 ledger.record(item, .lost(objection))
@@ -61,13 +61,13 @@ extension Conversion {
                 ledger.record(item, .lost("the security group is in the old VPC, and the cluster gets a new one: see the option --vpc"))
                 continue
             }
-            let isOfAll = lists.allSatisfy { list in list.contains { $0.text == id } }
+            let appliesToAll = lists.allSatisfy { list in list.contains { $0.text == id } }
             let all: [String] = ids.contains(id) ? ids : ids + [id]
             let objection = Self.objection { trial in
                 trial.spec.cloud.aws?.vpcID = vpc
                 trial.spec.cloud.aws?.nodeSecurityGroups = all
             }
-            if !isOfAll {
+            if !appliesToAll {
                 ledger.record(item, .lost("only some groups of this role use it: to use it for all of them, add it to \(place)"))
             } else if let objection {
                 ledger.record(item, .lost(objection))

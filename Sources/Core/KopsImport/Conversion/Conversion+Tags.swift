@@ -13,9 +13,9 @@ extension Conversion {
         for group in input.all(.group) {
             for tag in Self.tags(in: group.spec) {
                 let value: String = tag.text ?? ""
-                let isOfAll = ofNodes.allSatisfy { tags in tags.contains { $0.key == tag.key && $0.text == tag.text } }
+                let appliesToAll = ofNodes.allSatisfy { tags in tags.contains { $0.key == tag.key && $0.text == tag.text } }
                 let known: String? = aws.tags?[tag.key]
-                if known == value || (known == nil && isOfAll) {
+                if known == value || (known == nil && appliesToAll) {
                     convertTag(tag, as: .changed("aws.tags: it applies to all of the cluster's resources, not only to this group"))
                 } else {
                     let alone = "groups have no tags of their own: aws.tags has one value for all of the cluster's resources"

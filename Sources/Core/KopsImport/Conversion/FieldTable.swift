@@ -16,7 +16,7 @@ enum FieldTable {
 
         func fits(_ field: KopsField) -> Bool {
             guard let value else { return places.contains { $0.covers(field.path) } }
-            return value == field.value && places.contains { $0.isPlace(of: field.path) }
+            return value == field.value && places.contains { $0.matchesExactly(of: field.path) }
         }
     }
 
@@ -25,7 +25,7 @@ enum FieldTable {
         // An empty mapping doesn't count as empty, because kops uses it to enable features.
         let nothing: [JSONValue] = [.null, .string(""), .array([])]
         // Below a row's path an empty string is meaningful: it is a tag, a label, or a flag that overrides its default.
-        let isExactMatch = row.places.contains { $0.isPlace(of: field.path) }
+        let isExactMatch = row.places.contains { $0.matchesExactly(of: field.path) }
         return isExactMatch && nothing.contains(field.value) ? empty : row.verdict
     }
 

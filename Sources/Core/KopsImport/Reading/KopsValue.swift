@@ -71,5 +71,5 @@ struct FieldPattern: ExpressibleByStringLiteral {
     /// Returns whether a path is at or below this pattern.
     func covers(_ path: [String]) -> Bool { path.count >= keys.count && zip(keys, path).allSatisfy { $0 == "*" || $0 == $1 } }
 
-    func isPlace(of path: [String]) -> Bool { path.count == keys.count && covers(path) }
+    func matchesExactly(of path: [String]) -> Bool { path.count == keys.count && covers(path) }
 }

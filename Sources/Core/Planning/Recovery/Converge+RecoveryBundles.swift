@@ -8,7 +8,7 @@ extension Converge {
             // Run as soon as the login works and the other content is delivered.
             let last = [Action.Name.installContent, .connect].map { Step.id(host, $0) }.first { builder.contains($0) }
             let after = last.map { [$0] } ?? prepared[machine.design.name] ?? prerequisites
-            let unseen = machine.isOpaque && machine.entry?.providerID != nil
+            let unseen = machine.lacksFacts && machine.entry?.providerID != nil
             keepRecoveryKit(on: machine.design.name, old: unseen ? "not known" : machine.facts?.recoveryKit.map(short), after: after)
         }
     }

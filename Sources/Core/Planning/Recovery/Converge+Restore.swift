@@ -21,7 +21,7 @@ extension Converge {
         // Include machines that were created but never recorded. Their planned steps adopt them.
         var members = input.state.machines.values.filter { $0.role == .controlPlane }.sorted { $0.name < $1.name }
             .map { MachineSituation($0.design, input: input) }.filter { $0.record.map { $0.status != .terminated } ?? false }
-        if let silent = members.first(where: { $0.isOpaque && !$0.needsStart && !$0.needsCreation }) {
+        if let silent = members.first(where: { $0.lacksFacts && !$0.needsStart && !$0.needsCreation }) {
             throw SlipwayError(
                 .unreachable, at: Address(.machine, silent.design.name), doing: "planning the restore",
                 cause:

@@ -11,14 +11,14 @@ struct SpecAssembly {
         let cluster = draft.filled
         var rules = SpecRules(cluster, instanceTypes: instanceTypes, isWritten: locator.isWritten)
         rules.checkAll(expectedName: expectedName)
-        let found = findings + rules.findings.filter { isAboutWhatWasRead($0) }
+        let found = findings + rules.findings.filter { concernsReadableFields($0) }
         let diagnostics = Self.sorted(found, locator)
         return diagnostics.contains { $0.severity == .error }
             ? .failure(SpecDiagnostics(diagnostics)) : .success(ValidatedSpec(cluster: cluster, warnings: diagnostics))
     }
 
     /// Returns false for a finding about a placeholder, because the unreadable value has already been reported.
-    private func isAboutWhatWasRead(_ finding: Finding) -> Bool {
+    private func concernsReadableFields(_ finding: Finding) -> Bool {
         !([finding.path] + finding.related).contains { path in unreadable.contains { $0.isRelated(to: path) } }
     }
 

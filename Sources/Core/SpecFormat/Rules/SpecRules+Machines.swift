@@ -13,8 +13,8 @@ extension SpecRules {
         let count = controlPlane.count
         let countPath = controlPlaneCountPath
         // The zones and sizes of existing hosts have their own rules.
-        let isMade = !cloud.listsHosts
-        if isMade { checkZones(controlPlane.zones, at: .controlPlaneZones) }
+        let createsMachines = !cloud.listsHosts
+        if createsMachines { checkZones(controlPlane.zones, at: .controlPlaneZones) }
         checkMachineNames(pool: MachineRole.controlPlanePool, zones: controlPlane.zones, at: .name)
         if count < 1 {
             error(countPath, "a cluster has at least one control plane node, not \(count)", "1", related: [.controlPlaneZones])
@@ -26,7 +26,7 @@ extension SpecRules {
             error(
                 countPath, "an even number of control plane nodes (\(count)) survives no more failures than \(count - 1)", "1, 3 or 5",
                 related: [.controlPlaneZones])
-        } else if isMade, count >= 3 {
+        } else if createsMachines, count >= 3 {
             // The fullest zone holds count / zones machines, rounded up.
             let zones = max(1, min(controlPlane.zones.count, count))
             if count - (count + zones - 1) / zones <= count / 2 {
@@ -35,13 +35,13 @@ extension SpecRules {
                     related: [.controlPlaneCount])
             }
         }
-        if isMade, count >= 1, count < controlPlane.zones.count, isWritten(.controlPlaneCount) {
+        if createsMachines, count >= 1, count < controlPlane.zones.count, isWritten(.controlPlaneCount) {
             warning(
                 .controlPlaneZones,
                 "\(controlPlane.zones.count) zones for \(TerminalText.counted(count, "control plane node")): some stay empty",
                 related: [.controlPlaneCount])
         }
-        if isMade { checkInstanceType(controlPlane.instanceType, at: .controlPlaneInstanceType) }
+        if createsMachines { checkInstanceType(controlPlane.instanceType, at: .controlPlaneInstanceType) }
     }
 
     /// The field to report a bad count at. A default count derives from the zones or the hosts.
@@ -86,20 +86,20 @@ extension SpecRules {
     private mutating func checkMachines(of pool: PoolSpec, at path: FieldPath) {
         let zonesPath = path.field("zones")
         let countPath = path.field("count")
-        let isMade = !cloud.listsHosts
+        let createsMachines = !cloud.listsHosts
         // Inherited zones were already checked on the control plane.
-        if isMade, isWritten(zonesPath) || pool.zones != spec.controlPlane.zones { checkZones(pool.zones, at: zonesPath) }
+        if createsMachines, isWritten(zonesPath) || pool.zones != spec.controlPlane.zones { checkZones(pool.zones, at: zonesPath) }
         if pool.count < 0 {
             error(countPath, "a pool cannot have \(pool.count) machines", "0 or more")
         } else if pool.count > Self.maximumMachines {
             error(countPath, "\(pool.count) machines are more than Kubernetes is designed for", "at most \(Self.maximumMachines)")
-        } else if isMade, pool.count > 0, pool.count < pool.zones.count {
+        } else if createsMachines, pool.count > 0, pool.count < pool.zones.count {
             let place = isWritten(zonesPath) ? zonesPath : countPath
             warning(
                 place, "\(pool.zones.count) zones for \(TerminalText.counted(pool.count, "machine")): some stay empty",
                 related: [zonesPath, countPath])
         }
-        if isMade { checkInstanceType(pool.instanceType, at: path.field("instanceType")) }
+        if createsMachines { checkInstanceType(pool.instanceType, at: path.field("instanceType")) }
     }
 
     private mutating func checkUpdate(of pool: PoolSpec, at path: FieldPath) {

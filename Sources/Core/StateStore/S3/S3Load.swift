@@ -29,7 +29,7 @@ extension S3StateStore {
         for attempt in 0..<100 {
             let listed = try await objects.list(keys.journal, delimiter: nil).entries.map(\.key).sorted()
             guard let object = try await objects.get(keys.state) else { return .nothing }
-            if Tombstone.isOne(object.bytes) { return .removed }
+            if Tombstone.matches(object.bytes) { return .removed }
             var document = try read(object.bytes, named: keys.state, keys, name)
             let folder = keys.segments(continuing: document)
             let needed = listed.filter { $0.hasPrefix(folder) }
@@ -125,7 +125,7 @@ enum Tombstone {
 
     static func bytes(uid: String, by owner: LockInfo) -> [UInt8] { Array("\(head)\(uid)\",\"by\":\"\(owner.id)\"}\n".utf8) }
 
-    static func isOne(_ bytes: [UInt8]) -> Bool { bytes.starts(with: Array(head.utf8)) }
+    static func matches(_ bytes: [UInt8]) -> Bool { bytes.starts(with: Array(head.utf8)) }
 
     /// The maximum size of a tombstone, in bytes.
     static let largest = 512

@@ -54,7 +54,7 @@ extension S3StateStore {
     private func anyKeyID() async throws -> String? {
         for name in try await clusters() {
             guard let bytes = try await objects.get(try keys(name).secrets)?.bytes,
-                let document = try? SecretsDocument(bytes, cluster: name), document.isOfKeyFile
+                let document = try? SecretsDocument(bytes, cluster: name), document.usesKeyFile
             else { continue }
             return document.keyID
         }

@@ -96,7 +96,7 @@ public struct S3StateStore: StateStore {
             return try await !traces(keys).isEmpty
         }
         guard state.size <= Tombstone.largest, let object = try await objects.get(keys.state) else { return true }
-        return !Tombstone.isOne(object.bytes)
+        return !Tombstone.matches(object.bytes)
     }
 
     public func readState(_ cluster: String) async throws -> ClusterState? {

@@ -25,7 +25,7 @@ struct SecretsDocument: Codable, Sendable {
     }
 
     /// Whether the key comes from a key file.
-    var isOfKeyFile: Bool { derivation == nil && envelope == nil }
+    var usesKeyFile: Bool { derivation == nil && envelope == nil }
 
     init(sealing secrets: [String: Secret], lineage: String, key: StoreKey, derivation: Derivation? = nil, envelope: Envelope? = nil) throws
     {

@@ -71,14 +71,14 @@ public struct SecretsKey: Sendable {
     ) throws -> Seal {
         if let own {
             let (key, place) = try opener(of: own, cluster: cluster, files)
-            if case .sameKeyFile = successor, !own.isOfKeyFile {
+            if case .sameKeyFile = successor, !own.usesKeyFile {
                 throw SlipwayError(
                     .usage, at: Address(.secrets, cluster), doing: "re-encrypting the secrets",
                     cause: own.envelope == nil ? "a passphrase encrypts them" : "a KMS key encrypts them",
                     hint: "specify the new key with --new-passphrase-file, --new-kms-key or --new-key-file")
             }
             if successor == nil {
-                if own.isOfKeyFile { return try seal(with: keyFile, neededID: own.keyID, files) }
+                if own.usesKeyFile { return try seal(with: keyFile, neededID: own.keyID, files) }
                 let use = KeyInfo(id: key.id, path: place, created: false)
                 return Seal(key: key, derivation: own.derivation, envelope: own.envelope, use: use)
             }

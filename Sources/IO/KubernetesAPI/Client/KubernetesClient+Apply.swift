@@ -43,7 +43,7 @@ extension KubernetesClient {
                         return "\(cause.field ?? "")\(words.count > 2 ? " (\(words[1]))" : "")"
                     }
                 } catch KubernetesAPIError.refused(let failure) where failure.isInvalidObject {
-                    (forecast.refusal, forecast.isFixed) = (failure.summary, failure.isImmutableFieldError)
+                    (forecast.refusal, forecast.needsRecreation) = (failure.summary, failure.isImmutableFieldError)
                     break
                 }
             }

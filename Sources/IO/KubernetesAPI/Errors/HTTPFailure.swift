@@ -15,7 +15,7 @@ struct HTTPFailure: Sendable, Equatable {
     var isMissingObject: Bool { status == 404 && reason == "NotFound" }
 
     /// Whether a retry may help: true for 429 and for server errors other than 501 and unknown fields.
-    var isTransient: Bool { status == 429 || status >= 500 && status != 501 && !isMisspelt }
+    var isTransient: Bool { status == 429 || status >= 500 && status != 501 && !hasUnknownField }
 }
 
 extension HTTPFailure: CustomStringConvertible {
@@ -27,10 +27,10 @@ extension HTTPFailure: CustomStringConvertible {
 
 extension HTTPFailure {
     /// Whether the object or the change to it failed validation.
-    var isInvalidObject: Bool { status == 422 || isMisspelt }
+    var isInvalidObject: Bool { status == 422 || hasUnknownField }
 
     /// Whether an applied object has a field that its kind lacks, which the API reports as a 500.
-    private var isMisspelt: Bool { status == 500 && message.contains("failed to create typed patch object") }
+    private var hasUnknownField: Bool { status == 500 && message.contains("failed to create typed patch object") }
 
     /// The causes, such as `spec.template: field is immutable`. Long values are dropped, because they can be whole Go object dumps.
     var summary: String {

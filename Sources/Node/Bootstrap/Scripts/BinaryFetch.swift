@@ -11,5 +11,5 @@ public enum BinaryFetch {
     }
 
     /// The script's exit status if the machine can't reach the file.
-    public static let isOutOfReach: Int32 = 69
+    public static let unreachableStatus: Int32 = 69
 }

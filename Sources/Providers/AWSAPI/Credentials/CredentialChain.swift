@@ -33,7 +33,7 @@ public actor CredentialChain {
 
     /// - Throws: `.unreachable` if no credentials are found, with a hint on how to provide them.
     func credentials() async throws -> AWSCredentials {
-        if let known, !isEnding(known) { return known }
+        if let known, !expiresSoon(known) { return known }
         let search = self.search ?? Task { try await self.find() }
         self.search = search
         defer { self.search = nil }
@@ -53,7 +53,7 @@ public actor CredentialChain {
         if known == credentials { known = nil }
     }
 
-    private func isEnding(_ credentials: AWSCredentials) -> Bool {
+    private func expiresSoon(_ credentials: AWSCredentials) -> Bool {
         guard let end = credentials.expiration else { return false }
         return end.timeIntervalSince(context.now()) < Self.margin / .seconds(1)
     }
