@@ -17,7 +17,7 @@ extension ClusterDriver {
         let cluster = RetryingAccess(access: access, run: context.run)
         let hooks = ChartHook.all(in: objects, moment, upgrade: upgrade)
         for hook in hooks {
-            guard hook.runsToItsEnd else {
+            guard hook.runsToCompletion else {
                 try await cluster.apply(hook.object)
                 continue
             }

@@ -34,7 +34,7 @@ public struct ChartHook: Sendable {
     public var isDeletedOnSuccess: Bool { policies.contains("hook-succeeded") }
 
     /// Whether the hook runs to completion and can be waited for.
-    public var runsToItsEnd: Bool { ["Job", "Pod"].contains(object["kind"]?.text) }
+    public var runsToCompletion: Bool { ["Job", "Pod"].contains(object["kind"]?.text) }
 
     /// Returns the hooks for a phase, in execution order.
     public static func all(in objects: [JSONValue], _ moment: Moment, upgrade: Bool) -> [ChartHook] {
