@@ -10,7 +10,7 @@ import StateStore
 extension OperationContext {
     /// Observes machines and nodes. Logs in only if there is a problem, and then only to the control plane and the unhealthy machines.
     func observation(at state: ClusterState, scaleRequests: [KeeperRepair] = []) async throws -> KeeperObservation {
-        let clients = try await keepersClients(state)
+        let clients = try await keeperClients(state)
         return try await clients.closing { () async throws -> KeeperObservation in
             let secrets = try await clients.secretsCache.existing()
             let digest = RecoveryBundle.digest(cluster: state.identity, desired: state.desired, secretsVersion: secrets?.versionID ?? "")
@@ -33,7 +33,7 @@ extension OperationContext {
     /// Creates an Event on each node, for `kubectl describe node`. A failure here never fails a repair.
     func createEvents(_ nodes: [String], of state: ClusterState, reason: String, message: String, isWarning: Bool) async {
         do {
-            let clients = try await keepersClients(state)
+            let clients = try await keeperClients(state)
             let events = nodes.map { event(on: $0, reason: reason, message: message, isWarning: isWarning) }
             try await clients.closing {
                 try await RunContext.waiting {
@@ -59,7 +59,7 @@ extension OperationContext {
         ]
     }
 
-    private func keepersClients(_ state: ClusterState) async throws -> ClusterClients {
+    private func keeperClients(_ state: ClusterState) async throws -> ClusterClients {
         let secrets = try await store.readSecrets(state.name)
         return ClusterClients(try infrastructure(state.place), secrets: secrets, run: run)
     }

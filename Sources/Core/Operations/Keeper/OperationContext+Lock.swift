@@ -4,7 +4,7 @@ import Synchronization
 
 extension OperationContext {
     /// How long a keeper may take to release the lock. It finishes running steps first, and a cloud can take minutes for one.
-    private static let keepersTime = Duration.seconds(600)
+    private static let keeperYieldTimeout = Duration.seconds(600)
     /// How often a waiting command checks who holds the lock of a cluster that has a keeper.
     private static let turn = Duration.seconds(1)
 
@@ -31,7 +31,7 @@ extension OperationContext {
                 let holder = seen.withLock { $0 }
                 if holder?.operation == files.operation {
                     forKeeper += Self.turn
-                    guard forKeeper < max(Self.keepersTime, lockTimeout) else { throw error }
+                    guard forKeeper < max(Self.keeperYieldTimeout, lockTimeout) else { throw error }
                     // Ignore a failed write: on a full disk the keeper's pass ends by itself, and this may be the delete that frees space.
                     try? await files.request(run.randomHex(12))
                 } else {

@@ -146,8 +146,8 @@ public actor FileStateSession: StateSession {
         try files.createFolder(folder.runs)
         // Log names start with the time, so they sort oldest first. Keeper logs have a separate limit, or a busy keeper would evict the
         // logs of users' runs.
-        let isKeepers = id.hasSuffix("-serve")
-        let logs = try files.list(folder.runs).filter { $0.hasSuffix(".jsonl") && $0.hasSuffix("-serve.jsonl") == isKeepers }
+        let isKeeperRun = id.hasSuffix("-serve")
+        let logs = try files.list(folder.runs).filter { $0.hasSuffix(".jsonl") && $0.hasSuffix("-serve.jsonl") == isKeeperRun }
         for name in logs.dropLast(Self.keptLogs - 1) { try files.remove("\(folder.runs)/\(name)") }
         return try FileRunLog(path: folder.run(id), owner: RunOwner(owner), files)
     }
