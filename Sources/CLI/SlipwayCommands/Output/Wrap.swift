@@ -35,7 +35,7 @@ extension String {
     private static let nonBreakingSpace: Character = "\u{A0}"
 
     /// The text with non-breaking spaces inside command lines, because a wrapped command can't be copied.
-    var keepingCommandsWhole: String {
+    var withUnbreakableCommands: String {
         replacing(/\b(slipway|kubectl|sudo|systemctl|journalctl) [^;,()\n]*[^;,()\n ]/) { match in
             String(match.0.map { $0 == " " ? String.nonBreakingSpace : $0 })
         }
