@@ -29,13 +29,13 @@ import Testing
             let session = try await fixture.lock()
             try await session.create(try Sample.state())
             try FileManager.default.createDirectory(atPath: fixture.folder.runs, withIntermediateDirectories: true)
-            let names = (1000..<1000 + FileStateSession.keptLogs + 5).map { "2026\($0)" }
+            let names = (1000..<1000 + FileStateSession.maxRunLogs + 5).map { "2026\($0)" }
             for name in names { try Data().write(to: URL(fileURLWithPath: fixture.folder.run(name))) }
             _ = await (try await session.runLog("20269998-serve")).close()
             #expect(try await fixture.store.runs("demo") == names + ["20269998-serve"], "a keeper's log doesn't evict other logs")
             try FileManager.default.removeItem(atPath: fixture.folder.run("20269998-serve"))
             _ = await (try await session.runLog("20269999")).close()
-            #expect(try await fixture.store.runs("demo") == names.suffix(FileStateSession.keptLogs - 1) + ["20269999"])
+            #expect(try await fixture.store.runs("demo") == names.suffix(FileStateSession.maxRunLogs - 1) + ["20269999"])
             await session.release()
         }
     }

@@ -108,11 +108,11 @@ private struct FolderStorage: FileStorage {
 }
 
 extension S3StateStore {
-    public var backups: any FileStorage { keptObjects(BackupSpec.storeFolder) }
-    public var images: any FileStorage { keptObjects(".images") }
-    public var keepers: any FileStorage { keptObjects(".keepers") }
+    public var backups: any FileStorage { storage(BackupSpec.storeFolder) }
+    public var images: any FileStorage { storage(".images") }
+    public var keepers: any FileStorage { storage(".keepers") }
 
-    private func keptObjects(_ folder: String) -> S3Storage {
+    private func storage(_ folder: String) -> S3Storage {
         S3Storage(root: "\(prefix.isEmpty ? "" : "\(prefix)/")\(folder)/", location: "\(location)/\(folder)", objects: objects)
     }
 }

@@ -14,7 +14,7 @@ struct ClusterFolder: Sendable, Equatable {
     var backups: String { "\(path)/backups" }
     var runs: String { "\(path)/runs" }
 
-    static let backupsKept = 10
+    static let maxBackups = 10
 
     /// Returns a backup's file name, zero-padded so that names sort by serial.
     static func backupName(serial: Int) -> String {

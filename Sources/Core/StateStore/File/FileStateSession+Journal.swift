@@ -113,7 +113,7 @@ extension FileStateSession {
     }
 
     private func pruneBackups() throws {
-        for name in try folder.backupNames(files).dropFirst(ClusterFolder.backupsKept) { try files.remove("\(folder.backups)/\(name)") }
+        for name in try folder.backupNames(files).dropFirst(ClusterFolder.maxBackups) { try files.remove("\(folder.backups)/\(name)") }
     }
 
     /// Replaces the folded journal with an empty one. The old file isn't truncated, because a reader that has it open must not see it

@@ -148,12 +148,12 @@ public actor FileStateSession: StateSession {
         // logs of users' runs.
         let isKeeperRun = id.hasSuffix("-serve")
         let logs = try files.list(folder.runs).filter { $0.hasSuffix(".jsonl") && $0.hasSuffix("-serve.jsonl") == isKeeperRun }
-        for name in logs.dropLast(Self.keptLogs - 1) { try files.remove("\(folder.runs)/\(name)") }
+        for name in logs.dropLast(Self.maxRunLogs - 1) { try files.remove("\(folder.runs)/\(name)") }
         return try FileRunLog(path: folder.run(id), owner: RunOwner(owner), files)
     }
 
     /// The number of run logs kept per cluster.
-    static let keptLogs = 200
+    static let maxRunLogs = 200
 
     // MARK: Removal and release
 
