@@ -55,7 +55,7 @@ public final class KMSKey: Sendable {
     private static func context(_ cluster: String) -> [String: String] { ["slipway:cluster": cluster] }
 
     /// Returns whether the data key has already been decrypted.
-    func knows(_ envelope: Envelope) -> Bool { known.withLock { $0.keys[envelope] != nil } }
+    func hasCached(_ envelope: Envelope) -> Bool { known.withLock { $0.keys[envelope] != nil } }
 
     /// Returns whether this key could have encrypted the data key. Always true for an alias, which only KMS can resolve.
     func mayHaveCreated(_ envelope: Envelope) -> Bool {

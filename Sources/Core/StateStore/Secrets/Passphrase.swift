@@ -31,7 +31,7 @@ public final class Passphrase: Sendable {
     }
 
     /// Returns whether the key for these parameters has already been derived.
-    func knows(_ derivation: Derivation) -> Bool { known.withLock { $0.keys[derivation] != nil } }
+    func hasCached(_ derivation: Derivation) -> Bool { known.withLock { $0.keys[derivation] != nil } }
 
     /// Derives the key for these parameters. Blocks.
     func key(_ derivation: Derivation) throws -> StoreKey { try key(derivation, isNew: false) }

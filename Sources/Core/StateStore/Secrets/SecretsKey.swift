@@ -126,7 +126,7 @@ public struct SecretsKey: Sendable {
         var candidates = [passphrase].compactMap { $0 }
         if case .passphrase(let next) = successor { candidates.append(next) }
         // Try already derived keys first, to avoid an unnecessary prompt.
-        candidates = candidates.filter { $0.knows(derivation) } + candidates.filter { !$0.knows(derivation) }
+        candidates = candidates.filter { $0.hasCached(derivation) } + candidates.filter { !$0.hasCached(derivation) }
         var unanswered: (any Error)?
         for candidate in candidates {
             do {
@@ -158,7 +158,7 @@ public struct SecretsKey: Sendable {
                 hint: "if you trust that key, specify it with --kms-key or $SLIPWAY_KMS_KEY; the permission kms:Decrypt on it is needed")
         }
         // An interrupted rotation may have sealed some secrets with the successor. Try cached data keys first, to avoid a KMS call.
-        candidates = candidates.filter { $0.knows(envelope) } + candidates.filter { !$0.knows(envelope) }
+        candidates = candidates.filter { $0.hasCached(envelope) } + candidates.filter { !$0.hasCached(envelope) }
         var refusal: (any Error)?
         for candidate in candidates {
             do {
