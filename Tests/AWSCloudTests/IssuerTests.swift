@@ -48,10 +48,10 @@ struct IssuerTests {
         #expect(url == "https://tokens.s3.us-east-1.amazonaws.com/clusters/0011aabb")
 
         _ = try await account.podRole(["bucket", "tokens", "public"])
-        #expect(try await cloud.lack(ofIssuer: request(old)) != nil)
+        #expect(try await cloud.difference(ofIssuer: request(old)) != nil)
         for _ in 1...2 { try await cloud.publishIssuer(request(old)) }
-        #expect(try await cloud.lack(ofIssuer: request(old)) == nil)
-        #expect(try await cloud.lack(ofIssuer: request(both)) != nil)
+        #expect(try await cloud.difference(ofIssuer: request(old)) == nil)
+        #expect(try await cloud.difference(ofIssuer: request(both)) != nil)
         try await cloud.publishIssuer(request(both))
 
         let policy = issuer.trustPolicy(namespace: "shop", serviceAccount: "web", account: "123456789012", region: "us-east-1")
@@ -87,7 +87,7 @@ struct IssuerTests {
         let account = try await Account()
         let cloud = try account.cloud(lacking: "GetOpenIDConnectProvider")
         let wanted = try request(try ClusterSecrets.generate(clusterName: "demo", now: Date()))
-        let denied = await #expect(throws: SlipwayError.self) { try await cloud.lack(ofIssuer: wanted) }
+        let denied = await #expect(throws: SlipwayError.self) { try await cloud.difference(ofIssuer: wanted) }
         #expect(denied?.cause.contains("AccessDenied") == true)
     }
 

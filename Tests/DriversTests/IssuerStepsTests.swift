@@ -13,7 +13,7 @@ import Testing
         state.desired.spec.cloud = CloudSpec(provider: .aws, aws: aws)
         let harness = StepHarness(state)
         let cloud = FakeCloud { stubs in
-            stubs.lackOfIssuer = { _ in
+            stubs.issuerDifference = { _ in
                 guard mayCheck else { throw SlipwayError(.unreachable, doing: "checking", cause: "permission denied") }
                 return "nothing is there"
             }

@@ -69,7 +69,7 @@ import Testing
         var model = ModelCluster(cluster(store: "s3://tokens"))
         try model.converge()
         var input = model.input
-        input.content.issuer.lack = "gone"
+        input.content.issuer.difference = "gone"
         let roll = try Planner.roll(input, .differing)
         #expect(!roll.steps.contains { $0.action.name == .publishIssuer })
     }
@@ -99,7 +99,7 @@ import Testing
         try model.converge()
         var facts = IssuerFacts()
         #expect(try plan(model, facts).isEmpty)
-        facts.lack = "gone"
+        facts.difference = "gone"
         #expect(try plan(model, facts).steps.map(\.action.name) == [.publishIssuer])
     }
 

@@ -16,7 +16,7 @@ struct IssuerSteps {
         if note != state.issuers {
             // Fail early without read permission: the caller could create nothing, and a delete could never confirm that the recorded
             // issuer is gone.
-            _ = try await cloud.issuerService?.lack(ofIssuer: request)
+            _ = try await cloud.issuerService?.difference(ofIssuer: request)
             try await context.record(.issuers(note))
         }
         try await cloud.issuerService?.publishIssuer(request)

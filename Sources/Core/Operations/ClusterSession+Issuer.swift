@@ -12,10 +12,10 @@ extension ClusterSession {
         if let rotation = secrets.rotation { facts.retiresOldKey = rotation.stage == .ended && rotation.kinds.contains(.serviceAccountKey) }
         guard let request = IssuerRequest(state.identity, spec: desired.spec, keys: try secrets.tokenKeys()) else { return facts }
         do {
-            facts.lack = try await cloud.issuerService?.lack(ofIssuer: request)
+            facts.difference = try await cloud.issuerService?.difference(ofIssuer: request)
         } catch let error as SlipwayError where error.code != .tryAgain {
             // The step that publishes the issuer then fails with the full error, and the rest of the plan continues.
-            facts.lack = "not known"
+            facts.difference = "not known"
         }
         return facts
     }

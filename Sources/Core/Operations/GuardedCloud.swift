@@ -136,8 +136,8 @@ private struct GuardedIssuers: IssuerService {
     let base: any IssuerService
     let cloud: GuardedCloud
 
-    func lack(ofIssuer request: IssuerRequest) async throws -> String? {
-        try await cloud.interruptibleRead { try await base.lack(ofIssuer: request) }
+    func difference(ofIssuer request: IssuerRequest) async throws -> String? {
+        try await cloud.interruptibleRead { try await base.difference(ofIssuer: request) }
     }
     func publishIssuer(_ request: IssuerRequest) async throws {
         try await cloud.acting(for: GuardedCloud.request) { try await base.publishIssuer(request) }

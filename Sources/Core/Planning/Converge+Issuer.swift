@@ -3,7 +3,7 @@ import ClusterModel
 /// The observed state of a cluster's token issuer.
 public struct IssuerFacts: Sendable {
     /// The difference between the published documents and the spec's issuer with the cluster's keys, or nil if they match.
-    public var lack: String?
+    public var difference: String?
     /// Whether the key that earlier issuers published is being retired.
     public var retiresOldKey = false
 
@@ -33,8 +33,8 @@ extension Converge {
 
     private mutating func planPublication(of issuer: TokenIssuer) {
         let note = input.state.issuerRecord
-        let lack = input.content.issuer.lack
-        guard lack != nil || note.publishing(issuer) != note else { return }
+        let difference = input.content.issuer.difference
+        guard difference != nil || note.publishing(issuer) != note else { return }
         if let store = issuer.store?.url, note.stores == [store], let signer = note.accepted.first, signer != issuer.url,
             note.providers.contains(signer)
         {
@@ -46,7 +46,7 @@ extension Converge {
         let first = builder.steps.filter { step in !secrets.contains(step.id) && Set(step.after).isSubset(of: secrets) }.map(\.id)
         let published = builder.add(
             Address(.cluster, name), .cloud(.publishIssuer(url: issuer.url)), after: secrets,
-            reason: Reason("issuer of tokens", old: lack, new: "published"))
+            reason: Reason("issuer of tokens", old: difference, new: "published"))
         // For a new cluster, publish first: it signs as this issuer from the start, and an unusable bucket fails before anything costs
         // money. In a running cluster, publishing must not block repairs.
         guard !mark.isInitialised else { return }

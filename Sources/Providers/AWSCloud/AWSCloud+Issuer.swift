@@ -5,13 +5,13 @@ import Foundation
 
 /// The token issuer that lets pods assume IAM roles: two public documents and an IAM identity provider.
 extension AWSCloud {
-    public func lack(ofIssuer request: IssuerRequest) async throws -> String? {
+    public func difference(ofIssuer request: IssuerRequest) async throws -> String? {
         try await at(Address(.cluster, request.cluster.name), doing: "checking the issuer of its tokens") { () async throws -> String? in
             // Query IAM first, so that any result proves that the caller may read the provider.
             let found = try await identityProvider(try await providerARN(request.issuer.url))
-            if let lack = try await lackOfDocuments(request) { return lack }
+            if let difference = try await documentProblem(request) { return difference }
             guard let provider = found else { return "IAM has no identity provider for it" }
-            return provider.clientIDList.contains(TokenIssuer.audience) ? nil : Self.lackOfAudience
+            return provider.clientIDList.contains(TokenIssuer.audience) ? nil : Self.missingAudienceMessage
         }
     }
 
@@ -19,21 +19,21 @@ extension AWSCloud {
         let doing = "publishing the issuer of its tokens"
         try await at(Address(.cluster, request.cluster.name), doing: doing) {
             try await putDocuments(request)
-            if let lack = try await lackOfDocuments(request) {
+            if let difference = try await documentProblem(request) {
                 let isUsers = request.issuer.store == nil
                 let hint: String =
                     isUsers
                     ? "publish the output of this command at that URL: slipway export issuer \(request.cluster.name) --out FOLDER"
                     : "make the documents publicly readable: a new bucket blocks that, and a cache in front of it must obey Cache-Control"
                 throw SlipwayError(
-                    .failed, doing: doing, cause: lack, hint: hint + "; then run the same command again",
+                    .failed, doing: doing, cause: difference, hint: hint + "; then run the same command again",
                     retry: isUsers ? .permanent : .transient)
             }
             let arn = try await providerARN(request.issuer.url)
             guard let provider = try await identityProvider(arn) else { return try await createProvider(request) }
             guard !provider.clientIDList.contains(TokenIssuer.audience) else { return }
             throw SlipwayError(
-                .failed, doing: doing, cause: Self.lackOfAudience,
+                .failed, doing: doing, cause: Self.missingAudienceMessage,
                 hint: "aws iam add-client-id-to-open-id-connect-provider --open-id-connect-provider-arn \(arn) "
                     + "--client-id \(TokenIssuer.audience)")
         }
@@ -60,7 +60,7 @@ extension AWSCloud {
     }
 
     /// Returns a problem with the published documents, if any. Fetches them without credentials, as AWS does.
-    private func lackOfDocuments(_ request: IssuerRequest) async throws -> String? {
+    private func documentProblem(_ request: IssuerRequest) async throws -> String? {
         let base = try readAddress(request)
         for document in request.issuer.documents(request.keys) {
             let url = "\(base)/\(document.path)"
@@ -98,7 +98,7 @@ extension AWSCloud {
 
     // MARK: The identity provider
 
-    private static let lackOfAudience = "its identity provider in IAM lacks the audience \(TokenIssuer.audience)"
+    private static let missingAudienceMessage = "its identity provider in IAM lacks the audience \(TokenIssuer.audience)"
 
     /// Returns true if IAM has a provider for the issuer, and false if it doesn't or the lookup fails.
     func hasProvider(for issuer: TokenIssuer?) async -> Bool {

@@ -34,7 +34,7 @@ public protocol VolumeService: Sendable {
 public protocol IssuerService: Sendable {
     /// Returns how the published issuer differs from the request, or nil if it doesn't. Changes nothing.
     /// - Throws: if the user lacks the permission to check.
-    func lack(ofIssuer request: IssuerRequest) async throws -> String?
+    func difference(ofIssuer request: IssuerRequest) async throws -> String?
     /// Makes the cloud accept tokens that these keys have signed, and no others.
     func publishIssuer(_ request: IssuerRequest) async throws
     /// Deletes the remaining resources that `publishIssuer` created.

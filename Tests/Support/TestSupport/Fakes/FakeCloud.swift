@@ -6,7 +6,7 @@ public final class FakeCloud: CloudWithDefaults, LoadBalancerService, VolumeServ
         public var preflight: (@Sendable (Cluster) async throws -> Void)?
         public var warnings: (@Sendable (Cluster) async throws -> [String])?
         public var checkPermissions: (@Sendable (Cluster) async throws -> [String])?
-        public var lackOfIssuer: (@Sendable (IssuerRequest) async throws -> String?)?
+        public var issuerDifference: (@Sendable (IssuerRequest) async throws -> String?)?
         public var deleteWarnings: [String] = []
         public var instanceTypes: (@Sendable () async throws -> [InstanceOffer])?
         public var observe: (@Sendable (ClusterIdentity) async throws -> CloudObservation)?
@@ -69,7 +69,7 @@ public final class FakeCloud: CloudWithDefaults, LoadBalancerService, VolumeServ
         try await stubs.checkPermissions?(spec) ?? []
     }
 
-    public func lack(ofIssuer request: IssuerRequest) async throws -> String? { try await stubs.lackOfIssuer?(request) }
+    public func difference(ofIssuer request: IssuerRequest) async throws -> String? { try await stubs.issuerDifference?(request) }
 
     public func publishIssuer(_ request: IssuerRequest) async throws {}
     public func withdrawIssuers(_ cluster: ClusterIdentity, providers: [String], stores: [String]) async throws {}
