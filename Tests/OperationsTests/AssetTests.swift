@@ -29,12 +29,12 @@ import Testing
         }
     }
 
-    private func context(_ harness: Harness, lacking: KubernetesBinary, _ code: SlipwayError.Code) -> OperationContext {
+    private func context(_ harness: Harness, missing: KubernetesBinary, _ code: SlipwayError.Code) -> OperationContext {
         var context = harness.context
-        let error = SlipwayError(code, doing: "getting \(lacking.rawValue)", cause: "the file is missing or damaged")
+        let error = SlipwayError(code, doing: "getting \(missing.rawValue)", cause: "the file is missing or damaged")
         context.infrastructure = { [simulator = harness.simulator] _ in
             Infrastructure(
-                cloud: simulator, hosts: simulator, assets: { _, _ in MissingBinarySource(good: simulator.assets, bad: lacking, error: error) },
+                cloud: simulator, hosts: simulator, assets: { _, _ in MissingBinarySource(good: simulator.assets, bad: missing, error: error) },
                 connect: { simulator.connect($0) })
         }
         return context
@@ -44,7 +44,7 @@ import Testing
     @Test(arguments: KubernetesBinary.allCases, [SlipwayError.Code.unreachable, .failed])
     func unavailableBinaryBlocksCreate(_ binary: KubernetesBinary, _ code: SlipwayError.Code) async throws {
         try await Harness.with { harness in
-            let context = context(harness, lacking: binary, code)
+            let context = context(harness, missing: binary, code)
             let error = try await expectError(code) { _ = try await CreateCluster(context)(Fixtures.cluster(), yes: true) { _ in } }
             #expect(error.doing.contains(binary.rawValue))
             #expect(harness.simulator.isEmpty && harness.simulator.changes.all.isEmpty)
@@ -87,7 +87,7 @@ import Testing
 
     @Test func updateWithoutNewMachinesNeedsNoBinaries() async throws {
         try await Harness.withCluster { harness in
-            let context = context(harness, lacking: .kubelet, .unreachable)
+            let context = context(harness, missing: .kubelet, .unreachable)
             harness.simulator.machine(Harness.worker) { $0.services[.proxy] = "inactive" }
             _ = try await UpdateCluster(context)("demo", yes: true) { _ in }
             #expect(try await harness.validate() == [:])

@@ -33,10 +33,10 @@ enum ManagedFields {
         // The API server manages the status and the remaining metadata.
         applied["status"] = nil
         applied["metadata"] = .object((applied["metadata"]?.members ?? [:]).filter { ["labels", "annotations"].contains($0.key) })
-        return lacking(.object(applied), in: object, at: "")
+        return missingFields(.object(applied), in: object, at: "")
     }
 
-    private static func lacking(_ applied: JSONValue, in object: JSONValue, at path: String) -> [String] {
+    private static func missingFields(_ applied: JSONValue, in object: JSONValue, at path: String) -> [String] {
         let fields = applied.members.sorted { $0.key < $1.key }.map { (".\($0.key)", $0.value, object[$0.key]) }
         let items = applied.elements.compactMap { item -> (String, JSONValue, JSONValue?)? in
             guard let name = item["name"]?.text else { return nil }
@@ -44,7 +44,7 @@ enum ManagedFields {
         }
         return (fields + items).flatMap { step, value, own -> [String] in
             guard value != .null, value != .object([:]) else { return [] }
-            return own.map { lacking(value, in: $0, at: path + step) } ?? [path + step]
+            return own.map { missingFields(value, in: $0, at: path + step) } ?? [path + step]
         }
     }
 
