@@ -19,7 +19,7 @@ struct AWSMockSelfTests {
             try check(failed.isEmpty, failed)
             try result.expect(0)
             let passed = result.output.split(separator: "\n").count { $0.hasPrefix("ok ") }
-            try check(passed >= 15, "only \(passed) checks were made:\(result.lastWords)")
+            try check(passed >= 15, "only \(passed) checks were made:\(result.outputTail)")
         }
     }
 

@@ -14,7 +14,7 @@ struct CopiedClusterTests {
             try await store.slipway("restore", "cluster", "second", "--from", "first", "--yes").expect(0)
             try await store.expectHealthy("second", wait: "8m")
             let again = try await store.slipway("update", "cluster", "second").expect(0)
-            try check((again.output + again.errors).contains("no changes"), "there is more to do:\(again.lastWords)")
+            try check((again.output + again.errors).contains("no changes"), "there is more to do:\(again.outputTail)")
 
             try await store.slipway("export", "kubeconfig", "second").expect(0)
             let secret = try await store.kubectl("second", "get", "secret/password", "-o", "jsonpath={.data.is}")

@@ -20,7 +20,7 @@ extension EndToEndTests {
     /// Exports the cluster's kubeconfig and returns the context's name, which differs if another cluster already uses the name.
     static func exportedContext(of cluster: String, in store: Store) async throws -> String {
         let exported = try await store.slipway("export", "kubeconfig", cluster).expect(0)
-        let name = try unwrap(exported.errors.firstMatch(of: /context (\S+) in/)?.output.1, "no context is named:\(exported.lastWords)")
+        let name = try unwrap(exported.errors.firstMatch(of: /context (\S+) in/)?.output.1, "no context is named:\(exported.outputTail)")
         return String(name)
     }
 

@@ -73,7 +73,7 @@ struct EndToEndTests {
             for arguments in [Store.createArguments(SharedCluster.name, mirror: harness.mirror), ["update", "cluster", SharedCluster.name, "--yes"]] {
                 let result = try await harness.run(harness.binary, arguments, environment: standing.store.environment).expect(0)
                 harness.say("\(text(result.seconds))  \(result.status)  slipway \(arguments.prefix(3).joined(separator: " ")), again")
-                try check((result.output + result.errors).contains("no changes"), "it does not say 'no changes':\(result.lastWords)")
+                try check((result.output + result.errors).contains("no changes"), "it does not say 'no changes':\(result.outputTail)")
             }
             try await standing.store.slipway("plan", "cluster", SharedCluster.name, "--detailed-exit-code").expect(0)
             let after = try await NoChangeSnapshot(standing)
@@ -96,7 +96,7 @@ struct EndToEndTests {
                 "create", "cluster", SharedCluster.name, "--cloud", "local", "--zones", "local-a", "--control-plane-count", "1", "--node-count",
                 "2", "--assets", harness.mirror, "--yes")
             try result.expect(73).expectErrors(contain: "exists with a different spec", "count")
-            try check(result.errors.contains(/1 ->\s+2/), "the difference is not shown:\(result.lastWords)")
+            try check(result.errors.contains(/1 ->\s+2/), "the difference is not shown:\(result.outputTail)")
             try await standing.store.expectHealthy(SharedCluster.name)
         }
     }
@@ -127,7 +127,7 @@ struct EndToEndTests {
             let preview = try await slipway(create + ["--node-count", "3"]).expect(0)
             try check(
                 preview.output.contains("the machines may use 8 GiB of memory in all, this host has 3 GiB"),
-                "the preview has no warning:\(preview.lastWords)")
+                "the preview has no warning:\(preview.outputTail)")
             try await store.slipway("delete", "cluster", "tiny", "--yes").expect(0)
         }
     }
@@ -164,7 +164,7 @@ struct EndToEndTests {
                 try check(waiting.seconds >= 1, "it did not wait for the lock: \(text(waiting.seconds))")
                 holder.send(SIGKILL)
             }
-            try check(first.wasKilled, "the holder ended with \(first.status):\(first.lastWords)")
+            try check(first.wasKilled, "the holder ended with \(first.status):\(first.outputTail)")
             try await store.slipway("delete", "cluster", "locked", "--yes").expect(0)
         }
     }
@@ -813,7 +813,7 @@ struct EndToEndTests {
             try check(try await Self.etcdFiles(cluster, store) == etcdFiles, "etcd was formed again after it was initialised")
             try await Self.expectKubeconfig(harness, contexts: ["elsewhere", cluster])
             let again = try await store.slipway("update", "cluster", cluster, "--yes").expect(0)
-            try check((again.output + again.errors).contains("no changes"), "update has something to do:\(again.lastWords)")
+            try check((again.output + again.errors).contains("no changes"), "update has something to do:\(again.outputTail)")
         }
     }
 

@@ -39,7 +39,7 @@ struct HighAvailabilityTests {
             }
             try await harness.run(harness.binary, create, environment: store.environment).expect(0)
             let again = try await store.slipway("update", "cluster", Self.name, "--yes").expect(0)
-            try check((again.output + again.errors).contains("no changes"), "create left something to do:\(again.lastWords)")
+            try check((again.output + again.errors).contains("no changes"), "create left something to do:\(again.outputTail)")
             try await store.expectHealthy(Self.name, wait: "8m")
 
             let cluster = try await HACluster.standing(on: harness)

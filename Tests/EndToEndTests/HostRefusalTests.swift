@@ -99,7 +99,7 @@ struct HostRefusalTests {
                 """
             let result = try await create(harness, on: host, unsharing: ["--mount"], state: "state-full")
             try result.expect(0).expectErrors(contain: "No space left on device", "free up space on its disk")
-            try check(result.output.contains("went on"), "with free space it does not resume:\(result.lastWords)")
+            try check(result.output.contains("went on"), "with free space it does not resume:\(result.outputTail)")
             try check(HostMachines.names(in: harness.localRoot).isEmpty, "the local cloud has \(HostMachines.names(in: harness.localRoot))")
             try? FileManager.default.removeItem(atPath: harness.keyFile)
         }

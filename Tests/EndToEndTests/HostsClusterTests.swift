@@ -108,7 +108,7 @@ struct HostsClusterTests {
             try await run.reach(claimed)
             run.send(SIGKILL)
         }
-        try check(killed.wasKilled, "create ended with \(killed.status):\(killed.lastWords)")
+        try check(killed.wasKilled, "create ended with \(killed.status):\(killed.outputTail)")
         cluster.harness.countKill(of: "create")
         try await cluster.slipway("create", "cluster", cluster.name, "-f", cluster.specFile, "--yes").expect(0)
         try await cluster.expectHealthy(workers: [.w1, .w2])

@@ -91,7 +91,7 @@ struct HostsLongTests {
         let warned = try await cluster.update().expect(0)
         try check(
             warned.errors.contains(old) || warned.errors.contains(HostsMock.Host.w1.address),
-            "the unreachable host is not mentioned:\(warned.lastWords)")
+            "the unreachable host is not mentioned:\(warned.outputTail)")
 
         try cluster.writeSpec(workers: [.w2], count: 1)
         try await cluster.update().expect(0)
@@ -115,7 +115,7 @@ struct HostsLongTests {
         try await cluster.slipway("delete", "cluster", cluster.name, "--yes").expect(69).expectErrors(contain: "--forget-machines")
         let forgotten = try await cluster.slipway("delete", "cluster", cluster.name, "--forget-machines", "--yes").expect(0)
         let uid = try unwrap(
-            forgotten.errors.firstMatch(of: /--uid\s+([0-9a-f]{8})/), "nothing says how to clean it:\(forgotten.lastWords)"
+            forgotten.errors.firstMatch(of: /--uid\s+([0-9a-f]{8})/), "nothing says how to clean it:\(forgotten.outputTail)"
         ).1
         try await cluster.mock.cause(.boot, .w2)
         try await cluster.slipway("delete", "cluster", cluster.name, "-f", cluster.specFile, "--uid", String(uid), "--yes").expect(0)

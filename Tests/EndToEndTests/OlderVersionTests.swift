@@ -23,7 +23,7 @@ struct OlderVersionTests {
             _ = try await store.kubectl(Self.name, "create", "configmap", "kept")
             try await store.slipway("get", "machines", Self.name).expect(0)
             let updated = try await store.slipway("update", "cluster", Self.name, "--yes").expect(0)
-            try check(!updated.errors.contains("create-machine"), "the update created machines:\(updated.lastWords)")
+            try check(!updated.errors.contains("create-machine"), "the update created machines:\(updated.outputTail)")
             try await store.expectHealthy(Self.name, wait: "8m")
             try await store.slipway("set", "cluster", Self.name, "spec.pools[nodes].instanceType=local.medium").expect(0)
             try await store.slipway("rolling-update", "cluster", Self.name, "--yes").expect(0)

@@ -28,8 +28,8 @@ struct ReadmeTests {
                     "SLIPWAY_STATE": "\(harness.folder)/state-readme", "SLIPWAY_ASSETS": harness.mirror,
                 ], limit: .seconds(900))
             try result.expect(0)
-            try check(result.output.contains("Welcome to nginx!"), "there is no page:\(result.lastWords)")
-            try check(result.output.contains("demo-nodes-a-1"), "kubectl shows no node:\(result.lastWords)")
+            try check(result.output.contains("Welcome to nginx!"), "there is no page:\(result.outputTail)")
+            try check(result.output.contains("demo-nodes-a-1"), "kubectl shows no node:\(result.outputTail)")
         }
     }
 }

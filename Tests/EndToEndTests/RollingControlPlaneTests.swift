@@ -62,7 +62,7 @@ struct RollingControlPlaneTests {
             let file = try cluster.specFile(controlPlane: 1, type: "local.medium")
             let update = try await cluster.store.slipway("update", "cluster", Self.name, "-f", file, "--yes").expect(0)
             let words = (update.output + update.errors).split(whereSeparator: \.isWhitespace).joined(separator: " ")
-            try check(words.contains("the API does not answer while"), update.lastWords)
+            try check(words.contains("the API does not answer while"), update.outputTail)
             let rolled = try await cluster.store.slipway("rolling-update", "cluster", Self.name, "--yes").expect(0)
             harness.say("\(text(rolled.seconds))  0  slipway rolling-update cluster \(Self.name) (in place)")
             try await cluster.store.expectHealthy(Self.name, wait: "8m")
@@ -111,7 +111,7 @@ private struct ResizableCluster: Sendable {
 
     func expectNothingToDo() async throws {
         let again = try await store.slipway("update", "cluster", Self.name, "--yes").expect(0)
-        try check((again.output + again.errors).contains("no changes"), "a second update has something to do:\(again.lastWords)")
+        try check((again.output + again.errors).contains("no changes"), "a second update has something to do:\(again.outputTail)")
     }
 
     /// Checks the control plane nodes' instance type label and allocatable resources.

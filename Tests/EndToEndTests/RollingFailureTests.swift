@@ -46,7 +46,7 @@ struct RollingFailureTests {
             /// Checks that the error has the failed step, the cause and the console's last lines, and that the pods keep running.
             func expectStopped(_ rolled: ProgramResult) async throws {
                 try rolled.expect(1).expectErrors(
-                    contain: "connect host/rough-nodes-", "the machine stopped before Slipway could log in", BrokenImage.lastWords)
+                    contain: "connect host/rough-nodes-", "the machine stopped before Slipway could log in", BrokenImage.consoleMessage)
                 // Slipway waits three minutes for a running machine, but must notice a stopped one sooner.
                 try check(rolled.seconds < 150, "it took \(rolled.seconds) s to notice the stopped machine")
                 try await rough.expectNothingMarked()

@@ -20,7 +20,7 @@ import Testing
         let seen = Observation(
             cloud: CloudObservation(),
             hosts: ["a": .reached(HostFacts(specDigest: nil, services: [:], certificatesUntil: Int(until.timeIntervalSince1970)))])
-        let left = seen.withoutLastCertificates(caExpiry: end, now: Self.now).hosts["a"]?.facts?.certificatesUntil
+        let left = seen.withoutUnrenewableCertificates(caExpiry: end, now: Self.now).hosts["a"]?.facts?.certificatesUntil
         #expect((CertificateRenewal.reason(left, now: Self.now) != nil) == isDue)
     }
 

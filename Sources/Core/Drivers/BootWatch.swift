@@ -49,7 +49,7 @@ actor BootWatch {
     }
 
     /// Returns the last lines of the console output, or an empty array if it is unavailable.
-    func lastWords(_ machine: String, of cluster: ClusterIdentity) async -> [String] {
+    func consoleLog(_ machine: String, of cluster: ClusterIdentity) async -> [String] {
         (try? await cloud.consoleTail(cluster, name: machine, lines: 20)) ?? []
     }
 }

@@ -129,7 +129,7 @@ public struct MachineDriver: Driver {
                 throw SlipwayError(
                     .failed, doing: "logging in", cause: "the machine stopped before Slipway could log in",
                     hint: "fix the problem in its console log, then run the same command again to start the machine",
-                    log: await watch?.lastWords(machine, of: state.identity) ?? [])
+                    log: await watch?.consoleLog(machine, of: state.identity) ?? [])
             }
         ) {
             try await login.hosts.run(script, on: endpoint, timeout: .seconds(20))
@@ -138,7 +138,7 @@ public struct MachineDriver: Driver {
             throw SlipwayError(
                 .unreachable, doing: "logging in", cause: "no login at \(endpoint.address) within \(timeout)",
                 hint: "is the machine running? slipway get machines \(state.name)",
-                log: await watch?.lastWords(machine, of: state.identity) ?? [])
+                log: await watch?.consoleLog(machine, of: state.identity) ?? [])
         }
         return result
     }

@@ -33,7 +33,7 @@ struct ClusterClients: Sendable {
             cloud: infrastructure.cloud, hosts: infrastructure.hosts, login: login, api: api, workload: workload, machines: machines)
         let secrets = try await secretsCache.existing()
         let seen = try await RunContext.waiting { try await observer.observe(state, hasSecrets: secrets != nil) }
-        return secrets.map { seen.withoutLastCertificates(caExpiry: $0.caExpiry, now: run.now()) } ?? seen
+        return secrets.map { seen.withoutUnrenewableCertificates(caExpiry: $0.caExpiry, now: run.now()) } ?? seen
     }
 
     /// Calls `Observer.addingWorkload(to:state:)` with these clients.

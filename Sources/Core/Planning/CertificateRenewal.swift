@@ -62,7 +62,7 @@ public enum CertificateRenewal {
 
 extension Observation {
     /// Returns a copy without the expiry dates of certificates that expire soon but wouldn't last longer if reissued.
-    public func withoutLastCertificates(caExpiry: Date, now: Date) -> Observation {
+    public func withoutUnrenewableCertificates(caExpiry: Date, now: Date) -> Observation {
         var copy = self
         copy.hosts = hosts.mapValues { host in
             guard case .reached(var facts) = host, CertificateRenewal.reason(facts.certificatesUntil, now: now) != nil,

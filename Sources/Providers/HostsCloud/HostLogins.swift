@@ -158,7 +158,7 @@ public actor HostLogins {
         case 4: return refusal("\(host.user) is not root, and sudo is not installed", "install sudo, or log in as root: user: root")
         default: break
         }
-        guard tried.errorText.contains("password is required") else { return refusal(tried.lastWords, rule) }
+        guard tried.errorText.contains("password is required") else { return refusal(tried.errorSummary, rule) }
         try await asking.run { try await self.askForPassword() }
         guard let password = password.flatMap(\.self) else {
             return refusal(
@@ -171,7 +171,7 @@ public actor HostLogins {
         let isWrong = proof.errorText.contains("incorrect password") || proof.errorText.contains("try again")
         return isWrong
             ? refusal("sudo does not accept the password of \(host.user)", "give the right one, or \(rule)")
-            : refusal(proof.lastWords, rule)
+            : refusal(proof.errorSummary, rule)
     }
 
     private func askForPassword() async throws {
@@ -181,7 +181,7 @@ public actor HostLogins {
 
 extension HostResult {
     /// A one-line reason for the script's failure.
-    var lastWords: String {
+    var errorSummary: String {
         errorText.split(separator: "\n").last.map(String.init) ?? "the command ended with status \(exitStatus)"
     }
 }

@@ -102,7 +102,7 @@ public actor HostsCloud: CloudWithDefaults {
 extension HostResult {
     func failure(on host: HostSpec, doing: String) -> SlipwayError {
         SlipwayError(
-            exitStatus == 77 ? .refused : .failed, at: Address(.host, "\(host.address)"), doing: doing, cause: lastWords,
+            exitStatus == 77 ? .refused : .failed, at: Address(.host, "\(host.address)"), doing: doing, cause: errorSummary,
             hint: "fix that on the host, then run the same command again",
             log: errorText.split(separator: "\n").dropLast().suffix(15).map(String.init))
     }

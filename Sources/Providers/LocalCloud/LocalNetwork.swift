@@ -171,7 +171,7 @@ struct LocalNetwork: Sendable {
         let outcome = try await Tool.attempt("ip", ["link", "del", names.hostLink])
         // The link also disappears by itself when its peer's namespace is removed.
         guard !outcome.succeeded, try await link(names.hostLink) != nil else { return }
-        throw SlipwayError(.failed, doing: "removing the link \(names.hostLink)", cause: outcome.lastWords, retry: .transient)
+        throw SlipwayError(.failed, doing: "removing the link \(names.hostLink)", cause: outcome.errorSummary, retry: .transient)
     }
 
     // MARK: Namespaces
@@ -195,7 +195,7 @@ struct LocalNetwork: Sendable {
         if namespaceExists(name) {
             let outcome = try await Tool.attempt("ip", ["netns", "del", name])
             guard !outcome.succeeded, disk.exists(path) else { return }
-            throw SlipwayError(.failed, doing: "removing the network namespace \(name)", cause: outcome.lastWords, retry: .transient)
+            throw SlipwayError(.failed, doing: "removing the network namespace \(name)", cause: outcome.errorSummary, retry: .transient)
         }
         unlink(path)
     }
@@ -205,7 +205,7 @@ struct LocalNetwork: Sendable {
         let outcome = try await Tool.attempt("ip", place + ["-j", "addr", "show", "dev", name])
         guard outcome.succeeded else {
             if outcome.errorOutput.contains("does not exist") || outcome.errorOutput.contains("Cannot find device") { return nil }
-            throw SlipwayError(.failed, doing: "inspecting the link \(name)", cause: outcome.lastWords)
+            throw SlipwayError(.failed, doing: "inspecting the link \(name)", cause: outcome.errorSummary)
         }
         return try IPReport.decode(IPReport.Link.self, from: outcome.output).first { $0.ifname == name }
     }

@@ -52,7 +52,7 @@ struct MachineLaunch: Sendable {
                 "sh", script + cgroups.procsFiles(cgroup) + ["--"] + machine, environment: .custom(Self.environment))
         }
         guard outcome.succeeded else {
-            throw SlipwayError(.failed, doing: "launching the machine", cause: outcome.lastWords)
+            throw SlipwayError(.failed, doing: "launching the machine", cause: outcome.errorSummary)
         }
     }
 

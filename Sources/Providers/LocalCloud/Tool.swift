@@ -18,7 +18,7 @@ enum Tool {
         var errorOutput: String
 
         var succeeded: Bool { status == .exited(0) }
-        var lastWords: String {
+        var errorSummary: String {
             errorOutput.split(separator: "\n").suffix(3).map { $0.drop(while: \.isWhitespace) }.joined(separator: "; ")
         }
     }
@@ -43,7 +43,7 @@ enum Tool {
         let outcome = try await attempt(name, arguments, input: input)
         guard outcome.succeeded else {
             throw SlipwayError(
-                .failed, doing: doing, cause: outcome.lastWords.isEmpty ? "\(name) ended with \(outcome.status)" : outcome.lastWords)
+                .failed, doing: doing, cause: outcome.errorSummary.isEmpty ? "\(name) ended with \(outcome.status)" : outcome.errorSummary)
         }
         return outcome.output
     }

@@ -46,7 +46,7 @@ struct AWSCluster: Sendable {
         let mutating = try await mutatingCalls()
         let result = try await store.slipway("update", "cluster", Self.name, "--yes").expect(0)
         try check(
-            result.errors.contains("no changes") || result.output.contains("no changes"), "there is something to do:\(result.lastWords)")
+            result.errors.contains("no changes") || result.output.contains("no changes"), "there is something to do:\(result.outputTail)")
         let made = try await self.calls() - calls
         harness.say("a no-op update made \(made) calls")
         try check(made <= most, "a no-op update made \(made) calls")

@@ -2,7 +2,7 @@ import Foundation
 
 /// A separate cache whose machine image fails to boot: after two seconds it prints an error and powers off.
 struct BrokenImage: Sendable {
-    static let lastWords = "slipway-test: the disk of this machine is broken"
+    static let consoleMessage = "slipway-test: the disk of this machine is broken"
 
     /// The value for `$SLIPWAY_CACHE`.
     let cache: String
@@ -24,7 +24,7 @@ struct BrokenImage: Sendable {
             FailureAction=poweroff-force
             [Service]
             Type=oneshot
-            ExecStart=/bin/sh -c 'sleep 2; echo "\(Self.lastWords)" >/dev/console; exit 1'
+            ExecStart=/bin/sh -c 'sleep 2; echo "\(Self.consoleMessage)" >/dev/console; exit 1'
 
             """
         for image in images {

@@ -68,7 +68,7 @@ struct HostsCluster: Sendable {
         result.command = "slipway \(arguments.joined(separator: " "))"
         harness.say("\(text(result.seconds))  \(result.status)  \(result.command.replacing("\(harness.folder)/", with: ""))")
         let logins = try mock.logins - before
-        try check(logins <= 3, "\(result.command) logged in to the jump host \(logins) times:\(result.lastWords)")
+        try check(logins <= 3, "\(result.command) logged in to the jump host \(logins) times:\(result.outputTail)")
         return result
     }
 
@@ -119,7 +119,7 @@ struct HostsCluster: Sendable {
 
     func expectNothingToDo() async throws {
         let result = try await slipway("update", "cluster", name, "--yes").expect(0)
-        try check((result.output + result.errors).contains("no changes"), "there is something to do:\(result.lastWords)")
+        try check((result.output + result.errors).contains("no changes"), "there is something to do:\(result.outputTail)")
     }
 
     /// Checks that `validate hosts` rejects `specFile` because of this check.

@@ -37,7 +37,7 @@ struct ProgramResult: Sendable {
     var wasKilled: Bool { status == 128 + SIGKILL }
 
     /// The last lines of its output.
-    var lastWords: String {
+    var outputTail: String {
         let lines = (errors + output).split(separator: "\n")
         return lines.suffix(15).map { "\n    | \($0)" }.joined()
     }
@@ -45,7 +45,7 @@ struct ProgramResult: Sendable {
     /// - Throws: If the program exited with a different code.
     @discardableResult
     func expect(_ status: Int32) throws -> ProgramResult {
-        try check(self.status == status, "\(command) ended with \(self.status) instead of \(status):\(lastWords)")
+        try check(self.status == status, "\(command) ended with \(self.status) instead of \(status):\(outputTail)")
         return self
     }
 
@@ -54,7 +54,7 @@ struct ProgramResult: Sendable {
         let printed = errors.split(whereSeparator: \.isNewline)
             .map { $0.drop { $0 == " " || $0 == "|" } }
             .joined(separator: " ")
-        for part in parts { try check(printed.contains(part), "\(command) does not say '\(part)':\(lastWords)") }
+        for part in parts { try check(printed.contains(part), "\(command) does not say '\(part)':\(outputTail)") }
     }
 
     /// Decodes standard output as JSON.
@@ -114,7 +114,7 @@ enum Program {
         let program = result.closureResult
         let ended = ProgramResult(
             command: command, status: status, output: program.output, errors: program.errors, seconds: seconds(since: start))
-        try check(!overdue, "\(command) took longer than \(limit):\(ended.lastWords)")
+        try check(!overdue, "\(command) took longer than \(limit):\(ended.outputTail)")
         return ended
     }
 

@@ -14,6 +14,6 @@ extension Store {
         try await expectHealthy(cluster, wait: "8m")
         try await expectNothingMarked(cluster)
         let again = try await slipway("rolling-update", "cluster", cluster, "--yes").expect(0)
-        try check((again.output + again.errors).contains("no changes"), "there is more to do:\(again.lastWords)")
+        try check((again.output + again.errors).contains("no changes"), "there is more to do:\(again.outputTail)")
     }
 }

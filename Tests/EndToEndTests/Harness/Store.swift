@@ -70,7 +70,7 @@ struct Store: Sendable {
             harness.say("\(verb) was done before it could be killed \(reached.title)")
             return false
         }
-        try check(killed.wasKilled, "'\(reached.title)': \(verb) ended with \(killed.status):\(killed.lastWords)")
+        try check(killed.wasKilled, "'\(reached.title)': \(verb) ended with \(killed.status):\(killed.outputTail)")
         harness.countKill(of: verb)
         harness.say("killed \(verb) \(reached.title), after \(text(killed.seconds))")
         return true
