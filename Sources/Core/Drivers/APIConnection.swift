@@ -42,11 +42,11 @@ public actor APIConnection {
                 hint: "run create or update first")
         }
         let servers = try await servers(of: state, network)
-        if let access = lasting(at: servers) { return access }
+        if let access = reusableAccess(at: servers) { return access }
         let now = run.now()
         let access = try await connect(to: servers, now: now)
         // If two callers connected concurrently, keep the first connection.
-        if let first = lasting(at: servers) {
+        if let first = reusableAccess(at: servers) {
             await access.close()
             return first
         }
@@ -55,7 +55,7 @@ public actor APIConnection {
         return access
     }
 
-    private func lasting(at servers: [Server]) -> (any ClusterAccess)? {
+    private func reusableAccess(at servers: [Server]) -> (any ClusterAccess)? {
         guard let current, current.servers == servers, current.until.timeIntervalSince(run.now()) > Self.minimumRemainingLifetime / .seconds(1) else {
             return nil
         }

@@ -23,11 +23,11 @@ struct Outdated: Equatable {
         _ entry: MachineEntry, zones: [String], instanceType: String, market: MachineMarket?, _ cluster: ClusterSpec
     ) -> Reason? {
         if entry.instanceType != instanceType { return Reason("instanceType", old: entry.instanceType, new: instanceType) }
-        return lasting(entry, zones: zones, market: market, cluster)
+        return differenceBesidesType(entry, zones: zones, market: market, cluster)
     }
 
     /// Returns the first difference other than the instance type.
-    private static func lasting(_ entry: MachineEntry, zones: [String], market: MachineMarket?, _ cluster: ClusterSpec) -> Reason? {
+    private static func differenceBesidesType(_ entry: MachineEntry, zones: [String], market: MachineMarket?, _ cluster: ClusterSpec) -> Reason? {
         if entry.market != market { return Reason("spot", old: String(entry.market == .spot), new: String(market == .spot)) }
         if !zones.contains(entry.zone) { return Reason("zones", old: entry.zone, new: zones.joined(separator: ", ")) }
         if let version = entry.version {
@@ -56,7 +56,7 @@ struct Outdated: Equatable {
         } else {
             entry.version = nil
         }
-        return lasting(entry, zones: zones, market: market, cluster) == nil
+        return differenceBesidesType(entry, zones: zones, market: market, cluster) == nil
     }
 
     /// Ranks surplus machines, with the lowest removed first. A rolling update keeps the replacements it intended, while other commands
