@@ -65,7 +65,7 @@ extension NetworkBuilder {
             for subnet in ids where associated[subnet] != kind { try await associate(subnet, id) }
             var defaultRoute = EC2.CreateRouteRequest(destinationCidrBlock: "\(IPv4CIDR.everywhere)", routeTableId: id)
             if case .nat(let zone) = kind { defaultRoute.natGatewayId = natGateways[zone] } else { defaultRoute.gatewayId = gateway }
-            try await lead(kind, by: defaultRoute)
+            try await setDefaultRoute(kind, by: defaultRoute)
         }
     }
 
@@ -100,7 +100,7 @@ extension NetworkBuilder {
         }
     }
 
-    private func lead(_ kind: AWSRouteTable, by defaultRoute: EC2.CreateRouteRequest) async throws {
+    private func setDefaultRoute(_ kind: AWSRouteTable, by defaultRoute: EC2.CreateRouteRequest) async throws {
         let known = found.routeTables[kind]?.routes.first(where: \.isDefault)
         if known == nil {
             try await cloud.unlessDone("RouteAlreadyExists") { _ = try await aws.send(defaultRoute) }
