@@ -133,7 +133,7 @@ final class KeptCluster: Sendable {
         _ state: ClusterState, _ context: OperationContext
     ) async throws -> (verdict: KeeperVerdict, history: KeeperHistory, isSettled: Bool) {
         let stored = try await files.history(uid: state.uid)
-        await scaler.learnTypes(of: state, by: context)
+        await scaler.loadInstanceTypes(of: state, by: context)
         scaler.note(state, history: stored)
         memory.withLock { $0.status.isBlind = true }
         let observation = try await context.observation(at: state, scaleRequests: scaler.scaleRequests)

@@ -140,7 +140,7 @@ public final class PoolScaler: Sendable {
     }
 
     /// Queries the cloud once per instance type. A failure blocks no repair, and the next round tries again.
-    func learnTypes(of state: ClusterState, by context: OperationContext) async {
+    func loadInstanceTypes(of state: ClusterState, by context: OperationContext) async {
         let known = memory.withLock { $0.hardware }
         let missing = Set(state.desired.spec.pools.filter(\.scales).map(\.instanceType)).subtracting(known.keys)
         guard !missing.isEmpty, let cloud = try? context.infrastructure(state.place).cloud, let offers = try? await cloud.instanceTypes()
