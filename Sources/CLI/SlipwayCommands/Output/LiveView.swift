@@ -93,7 +93,7 @@ struct LiveView: Sendable {
     mutating func apply(_ event: RunEvent) {
         if let seconds = event.remaining { remaining = (seconds, event.elapsed) }
         if event.kind == .runFinished { remaining = nil }
-        if event.kind == .interrupted { return leaveOutWhatWaits() }
+        if event.kind == .interrupted { return skipWaitingSteps() }
         guard let address = event.address, let action = event.action, let place = places[Step.id(address, action)] else { return }
         var step = groups[place.group].branches[place.branch].steps[place.step]
         switch event.kind {
@@ -127,7 +127,7 @@ struct LiveView: Sendable {
     func remaining(_ elapsed: Double) -> Double? { remaining.map { $0.seconds - (elapsed - $0.at) }.flatMap { $0 >= 1 ? $0 : nil } }
 
     /// Marks waiting steps as skipped, because no step starts after an interrupt.
-    private mutating func leaveOutWhatWaits() {
+    private mutating func skipWaitingSteps() {
         for group in groups.indices {
             for branch in groups[group].branches.indices {
                 for step in groups[group].branches[branch].steps.indices
