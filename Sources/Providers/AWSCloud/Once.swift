@@ -10,7 +10,7 @@ extension AWSCloud {
     ) async throws -> Value {
         do {
             return try requireValue(try await make(NonRetryingAccount(aws: aws)), "the created resource")
-        } catch let error where Self.leavesOpen(error) {
+        } catch let error where Self.mayHaveSucceeded(error) {
             let there = try await context.poll(every: .seconds(2), for: Self.consistencyTimeout, ridingOut: { _ in }) { try await find() }
             if let there { return there }
             throw error
@@ -18,7 +18,7 @@ extension AWSCloud {
     }
 
     /// Returns true if the request may have taken effect despite the error.
-    static func leavesOpen(_ error: any Error) -> Bool {
+    static func mayHaveSucceeded(_ error: any Error) -> Bool {
         switch error {
         // Insufficient capacity has status 500 but is a definite rejection.
         case let error as AWSError: error.status >= 500 && !error.code.hasPrefix("Insufficient")

@@ -12,7 +12,7 @@ public enum SpecDiff {
         for field in before.fields {
             let value = after.values[field.path]
             guard value != field.value else { continue }
-            if value == nil, after.leaves(field.path) || after.lacksWhole(field, of: before) { continue }
+            if value == nil, after.omits(field.path) || after.lacksWhole(field, of: before) { continue }
             differences.append(
                 Reason(field.path, old: field.words ?? shown(field.value), new: value.map { shown($0, besides: field.value) }))
         }
@@ -65,7 +65,7 @@ public enum SpecDiff {
             add(cluster.spec.written, at: "\(FieldPath.spec)", item: nil)
         }
 
-        func leaves(_ path: String) -> Bool { left.contains { path == $0 || path.hasPrefix("\($0)[") } }
+        func omits(_ path: String) -> Bool { left.contains { path == $0 || path.hasPrefix("\($0)[") } }
 
         /// Whether the field belongs to an item that only `other` has. The diff then shows the item instead of its fields.
         func lacksWhole(_ field: Field, of other: Listing) -> Bool {
