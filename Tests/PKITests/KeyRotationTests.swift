@@ -100,13 +100,13 @@ import Testing
         let old = try ClusterSecrets.generate(clusterName: "demo", now: someMoment)
         let later = old.caExpiry.addingTimeInterval(60)
         #expect(
-            try old.introducing([.authorities], clusterName: "demo", now: someMoment).leavingEndedCAs(now: someMoment).authorities
+            try old.introducing([.authorities], clusterName: "demo", now: someMoment).retiringExpiredCAs(now: someMoment).authorities
                 == old.authorities)
-        var secrets = try old.introducing([.authorities], clusterName: "demo", now: later).leavingEndedCAs(now: later)
+        var secrets = try old.introducing([.authorities], clusterName: "demo", now: later).retiringExpiredCAs(now: later)
         let new = secrets.authorities
         #expect(new != old.authorities && secrets.hasLeftEndedCAs(now: later) && secrets.rotation?.stage == .introduced)
         while secrets.rotation != nil {
-            #expect(secrets.authorities == new && secrets.leavingEndedCAs(now: later) == secrets)
+            #expect(secrets.authorities == new && secrets.retiringExpiredCAs(now: later) == secrets)
             secrets = secrets.advanced(now: later)
         }
         #expect(secrets.trusted(.etcd) == new.etcd.certificatePEM)

@@ -86,7 +86,7 @@ public struct RotateCluster: Sendable {
                 throw refusal(
                     .refused, "another rotation is under way: \(words)", "finish it first: slipway rotate cluster \(state.name) --yes")
             }
-            return secrets.leavingEndedCAs(now: context.run.now())
+            return secrets.retiringExpiredCAs(now: context.run.now())
         }
         guard !kinds.isEmpty else {
             throw refusal(
@@ -111,7 +111,7 @@ public struct RotateCluster: Sendable {
         let latest = (seen.hosts.values.compactMap(\.facts?.secrets) + [seen.cloud.latestSecrets].compactMap(\.self))
             .max { $0.generation < $1.generation }
         return try (latest.map(secrets.following) ?? secrets).introducing(kinds, clusterName: state.name, now: context.run.now())
-            .replacingFutureCAs(clusterName: state.name, now: context.run.now()).leavingEndedCAs(now: context.run.now())
+            .replacingFutureCAs(clusterName: state.name, now: context.run.now()).retiringExpiredCAs(now: context.run.now())
     }
 
     /// Checks for tokens stored in Secrets, which never expire. Old Kubernetes releases have no other kind.

@@ -94,7 +94,7 @@ extension ClusterSecrets {
 
     /// Returns a copy that switches to the new authorities early if the old ones have expired, because those can no longer issue or verify
     /// anything.
-    public func leavingEndedCAs(now: Date) -> ClusterSecrets {
+    public func retiringExpiredCAs(now: Date) -> ClusterSecrets {
         guard let new = rotation?.authorities, caExpiry <= now, new.kubernetes.notAfter > now else { return self }
         var next = self
         next.generation += 1
