@@ -63,7 +63,7 @@ public struct ValidateCluster: Sendable {
                     desired: desired, state: state, observation: observation, probes: probes,
                     history: try await history(of: state, secrets: known), now: context.run.now()
                 ).all
-            report = try await older(than: observation, name, in: clients.infrastructure.cloud).map(report.led) ?? report
+            report = try await older(than: observation, name, in: clients.infrastructure.cloud).map(report.prefixed) ?? report
             if let holder = try await context.store.lockHolder(name) {
                 report = report.during(holder.operation, startedBy: "\(holder.user)@\(holder.host)")
             }

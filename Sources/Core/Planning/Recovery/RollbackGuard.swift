@@ -137,7 +137,7 @@ extension CloudObservation {
 
 extension ValidationReport {
     /// Returns a copy that lists this error first and uses its hint as every remedy, because no other remedy works until it is fixed.
-    public func led(by error: SlipwayError) -> ValidationReport {
+    public func prefixed(by error: SlipwayError) -> ValidationReport {
         let remedy = error.hint ?? ""
         let first = Problem(address: error.address.map { "\($0)" } ?? cluster, cause: error.cause, remedy: remedy)
         var report = replacingRemedies(with: remedy)
