@@ -104,7 +104,7 @@ import Testing
                 == old.authorities)
         var secrets = try old.introducing([.authorities], clusterName: "demo", now: later).retiringExpiredCAs(now: later)
         let new = secrets.authorities
-        #expect(new != old.authorities && secrets.hasLeftEndedCAs(now: later) && secrets.rotation?.stage == .introduced)
+        #expect(new != old.authorities && secrets.hasRetiredExpiredCAs(now: later) && secrets.rotation?.stage == .introduced)
         while secrets.rotation != nil {
             #expect(secrets.authorities == new && secrets.retiringExpiredCAs(now: later) == secrets)
             secrets = secrets.advanced(now: later)

@@ -26,7 +26,7 @@ import Testing
         func line(of place: Int) -> Int { (ends.firstIndex { place < $0 } ?? ends.count) }
     }
 
-    private func withLeft(_ body: (CrashedRun) async throws -> Void) async throws {
+    private func withCrashedRun(_ body: (CrashedRun) async throws -> Void) async throws {
         try await Fixture.with { fixture in
             let session = try await fixture.lock()
             try await session.create(try Sample.state())
@@ -55,7 +55,7 @@ import Testing
     }
 
     @Test func everyJournalPrefixIsAnEarlierState() async throws {
-        try await withLeft { left in
+        try await withCrashedRun { left in
             let fixture = left.fixture
             let document = try StateDocument(fixture.read(fixture.folder.state))
             for length in 0...left.journal.count {
@@ -84,7 +84,7 @@ import Testing
     }
 
     @Test func journalBitFlipErrorNamesRecordAndBackup() async throws {
-        try await withLeft { left in
+        try await withCrashedRun { left in
             let fixture = left.fixture
             let backup = fixture.folder.backup(serial: 2)
             #expect(fixture.exists(backup))
@@ -111,7 +111,7 @@ import Testing
     }
 
     @Test func everyJournalBitFlipIsRefused() async throws {
-        try await withLeft { left in
+        try await withCrashedRun { left in
             let start = left.ends[left.ends.count - 4]
             var document = try StateDocument(left.fixture.read(left.fixture.folder.state))
             try document.replay(Journal(Array(left.journal[..<start])))
@@ -130,7 +130,7 @@ import Testing
     }
 
     @Test func documentBitFlipErrorNamesBackup() async throws {
-        try await withLeft { left in
+        try await withCrashedRun { left in
             let fixture = left.fixture
             let document = try fixture.read(fixture.folder.state)
             for place in document.indices {
@@ -151,7 +151,7 @@ import Testing
 
     /// A page of the journal that never reached the disk reads as zeros.
     @Test func zerosAreIgnoredOnlyAtEndOfJournal() async throws {
-        try await withLeft { left in
+        try await withCrashedRun { left in
             let fixture = left.fixture
             try fixture.write(left.journal + [UInt8](repeating: 0, count: 4096), to: fixture.folder.journal)
             #expect(try await fixture.store.readState("demo") == left.moments.last?.state)

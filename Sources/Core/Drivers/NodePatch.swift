@@ -6,7 +6,7 @@ enum NodePatch {
         var metadata: [String: JSONValue] = [:]
         var spec: [String: JSONValue] = [:]
         var labels = design.labels.filter { node.labels[$0.key] != $0.value }.mapValues { JSONValue.string($0) }
-        for label in design.leftLabels(on: node) { labels[label] = .null }
+        for label in design.staleLabels(on: node) { labels[label] = .null }
         for (label, value) in design.kept?.labels ?? [:] where design.labels[label] == nil && node.labels[label] == nil {
             labels[label] = .string(value)
         }
@@ -19,7 +19,7 @@ enum NodePatch {
         }
         var missing = design.taints.filter { !node.taints.contains($0) }
         missing += (design.kept?.taints ?? []).filter { kept in !(design.taints + node.taints).contains { $0.isSame(as: kept) } }
-        let left = design.leftTaints(on: node)
+        let left = design.staleTaints(on: node)
         if !missing.isEmpty || !left.isEmpty {
             // A desired taint replaces the one with the same key and effect.
             spec["taints"] = taints(

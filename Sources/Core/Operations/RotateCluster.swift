@@ -228,7 +228,7 @@ public struct RotateCluster: Sendable {
                 }
             }
         }
-        if secrets.hasLeftEndedCAs(now: context.run.now()) {
+        if secrets.hasRetiredExpiredCAs(now: context.run.now()) {
             run.planners.insert(
                 { open, desired, _ in
                     await open.secretsCache.assume(secrets)

@@ -137,7 +137,7 @@ extension ClusterSecrets {
     }
 
     /// Returns whether the rotation's inactive authorities have expired.
-    public func hasLeftEndedCAs(now: Date) -> Bool { rotation?.authorities.map { $0.kubernetes.notAfter <= now } ?? false }
+    public func hasRetiredExpiredCAs(now: Date) -> Bool { rotation?.authorities.map { $0.kubernetes.notAfter <= now } ?? false }
 
     /// Returns the PEM of all certificates that are trusted as this authority, with the issuing one first.
     public func trusted(_ name: CAName) -> String {

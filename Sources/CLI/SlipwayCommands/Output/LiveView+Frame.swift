@@ -55,7 +55,7 @@ extension LiveView {
         // Summarize the hidden branches as counts.
         let stages = hidden.map { group.branches[$0].stage }
         let words: [(Stage, String)] = [
-            (.failed, "failed"), (.retrying, "retrying"), (.running, "running"), (.waiting, "waiting"), (.leftOut, "skipped"),
+            (.failed, "failed"), (.retrying, "retrying"), (.running, "running"), (.waiting, "waiting"), (.skipped, "skipped"),
             (.done, "done"),
         ]
         let counts = words.compactMap { stage, word in
@@ -87,7 +87,7 @@ extension LiveView {
             case .retrying: ("!", .yellow)
             case .running: (">", .bold)
             case .waiting: (".", .dim)
-            case .leftOut: ("-", .yellow)
+            case .skipped: ("-", .yellow)
             case .done: ("+", branch.isRemoved ? .dim : .green)
             }
         let time = time(branch, elapsed: elapsed)
@@ -108,7 +108,7 @@ extension LiveView {
             let retries = current.retries > 0 ? " (\(counted(current.retries, "retry", "retries")))" : ""
             return what + retries + (message.isEmpty ? "" : ": \(message)")
         case .waiting: return branch.finished == 0 ? "waiting" : "\(branch.finished)/\(branch.steps.count), waiting for: \(what)"
-        case .leftOut: return "\(what) skipped"
+        case .skipped: return "\(what) skipped"
         case .done: return branch.isRemoved ? "removed" : branch.isCreated ? "created" : "done"
         }
     }
@@ -120,7 +120,7 @@ extension LiveView {
         case .done:
             EventLines.duration(
                 max(0, (branch.steps.map(\.ended).max() ?? 0) - (branch.steps.map(\.began).min() ?? 0)))
-        case .failed, .waiting, .leftOut: ""
+        case .failed, .waiting, .skipped: ""
         }
     }
 

@@ -3,7 +3,7 @@ import ClusterModel
 /// Models a run as a tree of pools and machines. It consumes events and renders frames, without doing any I/O.
 struct LiveView: Sendable {
     enum Stage: Int, Comparable, Sendable {
-        case failed, retrying, running, waiting, leftOut, done
+        case failed, retrying, running, waiting, skipped, done
 
         static func < (left: Stage, right: Stage) -> Bool { left.rawValue < right.rawValue }
     }
@@ -29,7 +29,7 @@ struct LiveView: Sendable {
         var stage: Stage {
             let stages = steps.map(\.stage)
             if let active = stages.filter({ $0 < .waiting }).min() { return active }
-            if stages.contains(.leftOut) { return .leftOut }
+            if stages.contains(.skipped) { return .skipped }
             return stages.allSatisfy { $0 == .done } ? .done : .waiting
         }
 
@@ -117,7 +117,7 @@ struct LiveView: Sendable {
             step.stage = .failed
             step.ended = event.elapsed
             step.message = event.message
-        case .stepSkipped: step.stage = .leftOut
+        case .stepSkipped: step.stage = .skipped
         case .runStarted, .runFinished, .interrupted, .message: return
         }
         groups[place.group].branches[place.branch].steps[place.step] = step
@@ -132,7 +132,7 @@ struct LiveView: Sendable {
             for branch in groups[group].branches.indices {
                 for step in groups[group].branches[branch].steps.indices
                 where groups[group].branches[branch].steps[step].stage == .waiting {
-                    groups[group].branches[branch].steps[step].stage = .leftOut
+                    groups[group].branches[branch].steps[step].stage = .skipped
                 }
             }
         }

@@ -8,12 +8,12 @@ extension DesiredNode {
     }
 
     /// Returns the labels that Slipway set on the node and that are no longer desired.
-    public func leftLabels(on node: NodeObservation) -> [String] {
+    public func staleLabels(on node: NodeObservation) -> [String] {
         recorded(Self.labelsAnnotation, on: node).filter { labels[$0] == nil && node.labels[$0] != nil }
     }
 
     /// Returns the taints that Slipway set on the node and that are no longer desired.
-    public func leftTaints(on node: NodeObservation) -> [Taint] {
+    public func staleTaints(on node: NodeObservation) -> [Taint] {
         let recorded = Set(recorded(Self.taintsAnnotation, on: node))
         return node.taints.filter { recorded.contains($0.description) && !taints.contains($0) }
     }
