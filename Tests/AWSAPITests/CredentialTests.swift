@@ -6,7 +6,7 @@ import Testing
 @testable import AWSAPI
 
 @Suite struct CredentialTests {
-    private static let lent =
+    private static let credentialsResponse =
         #"{"AccessKeyId":"LENT","SecretAccessKey":"s","Token":"t","Expiration":"2027-01-15T09:00:00Z","Code":"Success"}"#
 
     /// A transport on which every request times out, as metadata requests do on a laptop.
@@ -45,7 +45,7 @@ import Testing
             guard message.url == "http://127.0.0.1:7/creds", message.header("authorization") == "let me in" else {
                 return AWSHTTPResponse(status: 403)
             }
-            return FakeTransport.xml(200, Self.lent)
+            return FakeTransport.xml(200, Self.credentialsResponse)
         }
         let environment = [
             "AWS_CONTAINER_CREDENTIALS_FULL_URI": "http://127.0.0.1:7/creds", "AWS_CONTAINER_AUTHORIZATION_TOKEN": "let me in",
@@ -57,7 +57,7 @@ import Testing
         }
         #expect(error?.cause.contains("plain HTTP") == true)
         let relative = FakeTransport { message, _ in
-            message.url == "http://169.254.170.2/v2/x" ? FakeTransport.xml(200, Self.lent) : AWSHTTPResponse(status: 404)
+            message.url == "http://169.254.170.2/v2/x" ? FakeTransport.xml(200, Self.credentialsResponse) : AWSHTTPResponse(status: 404)
         }
         #expect(try await find(["AWS_CONTAINER_CREDENTIALS_RELATIVE_URI": "/v2/x"], relative).accessKeyID == "LENT")
     }
@@ -68,7 +68,7 @@ import Testing
             switch (message.method, message.url, message.header("x-aws-ec2-metadata-token")) {
             case ("PUT", "\(base)/api/token", nil): return FakeTransport.xml(200, "TOKEN")
             case ("GET", "\(base)/meta-data/iam/security-credentials/", "TOKEN"): return FakeTransport.xml(200, "role-a\n")
-            case ("GET", "\(base)/meta-data/iam/security-credentials/role-a", "TOKEN"): return FakeTransport.xml(200, Self.lent)
+            case ("GET", "\(base)/meta-data/iam/security-credentials/role-a", "TOKEN"): return FakeTransport.xml(200, Self.credentialsResponse)
             default: return AWSHTTPResponse(status: 401)
             }
         }

@@ -149,7 +149,7 @@ import Testing
         return ["accessToken": keys, "refreshToken": "REFRESH", "clientId": "ID", "dpopKey": .string(key)]
     }
 
-    private static let lent = Response.ok(
+    private static let credentialsResponse = Response.ok(
         #"{"accessToken":{"accessKeyId":"NEW","secretAccessKey":"n","sessionToken":"u"},"expiresIn":900,"refreshToken":"NEXT"}"#)
 
     private static func bytes(ofURLText text: String) -> [UInt8] {
@@ -158,7 +158,7 @@ import Testing
     }
 
     @Test func cachedLoginCredentialsAreUsed() async throws {
-        try await with("login", Self.login(until: "08:06:00"), renewal: Self.lent) { home in
+        try await with("login", Self.login(until: "08:06:00"), renewal: Self.credentialsResponse) { home in
             let found = try await home.credentials()
             #expect(found.accessKeyID == "OLD" && found.sessionToken == Secret("t"))
             #expect(home.server.requests.isEmpty)
@@ -167,7 +167,7 @@ import Testing
 
     @Test func loginIsRenewedWithDPoPProof() async throws {
         let key = P256.Signing.PrivateKey()
-        try await with("login", Self.login(until: "08:04:00", key: key.pemRepresentation), renewal: Self.lent) { home in
+        try await with("login", Self.login(until: "08:04:00", key: key.pemRepresentation), renewal: Self.credentialsResponse) { home in
             let found = try await home.credentials()
             #expect(found.accessKeyID == "NEW")
             #expect(found.expiration == Date(timeIntervalSince1970: 1_800_000_900))
@@ -209,7 +209,7 @@ import Testing
     }
 
     @Test func loginWithDamagedKeySendsNoRequest() async throws {
-        try await with("login", Self.login(until: "07:00:00", key: "AAAA"), renewal: Self.lent) { home in
+        try await with("login", Self.login(until: "07:00:00", key: "AAAA"), renewal: Self.credentialsResponse) { home in
             let error = await #expect(throws: SlipwayError.self) { try await home.credentials() }
             #expect(error?.cause.hasSuffix("its dpopKey is not a valid key") == true)
             #expect(home.server.requests.isEmpty)
