@@ -13,7 +13,7 @@ struct RecoveryTests {
             let lost = try await RecoveryCluster(harness, name: "found")
             try await lost.create()
             let before = try await lost.starts()
-            try await lost.letIn()
+            try await lost.installOperatorKey()
             for machine in try await lost.store.machines(lost.name) {
                 let printed = try await lost.ssh(machine, "hostname").expect(0).output
                 try check(printed == "\(machine.name)\n", "\(machine.name) says it is \(printed)")
@@ -96,7 +96,7 @@ struct RecoveryTests {
         try await withHarness { harness in
             let lost = try await RecoveryCluster(harness, name: "found")
             try await lost.create()
-            try await lost.letIn()
+            try await lost.installOperatorKey()
             let before = try await lost.describe()
             let host = try await HostMachines(lost.name, of: lost.store)
             try lost.loseStore()
@@ -181,7 +181,7 @@ private struct RecoveryCluster: Sendable {
     }
 
     /// Installs the operator's key on the existing machines.
-    func letIn() async throws {
+    func installOperatorKey() async throws {
         try await set()
         try await store.slipway("update", "cluster", name, "--yes").expect(0)
     }
