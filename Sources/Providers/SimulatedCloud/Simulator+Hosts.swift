@@ -55,7 +55,7 @@ extension Simulator.Contents {
             throw SlipwayError(.refused, at: Address(.host, host.machine), doing: "connecting", cause: "it has another host key")
         }
         // User-provided hosts keep their owner's logins.
-        guard networks[machine.cluster.uid]?.isOnHosts == true || machine.letsIn(host.identity) else {
+        guard networks[machine.cluster.uid]?.isOnHosts == true || machine.authorizes(host.identity) else {
             throw SlipwayError(
                 .failed, at: Address(.host, host.machine), doing: "connecting", cause: "the host does not let root in with this key")
         }
@@ -64,7 +64,7 @@ extension Simulator.Contents {
 
 extension Simulator.Machine {
     /// Returns whether root's `authorized_keys` has the identity's public key, which the private key file contains unencrypted.
-    func letsIn(_ identity: Secret) -> Bool {
+    func authorizes(_ identity: Secret) -> Bool {
         // A machine that was created from an observation has no such file.
         guard let lines = files[NodePaths.authorizedKeys]?.text.words(between: "\n") else { return true }
         let body = identity.revealText().pieces(between: "\n").filter { !$0.hasPrefix("-----") }.joined()
