@@ -13,8 +13,8 @@ enum GrowthBench {
     static func run() async throws {
         let (few, many) = (Size.rolled / 10, Size.rolled)
         // The first run pays for whatever the process initializes once.
-        _ = try await life(workers: 1)
-        let (small, large) = (try await life(workers: few), try await life(workers: many))
+        _ = try await measureLifecycle(workers: 1)
+        let (small, large) = (try await measureLifecycle(workers: few), try await measureLifecycle(workers: many))
         for (small, large) in zip(small, large) {
             Row.ratio(
                 "processor time at \(many) workers, \(large.command)", seconds(large.seconds),
@@ -44,7 +44,7 @@ enum GrowthBench {
         return try await body(simulator, context, cluster)
     }
 
-    private static func life(workers: Int) async throws -> [(command: String, seconds: Double)] {
+    private static func measureLifecycle(workers: Int) async throws -> [(command: String, seconds: Double)] {
         try await withSimulator(workers: workers, measure)
     }
 

@@ -29,14 +29,14 @@ struct FaultTests {
         let step = TestDepth.isLong ? 1 : trial.kind == .lost ? 12 : 24
         for number in stride(from: 0, to: 1000, by: step) {
             let faults = Faults(trial.kind, at: number)
-            try await life(account, spec, faults)
+            try await createAndDelete(account, spec, faults)
             guard let hit = faults.hit else { break }
             struck.append(hit)
         }
         if trial.kind == .lost, !struck.contains("RunInstances") {
             // A duplicate machine is the most expensive mistake, so every sample includes this call.
             let faults = Faults(.lost, at: 0, of: "RunInstances")
-            try await life(account, spec, faults)
+            try await createAndDelete(account, spec, faults)
             struck.append(try #require(faults.hit))
         }
         #expect(struck.count > 40 / step, "only \(struck.count) calls were made to fail")
@@ -45,7 +45,7 @@ struct FaultTests {
     }
 
     /// Creates and deletes a cluster with one control plane node and one worker. A failed step is retried as if by a new process.
-    private func life(_ account: Account, _ spec: ClusterSpec, _ faults: Faults) async throws {
+    private func createAndDelete(_ account: Account, _ spec: ClusterSpec, _ faults: Faults) async throws {
         try await retrying(account, faults) { _ = try await $0.ensureNetwork(Sample.network(spec)) }
         for (name, role, range) in [
             (Sample.controlPlaneNode, MachineRole.controlPlane, "10.244.0.0/24"), (Sample.worker, .worker, "10.244.1.0/24"),

@@ -98,55 +98,55 @@ import Testing
     }
 
     @Test func tenYearOldClusterIsHealthyAndAcceptsNewMachines() async throws {
-        try await AgingCluster.with(controlPlane: 3) { life in
-            let start = life.harness.clock.now
+        try await AgingCluster.with(controlPlane: 3) { aging in
+            let start = aging.harness.clock.now
             var done: [String] = []
             for checkNumber in 1...46 {
-                try await life.pass(days: 80)
-                #expect(try life.expiredCertificates() == [], "at check \(checkNumber)")
-                while done.count < 9, let remedy = try await life.remedies().min() {
+                try await aging.pass(days: 80)
+                #expect(try aging.expiredCertificates() == [], "at check \(checkNumber)")
+                while done.count < 9, let remedy = try await aging.remedies().min() {
                     done.append(remedy)
-                    try await life.run(remedy)
+                    try await aging.run(remedy)
                 }
                 guard checkNumber % 11 == 0 || checkNumber > 44 else { continue }
-                try await life.replaceWorker()
-                #expect(try await life.harness.validate() == [:], "at check \(checkNumber)")
+                try await aging.replaceWorker()
+                #expect(try await aging.harness.validate() == [:], "at check \(checkNumber)")
             }
-            #expect(life.harness.clock.now.timeIntervalSince(start) > 3653 * 86_400)
+            #expect(aging.harness.clock.now.timeIntervalSince(start) > 3653 * 86_400)
             #expect(done == ["run: slipway rotate cluster demo --authorities --yes"])
         }
     }
 
     @Test func clusterSurvivesTwoUnattendedYears() async throws {
-        try await AgingCluster.with(controlPlane: 1) { life in
-            try await life.pass(days: 730)
-            #expect(try life.expiredCertificates() == [])
-            #expect(try await life.remedies() == [])
-            try await life.replaceWorker()
-            #expect(try await life.harness.validate() == [:])
+        try await AgingCluster.with(controlPlane: 1) { aging in
+            try await aging.pass(days: 730)
+            #expect(try aging.expiredCertificates() == [])
+            #expect(try await aging.remedies() == [])
+            try await aging.replaceWorker()
+            #expect(try await aging.harness.validate() == [:])
         }
     }
 
     @Test(arguments: [1, 3]) func startRevivesClusterStoppedForTwoYears(controlPlane: Int) async throws {
-        try await AgingCluster.with(controlPlane: controlPlane) { life in
-            _ = try await StopCluster(life.harness.context)("demo", yes: true) { _ in }
-            try await life.pass(days: 730)
-            let remedies = try await life.remedies()
+        try await AgingCluster.with(controlPlane: controlPlane) { aging in
+            _ = try await StopCluster(aging.harness.context)("demo", yes: true) { _ in }
+            try await aging.pass(days: 730)
+            let remedies = try await aging.remedies()
             #expect(remedies == ["run: slipway start cluster demo --yes"])
-            for remedy in remedies { try await life.run(remedy) }
-            #expect(try life.expiredCertificates() == [])
-            #expect(try await life.harness.validate() == [:])
+            for remedy in remedies { try await aging.run(remedy) }
+            #expect(try aging.expiredCertificates() == [])
+            #expect(try await aging.harness.validate() == [:])
         }
     }
 
     /// Earlier releases issued all certificates for one year. Once they expire, the etcd members reject each other.
     @Test(arguments: [1, 3]) func updateRevivesClusterWithExpiredCertificates(controlPlane: Int) async throws {
-        try await AgingCluster.with(controlPlane: controlPlane) { life in
-            let secrets = try ClusterSecrets(decoding: try #require(try await life.harness.store.readSecrets("demo")))
+        try await AgingCluster.with(controlPlane: controlPlane) { aging in
+            let secrets = try ClusterSecrets(decoding: try #require(try await aging.harness.store.readSecrets("demo")))
             let request = CertificateRequest(name: "old", authority: .etcd, commonName: "old", usages: [.client])
-            let old = try secrets.issue(request, now: life.harness.clock.now)
-            for name in life.harness.simulator.with({ Array($0.machines.keys) }) {
-                life.harness.simulator.machine(name) { machine in
+            let old = try secrets.issue(request, now: aging.harness.clock.now)
+            for name in aging.harness.simulator.with({ Array($0.machines.keys) }) {
+                aging.harness.simulator.machine(name) { machine in
                     for (path, file) in machine.files where file.text.contains("-----BEGIN CERTIFICATE-----") && !path.hasSuffix("ca.crt") {
                         machine.files[path] = SimulatedFile(old.certificatePEM)
                     }
@@ -154,14 +154,14 @@ import Testing
                     machine.servesUntil = old.notAfter
                 }
             }
-            try await life.pass(days: 300)
-            #expect(try await life.remedies() == ["run: slipway update cluster demo --yes"], "validate warns before they expire")
-            try await life.pass(days: 430)
-            let problems = try await ValidateCluster(life.harness.context)("demo").conditions.first { $0.name == "certificates" }?.problems
+            try await aging.pass(days: 300)
+            #expect(try await aging.remedies() == ["run: slipway update cluster demo --yes"], "validate warns before they expire")
+            try await aging.pass(days: 430)
+            let problems = try await ValidateCluster(aging.harness.context)("demo").conditions.first { $0.name == "certificates" }?.problems
             #expect(problems?.first?.remedy == "run: slipway update cluster demo --yes")
-            try await life.harness.update()
-            #expect(try life.expiredCertificates() == [])
-            #expect(try await life.harness.validate() == [:])
+            try await aging.harness.update()
+            #expect(try aging.expiredCertificates() == [])
+            #expect(try await aging.harness.validate() == [:])
         }
     }
 }

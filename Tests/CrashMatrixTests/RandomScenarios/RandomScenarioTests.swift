@@ -28,10 +28,10 @@ import Testing
         repeat {
             let failed = try await concurrently(seeds) { seed in
                 try await beginnings[seed % 3 / 2][seed % 2].stage { stage in
-                    var life = RandomScenario(seed: seed, on: stage)
-                    let wrongs = try await life.live(acts: Self.acts)
+                    var scenario = RandomScenario(seed: seed, on: stage)
+                    let wrongs = try await scenario.live(acts: Self.acts)
                     guard !wrongs.isEmpty || wanted?.count == 1 else { return "" }
-                    return "seed \(seed):\n  \((life.log + wrongs.map { "WRONG: \($0)" }).joined(separator: "\n  "))"
+                    return "seed \(seed):\n  \((scenario.log + wrongs.map { "WRONG: \($0)" }).joined(separator: "\n  "))"
                 }
             }.filter { !$0.isEmpty }
             lived += seeds.count
