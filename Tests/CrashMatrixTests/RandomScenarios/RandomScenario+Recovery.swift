@@ -14,7 +14,7 @@ extension RandomScenario {
         for _ in 1...12 {
             // A user waits a little before retrying.
             try await stage.clock.context.sleep(.seconds(10))
-            let spec = command == .create ? Harness.lifelong(controlPlane: 1, on: stage.simulator.provider) : nil
+            let spec = command == .create ? Harness.initialCluster(controlPlane: 1, on: stage.simulator.provider) : nil
             let (failure, backups) = await RandomScenario.end(command, spec, stage.context())
             log.append("\(command): \(RandomScenario.text(failure))")
             try await take(backups, deletes: command.isDelete)

@@ -45,7 +45,7 @@ struct RandomScenario {
         let command = try await nextCommand()
         let stored = try await stage.store.readState("demo")?.desired
         var spec: Cluster?
-        if case .create = command { spec = stored ?? Harness.lifelong(controlPlane: generator.pick([1, 3]), on: stage.simulator.provider) }
+        if case .create = command { spec = stored ?? Harness.initialCluster(controlPlane: generator.pick([1, 3]), on: stage.simulator.provider) }
         if [.update(), .roll()].contains(command), let stored, generator.chance(80) { spec = SpecMutator.change(stored, &generator) }
         let moment = Int.random(in: 1...generator.pick([8, 40, 150, 500]), using: &generator)
         switch Int.random(in: 0..<10, using: &generator) {

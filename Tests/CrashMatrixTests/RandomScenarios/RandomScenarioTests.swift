@@ -14,7 +14,7 @@ import Testing
     @Test func updateRecoversFromAnyRandomScenario() async throws {
         let wanted = ProcessInfo.processInfo.environment["SLIPWAY_TEST_LIFE"]?.split(separator: "-").compactMap { Int($0) }
         let beginnings = try await [CloudProvider.simulated, .simulatedHosts].concurrentMap { provider in
-            [try await Harness.lifelong(1, on: provider), try await Harness.lifelong(3, on: provider)]
+            [try await Harness.initialCluster(1, on: provider), try await Harness.initialCluster(3, on: provider)]
         }
         let end = ContinuousClock.now + .seconds(30 * 60)
         // The daily run uses fixed seeds, so that a failure points to a recent change. The long run uses new ones each time.
@@ -48,7 +48,7 @@ import Testing
 
 extension Harness {
     /// Returns the spec that random scenarios start with.
-    static func lifelong(controlPlane: Int, on provider: CloudProvider) -> Cluster {
+    static func initialCluster(controlPlane: Int, on provider: CloudProvider) -> Cluster {
         var cluster = Scenario.all(controlPlane: controlPlane)[0].wanted
         cluster.spec.cloud.provider = provider
         cluster.spec.kubernetesVersion = KubernetesVersion(major: 1, minor: 35, patch: 6)
@@ -56,8 +56,8 @@ extension Harness {
         return cluster
     }
 
-    fileprivate static func lifelong(_ controlPlane: Int, on provider: CloudProvider) async throws -> StartingPoint {
-        let cluster = lifelong(controlPlane: controlPlane, on: provider)
+    fileprivate static func initialCluster(_ controlPlane: Int, on provider: CloudProvider) async throws -> StartingPoint {
+        let cluster = initialCluster(controlPlane: controlPlane, on: provider)
         return try await startingPoint(of: Scenario(description: "a random scenario", before: cluster, wanted: cluster, action: .delete))
     }
 }
