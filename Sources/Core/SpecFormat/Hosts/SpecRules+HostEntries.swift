@@ -10,7 +10,7 @@ extension SpecRules {
         ]
     }
 
-    mutating func checkHostLines() {
+    mutating func checkHostEntries() {
         var lines: [(path: FieldPath, host: HostSpec)] = []
         for list in hostLists {
             for (index, host) in list.hosts.enumerated() { lines.append((path: list.path.index(index), host: host)) }

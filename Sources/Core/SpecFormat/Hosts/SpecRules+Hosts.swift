@@ -25,7 +25,7 @@ extension SpecRules {
                     "leave it out")
             }
         }
-        checkHostLines()
+        checkHostEntries()
     }
 
     /// Rejects host lists on clouds that create their machines.
