@@ -35,7 +35,7 @@ public struct RecoverCluster: Sendable {
         try await context.locked(name, "recover") { session in
             guard let state = await session.state else { return try await recoverState(of: name, spec: spec, into: session) }
             let secrets = try await session.secrets()
-            if secrets == nil, state.livesBySecrets { return try await recoverSecrets(of: state, into: session) }
+            if secrets == nil, state.dependsOnSecrets { return try await recoverSecrets(of: state, into: session) }
             // Another process may have recovered the cluster while this one waited for the lock.
             guard await isOlder(state, secrets, spec: spec) else { return }
             var spec = spec
@@ -48,7 +48,7 @@ public struct RecoverCluster: Sendable {
         guard let state = try await context.store.readState(name) else { return false }
         let secrets = try? await context.store.readSecrets(name)
         // A copy from before the first run has no secrets yet.
-        guard secrets != nil || !state.livesBySecrets else { return false }
+        guard secrets != nil || !state.dependsOnSecrets else { return false }
         return await isOlder(state, secrets, spec: spec)
     }
 
@@ -66,7 +66,7 @@ public struct RecoverCluster: Sendable {
     private func isLost(_ name: String) async throws -> Bool {
         do {
             guard let state = try await context.store.readState(name) else { return true }
-            guard state.livesBySecrets else { return false }
+            guard state.dependsOnSecrets else { return false }
         } catch let error as SlipwayError where error.code == .notFound {
             return true
         }
@@ -407,5 +407,5 @@ public struct RecoverCluster: Sendable {
 
 extension ClusterState {
     /// Whether the cluster has machines or etcd data that depend on its secrets.
-    fileprivate var livesBySecrets: Bool { machines.values.contains { $0.providerID != nil } || etcd != .none }
+    fileprivate var dependsOnSecrets: Bool { machines.values.contains { $0.providerID != nil } || etcd != .none }
 }
