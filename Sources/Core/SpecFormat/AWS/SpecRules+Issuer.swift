@@ -3,7 +3,7 @@ import ClusterModel
 /// Rules for the issuer of the tokens with which pods assume IAM roles.
 extension SpecRules {
     /// IAM limits the URL to 255 characters, including the uid and the bucket's domain.
-    private static let longestIssuer = 200
+    private static let maxIssuerLength = 200
 
     mutating func checkTokenIssuer(_ aws: AWSCloudSpec) {
         let backups: S3Folder? = (spec.backups?.store).flatMap { try? S3Folder($0) }
@@ -12,8 +12,8 @@ extension SpecRules {
     }
 
     private static func issuerStoreProblem(_ store: String, backups: S3Folder?) -> SpecTextProblem? {
-        guard store.count <= longestIssuer else {
-            return SpecTextProblem("the issuer's URL would be too long for IAM", "at most \(longestIssuer) characters")
+        guard store.count <= maxIssuerLength else {
+            return SpecTextProblem("the issuer's URL would be too long for IAM", "at most \(maxIssuerLength) characters")
         }
         guard let folder = try? S3Folder(store) else {
             return SpecTextProblem("\(TerminalText.quoted(store)) is not a folder of a bucket", "s3://BUCKET or s3://BUCKET/PREFIX")
@@ -30,10 +30,10 @@ extension SpecRules {
             return part.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_.".contains($0)) }
         }
         let isHost: Bool = parts.first.map { $0.contains(".") && !$0.contains(where: \.isUppercase) } ?? false
-        if url.hasPrefix(scheme), url.count <= longestIssuer, isHost, parts.allSatisfy(isPlain) { return nil }
+        if url.hasPrefix(scheme), url.count <= maxIssuerLength, isHost, parts.allSatisfy(isPlain) { return nil }
         // Don't quote the URL: it may contain a password.
         return SpecTextProblem(
             "IAM does not accept this as an issuer URL",
-            "https://HOST or https://HOST/PATH, at most \(longestIssuer) characters, without a port, a query or a slash at the end")
+            "https://HOST or https://HOST/PATH, at most \(maxIssuerLength) characters, without a port, a query or a slash at the end")
     }
 }
