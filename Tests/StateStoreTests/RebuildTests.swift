@@ -10,7 +10,7 @@ import Testing
     private let secrets = ["ssh.key": Secret("private")]
 
     /// Creates a cluster with secrets, backups and a journal, then deletes its state document.
-    private func lost(_ fixture: Fixture) async throws {
+    private func createLostCluster(_ fixture: Fixture) async throws {
         let session = try await fixture.lock()
         try await session.create(try Sample.state())
         try await session.saveSecrets(secrets)
@@ -25,7 +25,7 @@ import Testing
 
     @Test func lostDocumentErrorSuggestsRecover() async throws {
         try await Fixture.with { fixture in
-            try await lost(fixture)
+            try await createLostCluster(fixture)
             let error = try await expectError(.notFound) { _ = try await fixture.store.readState("demo") }
             #expect(error.hint?.hasPrefix("add --recover, as in slipway update cluster demo --recover") == true)
         }
@@ -33,7 +33,7 @@ import Testing
 
     @Test func rebuildRestoresStateAndContinuesSerials() async throws {
         try await Fixture.with { fixture in
-            try await lost(fixture)
+            try await createLostCluster(fixture)
             let session = try await fixture.lock()
             #expect(await session.state == nil)
             #expect(try await session.secrets()?["ssh.key"]?.revealText() == "private", "secrets are readable without a state")
@@ -99,7 +99,7 @@ import Testing
         for act in 1...120 {
             let hook = Hook()
             let isOver = try await Fixture.with(files: hook.files) { fixture in
-                try await lost(fixture)
+                try await createLostCluster(fixture)
                 let left = Shared(act)
                 hook.set { _, _ in
                     let now = left.change { number in

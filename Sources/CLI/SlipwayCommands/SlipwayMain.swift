@@ -47,7 +47,7 @@ public enum SlipwayMain {
                     try command.run()
                 }
                 // Truncated output is a failure, unless the command applied a plan: its changes were still made.
-                let isTruncated = surroundings.console.outputs?.lostWantedData == true && !arguments.contains("--yes")
+                let isTruncated = surroundings.console.outputs?.hasTruncatedOutput == true && !arguments.contains("--yes")
                 return isTruncated ? SlipwayExit.code(of: .failed) : SlipwayExit.done
             } catch {
                 return report(error, console: surroundings.console)

@@ -36,7 +36,7 @@ final class StandardOutputs: Sendable {
     }
 
     /// True if data was lost for a reason other than the reader closing the pipe, as `head` does.
-    var lostWantedData: Bool { state.withLock { $0.data != nil && $0.data != EPIPE } }
+    var hasTruncatedOutput: Bool { state.withLock { $0.data != nil && $0.data != EPIPE } }
 
     /// True when no more data can be written, for whatever reason.
     var isDataLost: Bool { state.withLock { $0.data != nil } }

@@ -112,14 +112,14 @@ private struct FlagReader {
         guard let texts else { return }
         flags[.access] = given.openToWorld ? "--open-to-world" : "--access"
         if given.openToWorld, given.access != nil, !isAgreed {
-            lost(.access, SpecTextProblem("--open-to-world and --access contradict each other", "one of them"))
+            reportUnreadable(.access, SpecTextProblem("--open-to-world and --access contradict each other", "one of them"))
         }
         var ranges: [IPv4CIDR] = []
         for (index, text) in texts.enumerated() {
             if let range = IPv4CIDR(text) {
                 ranges.append(range)
             } else {
-                lost(.accessAPI.index(index), SpecTextProblem.range(text))
+                reportUnreadable(.accessAPI.index(index), SpecTextProblem.range(text))
             }
         }
         draft.cluster.spec.access.api = ranges
@@ -132,7 +132,7 @@ private struct FlagReader {
         if let text = given.topology {
             flags[.topology] = "--topology"
             aws.topology = AWSTopology(rawValue: text)
-            if aws.topology == nil { lost(.topology, .choice("topology", text, AWSTopology.allCases.map(\.rawValue))) }
+            if aws.topology == nil { reportUnreadable(.topology, .choice("topology", text, AWSTopology.allCases.map(\.rawValue))) }
         }
         if given.bastion {
             flags[.bastionType] = "--bastion"
@@ -141,7 +141,7 @@ private struct FlagReader {
         draft.cluster.spec.cloud.aws = aws
         guard draft.given.contains(.provider), draft.cluster.spec.cloud.provider != .aws else { return }
         let path = given.topology == nil ? FieldPath.bastionType : .topology
-        lost(path, SpecTextProblem("public and private subnets are only available on AWS", "--cloud aws, or leave it out"))
+        reportUnreadable(path, SpecTextProblem("public and private subnets are only available on AWS", "--cloud aws, or leave it out"))
     }
 
     private mutating func take<Value>(_ value: Value?, _ path: FieldPath, _ flag: String, _ set: (inout ClusterSpec, Value) -> Void) {
@@ -157,7 +157,7 @@ private struct FlagReader {
     ) {
         guard let text else { return }
         flags[path] = flag
-        guard let value = parse(text) else { return lost(path, explain(text)) }
+        guard let value = parse(text) else { return reportUnreadable(path, explain(text)) }
         take(value, path, flag, set)
     }
 
@@ -165,7 +165,7 @@ private struct FlagReader {
         parse(text, path, flag, { IPv4CIDR($0) }, SpecTextProblem.range, set)
     }
 
-    private mutating func lost(_ path: FieldPath, _ problem: SpecTextProblem) {
+    private mutating func reportUnreadable(_ path: FieldPath, _ problem: SpecTextProblem) {
         findings.append(Finding(path: path, message: problem.message, suggestion: problem.suggestion))
         unreadable.append(path)
     }
