@@ -37,7 +37,7 @@ struct Leftovers: Sendable {
         let groups = try await aws.pages(EC2.DescribeSecurityGroupsRequest(filters: inside)).flatMap(\.securityGroups)
         let balancers = try await current + classic
         var hasNeighbours = found.sharesVPC
-        if !hasNeighbours { hasNeighbours = try await hasMachinesOfOthers(inside, besides: cluster, aws) }
+        if !hasNeighbours { hasNeighbours = try await hasForeignInstances(inside, besides: cluster, aws) }
         var left = Evidence(cluster: cluster, found: found, allGroups: groups, hasNeighbours: hasNeighbours).sift(balancers)
         guard !hasNeighbours else { return left }
         // GuardDuty adds these to every VPC with a monitored instance, and doesn't always remove them.
@@ -48,7 +48,7 @@ struct Leftovers: Sendable {
     }
 
     /// Returns true if the VPC has instances from outside the cluster. The VPC is then kept, and GuardDuty still monitors them.
-    private static func hasMachinesOfOthers(_ inside: [EC2.Filter], besides cluster: ClusterIdentity, _ aws: AWSAccount) async throws
+    private static func hasForeignInstances(_ inside: [EC2.Filter], besides cluster: ClusterIdentity, _ aws: AWSAccount) async throws
         -> Bool
     {
         let living = try await aws.instances(inside).filter { $0.status != .terminated }
