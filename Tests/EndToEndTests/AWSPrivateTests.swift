@@ -11,7 +11,7 @@ struct AWSPrivateTests {
         try await withHarness { harness in
             try await AWSMock.with(harness) { mock in
                 let cluster = AWSCluster(store: Store(harness: harness, name: "state-private", mock: mock), mock: mock)
-                let vpc = try await cluster.makeForeignParts()
+                let vpc = try await cluster.createForeignVPC()
                 let before = (try await cluster.listing(), try await cluster.records())
                 try await cluster.create(cluster.privateSpecification(in: vpc))
                 try await cluster.expectPrivate()
@@ -33,7 +33,7 @@ struct AWSPrivateTests {
         try await withHarness { harness in
             try await AWSMock.with(harness) { mock in
                 let cluster = AWSCluster(store: Store(harness: harness, name: "state-subnets", mock: mock), mock: mock)
-                let output = try await cluster.makeForeignSubnets()
+                let output = try await cluster.createForeignSubnets()
                 let before = try await cluster.listing()
                 try await cluster.createBesideTerraform(output)
                 let shown = try await cluster.store.machines(AWSCluster.name).filter { $0.accessAddress != nil }.map(\.name)

@@ -7,7 +7,7 @@ extension AWSCluster {
     static let dnsName = "api.\(name).example.com"
 
     /// Creates a VPC with a gateway and a subnet, and a hosted zone, that Slipway doesn't own. Returns the VPC's ID.
-    func makeForeignParts() async throws -> String {
+    func createForeignVPC() async throws -> String {
         try await python(
             """
             vpc = ec2.create_vpc(CidrBlock="10.9.0.0/16")["Vpc"]["VpcId"]
@@ -22,7 +22,7 @@ extension AWSCluster {
 
     /// Creates a VPC with a public and a private subnet in each of two zones. Returns a spec for a cluster in them, in the form of the
     /// Terraform output in docs/reference/aws.md.
-    func makeForeignSubnets() async throws -> String {
+    func createForeignSubnets() async throws -> String {
         try await python(
             """
             import json
