@@ -63,18 +63,18 @@ struct LeftoverTests {
 
     @Test func `Resources of a same-named cluster in the VPC and of GuardDuty are kept while foreign instances run`() async throws {
         let account = try await Account()
-        let maker = try await ownNetwork(account)
-        let theirs = try await maker.group("eks-cluster-sg-demo", Self.named)
-        try await maker.classic("their-classic", before: theirs)
-        let endpoint = try await maker.guardDuty()
+        let factory = try await ownNetwork(account)
+        let theirs = try await factory.group("eks-cluster-sg-demo", Self.named)
+        try await factory.classic("their-classic", before: theirs)
+        let endpoint = try await factory.guardDuty()
         let run = EC2.RunInstancesRequest(
-            imageId: Sample.image, instanceType: "t3.medium", maxCount: 1, minCount: 1, subnetId: maker.subnet)
-        let machines = try await maker.aws.send(run).instances.compactMap(\.instanceId)
+            imageId: Sample.image, instanceType: "t3.medium", maxCount: 1, minCount: 1, subnetId: factory.subnet)
+        let machines = try await factory.aws.send(run).instances.compactMap(\.instanceId)
         let cloud = try account.cloud()
         let beside = try await cloud.warnings(onDeleting: Sample.identity)
         try #require(beside.count == 1, "\(beside)")
         #expect(beside[0].hasPrefix("these stay") && beside[0].contains("their-classic") && beside[0].contains("eks-cluster-sg-demo"))
-        _ = try await maker.aws.send(EC2.TerminateInstancesRequest(instanceIds: machines))
+        _ = try await factory.aws.send(EC2.TerminateInstancesRequest(instanceIds: machines))
         let alone = try await cloud.warnings(onDeleting: Sample.identity).joined()
         #expect(alone.contains("VPC endpoint \(endpoint)"))
     }
@@ -97,27 +97,27 @@ struct LeftoverTests {
     @Test func `Without permission to delete GuardDuty's endpoint, delete removes the rest and reports the permission`() async throws {
         let account = try await Account()
         let before = try await account.listing()
-        let maker = try await ownNetwork(account)
-        let endpoint = try await maker.guardDuty()
+        let factory = try await ownNetwork(account)
+        let endpoint = try await factory.guardDuty()
         let progress = Shared<[String]>([])
         let cloud = try account.cloud(lacking: "DeleteVpcEndpoints", progress: { line in progress.value.withLock { $0.append(line) } })
         let held = await #expect(throws: SlipwayError.self) { try await cloud.deleteNetwork(Sample.identity) }
         #expect(held?.doing.hasPrefix("removing the subnet") == true)
         let lines: [String] = progress.value.withLock { $0 }
         #expect(lines.joined().contains("ec2:DeleteVpcEndpoints"))
-        _ = try await maker.aws.send(EC2.DeleteVpcEndpointsRequest(vpcEndpointIds: [endpoint]))
+        _ = try await factory.aws.send(EC2.DeleteVpcEndpointsRequest(vpcEndpointIds: [endpoint]))
         try await cloud.deleteNetwork(Sample.identity)
         #expect(try await account.listing() == before)
     }
 
     @Test func `A load balancer deleted between listing and reading tags does not hide the others`() async throws {
         let account = try await Account()
-        let maker = try await ownNetwork(account)
-        let aws = maker.aws
+        let factory = try await ownNetwork(account)
+        let aws = factory.aws
         var arns: [String?] = []
         for name in ["staying", "leaving"] {
             let request = ELBv2.CreateLoadBalancerRequest(
-                name: name, subnets: [maker.subnet], tags: AWSTags.elb(Self.named), type: "network")
+                name: name, subnets: [factory.subnet], tags: AWSTags.elb(Self.named), type: "network")
             arns.append(try await aws.send(request).loadBalancers.first?.loadBalancerArn)
         }
         let leaving = ELBv2.DeleteLoadBalancerRequest(loadBalancerArn: arns[1])
@@ -136,11 +136,11 @@ struct LeftoverTests {
         let cloud = try account.cloud()
         let record = try await cloud.ensureNetwork(Sample.network())
         let ids = record.ids ?? [:]
-        let maker = LeftoverFactory(aws: try account.owner(), vpc: record.id, subnet: ids["subnet us-east-1a"] ?? "")
-        try await maker.classic("web", before: ids["security group nodes"] ?? "")
-        _ = try await maker.group("k8s-traffic", ["elbv2.k8s.aws/cluster": "demo"])
-        let endpoint = try await maker.guardDuty()
-        let stranger = try await maker.group("database", ["team": "data"])
+        let factory = LeftoverFactory(aws: try account.owner(), vpc: record.id, subnet: ids["subnet us-east-1a"] ?? "")
+        try await factory.classic("web", before: ids["security group nodes"] ?? "")
+        _ = try await factory.group("k8s-traffic", ["elbv2.k8s.aws/cluster": "demo"])
+        let endpoint = try await factory.guardDuty()
+        let stranger = try await factory.group("database", ["team": "data"])
 
         let preview = try await cloud.warnings(onDeleting: Sample.identity).joined()
         for part in ["load balancer web", "k8s-elb-web", "k8s-traffic", "VPC endpoint \(endpoint)", "GuardDutyManagedSecurityGroup"] {
@@ -150,7 +150,7 @@ struct LeftoverTests {
         let held = await #expect(throws: SlipwayError.self) { try await cloud.deleteNetwork(Sample.identity) }
         let cause = try #require(held?.cause)
         #expect(cause.hasSuffix("there are still: security group database (\(stranger))"))
-        _ = try await maker.aws.send(EC2.DeleteSecurityGroupRequest(groupId: stranger))
+        _ = try await factory.aws.send(EC2.DeleteSecurityGroupRequest(groupId: stranger))
         try await cloud.deleteNetwork(Sample.identity)
         #expect(try await account.listing() == before)
     }
@@ -161,29 +161,29 @@ struct LeftoverTests {
     {
         let account = try await Account()
         let foreign = try await SharedSubnetsTests.ExistingNetwork(account)
-        let maker = LeftoverFactory(aws: try account.owner(), vpc: foreign.vpc, subnet: foreign.edge["us-east-1a"] ?? "")
-        let theirs = try await maker.group("nodes.demo", Self.named)
-        try await maker.classic("their-classic", before: theirs)
-        try await maker.network("their-network", before: theirs)
+        let factory = LeftoverFactory(aws: try account.owner(), vpc: foreign.vpc, subnet: foreign.edge["us-east-1a"] ?? "")
+        let theirs = try await factory.group("nodes.demo", Self.named)
+        try await factory.classic("their-classic", before: theirs)
+        try await factory.network("their-network", before: theirs)
         let before = try await account.listing()
 
         let cloud = try account.cloud()
         let record = try await cloud.ensureNetwork(Sample.network(try foreign.spec()))
         let ours = record.ids?["security group nodes"] ?? ""
-        try await maker.classic("our-classic", before: ours)
-        try await maker.network("our-network", before: ours)
+        try await factory.classic("our-classic", before: ours)
+        try await factory.network("our-network", before: ours)
         let preview = try await cloud.warnings(onDeleting: Sample.identity)
         try #require(preview.count == 2)
         #expect(preview[0].hasSuffix(": load balancer our-network, load balancer our-classic, security group k8s-elb-our-classic"))
         #expect(preview[1].contains("load balancer their-network, load balancer their-classic") && !preview[1].contains("our-"))
 
         // Make the delete fail after it has removed the load balancer and the rule that proved who owns the group.
-        let left = try await Leftovers.read(Sample.identity, try await cloud.inventory(Sample.identity), maker.aws)
-        let holder = try await maker.group("holder", ["team": "data"])
+        let left = try await Leftovers.read(Sample.identity, try await cloud.inventory(Sample.identity), factory.aws)
+        let holder = try await factory.group("holder", ["team": "data"])
         let rule = EC2.IpPermission(ipProtocol: "-1", userIdGroupPairs: [EC2.UserIdGroupPair(groupId: left.groups.first?.groupId)])
-        _ = try await maker.aws.send(EC2.AuthorizeSecurityGroupIngressRequest(groupId: holder, ipPermissions: [rule]))
+        _ = try await factory.aws.send(EC2.AuthorizeSecurityGroupIngressRequest(groupId: holder, ipPermissions: [rule]))
         await #expect(throws: SlipwayError.self) { try await cloud.deleteNetwork(Sample.identity) }
-        _ = try await maker.aws.send(EC2.DeleteSecurityGroupRequest(groupId: holder))
+        _ = try await factory.aws.send(EC2.DeleteSecurityGroupRequest(groupId: holder))
         try await account.cloud().deleteNetwork(Sample.identity)
         #expect(try await account.listing() == before)
     }
