@@ -128,7 +128,7 @@ import Testing
     @Test func otherProblemsNeedAnOperator() {
         let changes: [(inout Scenario) -> Void] = [
             { $0.observation.begun = "an upgrade" }, { $0.observation.isSpecApplied = false }, { $0.observation.counts["nodes"] = 4 },
-            { $0.observation.machines[3].isNew = true }, { $0.observation.makesMachines = false }, { $0.set(.stopped, "c") },
+            { $0.observation.machines[3].isNew = true }, { $0.observation.createsMachines = false }, { $0.set(.stopped, "c") },
         ]
         for change in changes {
             var scene = Scenario(workers: 3)

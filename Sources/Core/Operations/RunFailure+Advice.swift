@@ -40,7 +40,7 @@ extension RunFailure {
         let (name, spec) = (state.name, state.desired.spec)
         let isControlPlane = machine.role == .controlPlane
         guard !isControlPlane || state.machines.controlPlane.count > 1 else { return nil }
-        guard spec.cloud.provider.traits.makesMachines else {
+        guard spec.cloud.provider.traits.createsMachines else {
             return "remove its line from the spec"
         }
         let roll = "slipway rolling-update cluster \(name) --machine \(machine.name) --yes"

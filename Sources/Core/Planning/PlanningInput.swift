@@ -32,7 +32,7 @@ public struct PlanningInput: Sendable {
         drain: DrainOverrides = DrainOverrides()
     ) {
         let sized = desired.sized(by: state)
-        self.desired = desired.spec.cloud.provider.traits.makesMachines ? sized : sized.changedInPlace
+        self.desired = desired.spec.cloud.provider.traits.createsMachines ? sized : sized.changedInPlace
         var state = state.refreshed(by: observation.cloud)
         state.keepVersions(before: desired)
         // From here on, a machine without its own version uses this one.

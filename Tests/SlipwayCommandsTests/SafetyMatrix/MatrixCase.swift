@@ -128,14 +128,14 @@ struct MatrixCase: Sendable, CustomStringConvertible {
     private func blocking(machine: String, run: Shell.Run, in shell: Shell) -> [String] {
         var found: [String] = []
         let hasAPI = cluster.controlPlaneCount > 1 || !situation.affectsControlPlane
-        let makesMachines = cluster.provider.traits.makesMachines
+        let createsMachines = cluster.provider.traits.createsMachines
         let replaces =
             command == .rollMachine && change == .none
             || [.upgrade, .rollAll].contains(command) && change != .sizeInPlace && !isMovingTheOnlyControlPlaneNode
-        if situation.isLasting, hasAPI, makesMachines, replaces, run.code != 0 || shell.simulator.with({ $0.machines[machine] != nil }) {
+        if situation.isLasting, hasAPI, createsMachines, replaces, run.code != 0 || shell.simulator.with({ $0.machines[machine] != nil }) {
             found.append("blocked: \(machine) wasn't replaced (exit code \(run.code))")
         }
-        if command == .serve, change == .none, makesMachines, [.workerGone, .workerStopped, .workerHung].contains(situation) {
+        if command == .serve, change == .none, createsMachines, [.workerGone, .workerStopped, .workerHung].contains(situation) {
             let working = shell.simulator.with { $0.machines.values.filter { $0.record.status == .running && !$0.hangs }.map(\.record.role) }
             if working.count(where: { $0 == .worker }) != MatrixCluster.workerCount { found.append("blocked: \(machine) wasn't repaired") }
         }
@@ -172,7 +172,7 @@ struct MatrixCase: Sendable, CustomStringConvertible {
         // For what is missing (66) or exists already (73), the advice replaces the command instead of unblocking it.
         guard ![66, 73].contains(run.code) else { return [] }
         // Only their owner can repair a host or the only control plane node.
-        let isReplaceable = cluster.provider.traits.makesMachines && (cluster.controlPlaneCount > 1 || !situation.affectsControlPlane)
+        let isReplaceable = cluster.provider.traits.createsMachines && (cluster.controlPlaneCount > 1 || !situation.affectsControlPlane)
         // A restore never starts beside an etcd that may still be running, and only the user can rule that out.
         let needsUser = !isReplaceable || isMovingTheOnlyControlPlaneNode || command == .restore && situation == .controlPlaneHung
         guard !needsUser || !situation.isLasting else { return [] }

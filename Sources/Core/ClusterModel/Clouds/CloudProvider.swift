@@ -69,7 +69,7 @@ public struct CloudTraits: Sendable {
     var changesNetworkPart: @Sendable (_ name: String, _ desired: String?, _ observed: String?) -> Bool
 
     /// Whether a new machine can be created beside the running ones. Hosts are upgraded and restarted in place instead.
-    public var makesMachines: Bool { !usesExistingHosts }
+    public var createsMachines: Bool { !usesExistingHosts }
 
     /// Whether the spec lists hosts in place of zones and instance types.
     public var listsHosts: Bool { settingsField == Self.hosts.settingsField }

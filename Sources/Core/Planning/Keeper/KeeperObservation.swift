@@ -34,7 +34,7 @@ public struct KeeperObservation: Sendable, Equatable {
     public var isSpecApplied = true
     /// Whether the last run was a `stop`.
     public var wasStopped = false
-    public var makesMachines = true
+    public var createsMachines = true
     /// The `max` of each autoscaled pool.
     public var maxima: [String: Int] = [:]
     /// The pending scale requests from cluster-autoscaler.
@@ -86,7 +86,7 @@ extension KeeperObservation {
         for pool in state.desired.spec.pools { maxima[pool.name] = pool.maximum }
         self.scaleRequests = scaleRequests
         begun = isRotating ? "a rotation of keys" : Self.begun(state)
-        makesMachines = state.desired.spec.cloud.provider.traits.makesMachines
+        createsMachines = state.desired.spec.cloud.provider.traits.createsMachines
         for entry in entries where entry.role == .controlPlane {
             switch seen.hosts[entry.name] {
             case .reached(let facts): if facts.recoveryKit != recoveryDigest { isSpecApplied = false }

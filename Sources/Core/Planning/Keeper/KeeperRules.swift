@@ -44,7 +44,7 @@ public struct KeeperRules: Sendable {
     public static func verdict(on observation: KeeperObservation, watch: FaultTracker, history: KeeperHistory, now: Date) -> KeeperVerdict {
         let rules = KeeperRules(observation: observation, watch: watch, history: history.settled(by: observation), now: now)
         if let verdict = rules.ofCluster ?? rules.operatorVerdict { return verdict }
-        return observation.makesMachines ? rules.ofStorm ?? rules.ofWorkers : rules.ofHosts
+        return observation.createsMachines ? rules.ofStorm ?? rules.ofWorkers : rules.ofHosts
     }
 
     private var update: String { "slipway update cluster \(observation.cluster)" }

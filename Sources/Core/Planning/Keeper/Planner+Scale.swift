@@ -3,7 +3,7 @@ import ClusterModel
 extension KeeperObservation {
     /// Returns whether the machine is an unreachable host. It can't be released, and only its owner may declare it gone, although the
     /// autoscaler asks to remove it after a while.
-    func isSilentHost(_ machine: Machine) -> Bool { !makesMachines && machine.condition == .hung && !machine.isNew }
+    func isSilentHost(_ machine: Machine) -> Bool { !createsMachines && machine.condition == .hung && !machine.isNew }
 
     /// Returns the pending size changes for a pool, removals first.
     func scaling(of pool: String) -> [KeeperRepair] {
@@ -16,7 +16,7 @@ extension KeeperObservation {
         let removals: [KeeperRepair] = going.isEmpty ? [] : [KeeperRepair(kind: .shrink, pool: pool, machines: going)]
         let begun: [String] = members.filter { $0.isNew && !leaving.contains($0.name) }.map(\.name)
         // Repair lost machines first, or the first new machine would just replace one. Hosts are never repaired, so don't wait for that.
-        let awaitsRepair: Bool = makesMachines && members.contains { $0.condition == .gone && !$0.isNew }
+        let awaitsRepair: Bool = createsMachines && members.contains { $0.condition == .gone && !$0.isNew }
         guard requestedSize != nil || !begun.isEmpty, !awaitsRepair else { return removals }
         return removals + [KeeperRepair(kind: .grow, pool: pool, machines: [], made: begun, size: requestedSize ?? counts[pool])]
     }
@@ -38,7 +38,7 @@ extension Planner {
 
         input.drain.timeout = min(longestDrain, input.desired.spec.pools[index].update.drainTimeout)
         var size: Int = max(present, change.size ?? 0) - unneeded.count
-        if change.kind == .grow, !input.desired.spec.cloud.provider.traits.makesMachines {
+        if change.kind == .grow, !input.desired.spec.cloud.provider.traits.createsMachines {
             // A host that lost its claim file is left to its owner: the pool grows without claiming it again.
             let lost: [DesiredMachine] = input.state.machines.values.filter { $0.isLost(seen: input.seen.machines[$0.design.name]) }
                 .map(\.design).filter { $0.pool == change.pool && !change.made.contains($0.name) }

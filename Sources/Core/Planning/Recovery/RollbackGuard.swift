@@ -48,7 +48,7 @@ public enum RollbackGuard {
     /// - Parameter there: The release of the machine's binaries.
     /// - Throws: `.refused` if that release is newer than the one in the state.
     public static func checkUpgrade(of machine: String, to there: KubernetesVersion?, state: ClusterState) throws {
-        guard !state.desired.spec.cloud.provider.traits.makesMachines, let there,
+        guard !state.desired.spec.cloud.provider.traits.createsMachines, let there,
             let known = state.machines[machine].flatMap(state.version(of:)), known < there
         else { return }
         throw SlipwayError(

@@ -28,7 +28,7 @@ struct InPlaceChange: Equatable {
                 .afterStart
             } else if self.instanceType == nil, !machine.isReached {
                 .never
-            } else if isUnfinished, !input.desired.spec.cloud.provider.traits.makesMachines {
+            } else if isUnfinished, !input.desired.spec.cloud.provider.traits.createsMachines {
                 .afterStart
             } else {
                 .now

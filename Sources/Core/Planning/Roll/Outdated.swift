@@ -51,7 +51,7 @@ struct Outdated: Equatable {
         _ entry: MachineEntry, zones: [String], instanceType: String, market: MachineMarket?, _ cluster: ClusterSpec
     ) -> Bool {
         var entry = entry
-        if cluster.cloud.provider.traits.makesMachines {
+        if cluster.cloud.provider.traits.createsMachines {
             guard entry.instanceType != instanceType else { return false }
         } else {
             entry.version = nil

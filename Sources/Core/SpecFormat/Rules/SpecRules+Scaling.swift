@@ -17,7 +17,7 @@ extension SpecRules {
         } else if maximum < max(1, pool.count) {
             error(
                 maxPath, "max is \(maximum), and the pool has at least \(pool.count)", "\(max(1, pool.count)) or more", related: [minPath])
-        } else if !cloud.makesMachines, pool.count == 0 {
+        } else if !cloud.createsMachines, pool.count == 0 {
             error(
                 minPath, "a pool of hosts cannot grow from zero: only a node tells cluster-autoscaler how large they are", "min: 1",
                 related: [maxPath])
