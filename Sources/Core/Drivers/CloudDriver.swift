@@ -135,7 +135,7 @@ public struct CloudDriver: Driver {
                 toolsCheck: design.role.isOfNodes
                     ? RequiredTools.check(
                         for: design.role, version: design.version ?? spec.kubernetesVersion, sharesAPIAddress: cloud.sharesAPIAddress)
-                    : nil, wantedFiles: binaries, markerFiles: notes, cloud: spec.cloud.making(make)))
+                    : nil, wantedFiles: binaries, markerFiles: notes, cloud: spec.cloud.applying(make)))
         if design.host != nil, let own = record.tags[Tag.hostKey] {
             try await context.record(.hostKeyPinned(name: design.name, fingerprint: own))
         }

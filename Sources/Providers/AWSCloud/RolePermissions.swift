@@ -31,7 +31,7 @@ enum RolePermissions {
         return switch addon {
         case "load-balancer":
             [
-                allow(describeActions + making),
+                allow(describeActions + createActions),
                 // Allow tagging only when a group is created, so that existing resources can't be tagged as the cluster's.
                 allow(["ec2:CreateTags"], where: ["StringEquals": ["ec2:CreateAction": "CreateSecurityGroup"]]),
                 allow(modifyActions, where: own),
@@ -93,7 +93,7 @@ enum RolePermissions {
     private static let describeVolumeActions = [
         "AvailabilityZones", "Instances", "InstanceTypes", "Snapshots", "Tags", "Volumes", "VolumesModifications", "VolumeStatus",
     ].map { "ec2:Describe\($0)" }
-    private static let making =
+    private static let createActions =
         ["ec2:CreateSecurityGroup"]
         + ["AddTags", "CreateListener", "CreateLoadBalancer", "CreateTargetGroup", "DeleteListener", "ModifyListener"].map {
             "elasticloadbalancing:\($0)"

@@ -20,9 +20,9 @@ struct TestCertificates: Sendable {
     var client: Leaf
     var strangeClient: Leaf
 
-    static var shared: TestCertificates { get async throws { try await making.value } }
+    static var shared: TestCertificates { get async throws { try await creation.value } }
 
-    private static let making = Task { try await make() }
+    private static let creation = Task { try await make() }
 
     private static let script = """
         set -eu

@@ -24,11 +24,11 @@ public struct CloudSpec: Codable, Sendable, Equatable {
     }
 
     /// Returns a copy with this image and volume size.
-    public func making(_ make: MachineTemplate?) -> CloudSpec {
+    public func applying(_ make: MachineTemplate?) -> CloudSpec {
         guard let make else { return self }
         var copy = self
         switch provider {
-        case .aws: copy.aws = aws?.making(make)
+        case .aws: copy.aws = aws?.applying(make)
         case .local, .hosts, .simulated, .simulatedHosts: break
         }
         return copy

@@ -3,7 +3,7 @@ extension AWSCloudSpec: CloudSettings {
     public var machineRange: IPv4CIDR? { vpcCIDR }
     public var make: MachineTemplate? { MachineTemplate(image: image.map { "\($0)" }, volumeSize: volumeSize) }
 
-    func making(_ make: MachineTemplate) -> AWSCloudSpec {
+    func applying(_ make: MachineTemplate) -> AWSCloudSpec {
         var copy = self
         copy.image = make.image.flatMap { AWSImage($0) }
         copy.volumeSize = make.volumeSize
