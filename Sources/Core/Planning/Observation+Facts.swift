@@ -79,7 +79,7 @@ extension NodeObservation {
     /// - Parameter wanted: The desired node, or nil if its machine isn't in the state.
     fileprivate func planningView(wanted: DesiredNode?) -> NodeObservation {
         let recorded = [DesiredNode.labelsAnnotation, DesiredNode.taintsAnnotation]
-        let byHand = wanted.map { marksByHand(besides: $0) } ?? CustomNodeMetadata()
+        let byHand = wanted.map { customMetadata(besides: $0) } ?? CustomNodeMetadata()
         let keys = Set((wanted?.labels.keys).map(Array.init) ?? []).union(words(DesiredNode.labelsAnnotation)).union(byHand.labels.keys)
         let ownTaints = Set(
             ((wanted?.taints ?? []) + [DesiredNode.startupTaint, DesiredNode.leavingTaint]).map(\.description)

@@ -64,16 +64,16 @@ extension PlanningInput {
     func desiredNode(of machine: DesiredMachine) -> DesiredNode {
         var design = content.node(machine)
         let isAdmitted = seen.nodes[machine.name]?.isAdmitted == true
-        if !isAdmitted, let labels = machine.replaces.flatMap({ marksByHand(on: $0) })?.labels, !labels.isEmpty {
+        if !isAdmitted, let labels = machine.replaces.flatMap({ customMetadata(on: $0) })?.labels, !labels.isEmpty {
             design.kept = CustomNodeMetadata(labels: labels)
         }
         return design
     }
 
     /// Returns the labels and taints that users added to a node, or nil if there are none.
-    func marksByHand(on name: String) -> CustomNodeMetadata? {
+    func customMetadata(on name: String) -> CustomNodeMetadata? {
         guard let node = seen.nodes[name], let entry = state.machines[name] else { return nil }
-        let marks = node.marksByHand(besides: content.node(entry.design))
+        let marks = node.customMetadata(besides: content.node(entry.design))
         return marks.isEmpty ? nil : marks
     }
 }

@@ -61,7 +61,7 @@ import Testing
         model.observation.cluster.nodes[index].unschedulable = true
         model.observation.cluster.nodes[index].labels[DesiredNode.unbalancedLabel] = DesiredNode.noticeValue
         #expect(try model.plan().isEmpty)
-        #expect(model.input.marksByHand(on: name) == nil)
+        #expect(model.input.customMetadata(on: name) == nil)
     }
 
     @Test func clusterWithSpotInstancesCannotBeStopped() throws {

@@ -24,7 +24,7 @@ extension NodeObservation {
 
     /// Returns the labels and taints that neither Slipway nor Kubernetes set.
     /// - Parameter design: the desired node, which identifies Slipway's labels and taints if the annotations don't.
-    public func marksByHand(besides design: DesiredNode) -> CustomNodeMetadata {
+    public func customMetadata(besides design: DesiredNode) -> CustomNodeMetadata {
         func recorded(_ annotation: String) -> Set<String> { Set((annotations[annotation] ?? "").split(separator: ",").map(String.init)) }
         let ownLabels = recorded(DesiredNode.labelsAnnotation).union(design.labels.keys)
         let ownTaints = recorded(DesiredNode.taintsAnnotation)

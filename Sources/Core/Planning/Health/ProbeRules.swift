@@ -193,7 +193,7 @@ public struct ProbeRules: Sendable {
             let blocking = (members[pool.name] ?? []).map { node -> Taint? in
                 guard let range = state.machines[node.name]?.podCIDR else { return nil }
                 let design = DesiredNode(podCIDR: range, labels: [:], taints: pool.taints)
-                return node.marksByHand(besides: design).taints.first { $0.effect != .preferNoSchedule }
+                return node.customMetadata(besides: design).taints.first { $0.effect != .preferNoSchedule }
             }
             guard !blocking.contains(nil), let taint = blocking.first ?? nil else { return nil }
             let removal = "\(taint.key):\(taint.effect.rawValue)-".shellWord

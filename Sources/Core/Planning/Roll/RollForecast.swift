@@ -86,7 +86,7 @@ struct RollForecast {
         let places = fleet.machines + fleet.controlPlaneChanges.swaps.map(\.new)
         var nodes: [String: [String]] = [:]
         for old in places.compactMap(\.replaces) {
-            guard let marks = input.marksByHand(on: old) else { continue }
+            guard let marks = input.customMetadata(on: old) else { continue }
             if !marks.labels.isEmpty { nodes["kept from NODES: \(CustomNodeMetadata(labels: marks.labels))", default: []].append(old) }
             if !marks.taints.isEmpty {
                 nodes["dropped with NODES: \(CustomNodeMetadata(taints: marks.taints)); set pool-wide taints in spec.pools", default: []].append(old)
