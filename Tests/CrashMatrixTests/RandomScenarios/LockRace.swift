@@ -39,12 +39,12 @@ struct LockRaceStore: StateStore {
 
     private let base: any StateStore
     private let turn: Turn
-    private let meeting: LockRace
+    private let race: LockRace
 
-    init(_ base: any StateStore, _ turn: Turn, _ meeting: LockRace) {
+    init(_ base: any StateStore, _ turn: Turn, _ race: LockRace) {
         self.base = base
         self.turn = turn
-        self.meeting = meeting
+        self.race = race
     }
 
     func lock(
@@ -53,12 +53,12 @@ struct LockRaceStore: StateStore {
         guard turn == .first else {
             return try await base.lock(cluster, as: owner, timeout: timeout) { holder in
                 waiting(holder)
-                meeting.reach(.secondWaits)
+                race.reach(.secondWaits)
             }
         }
         let session = try await base.lock(cluster, as: owner, timeout: timeout, waiting: waiting)
-        meeting.reach(.firstHasLock)
-        await meeting.wait(for: .secondWaits)
+        race.reach(.firstHasLock)
+        await race.wait(for: .secondWaits)
         return session
     }
 

@@ -106,18 +106,18 @@ struct RandomScenario {
         // This serializes steps of one kind. Different kinds still run concurrently, so a kill at the same number may hit a different step.
         context.parallelism = 1
         context.lockTimeout = .seconds(3600)
-        let meeting = LockRace()
+        let race = LockRace()
         var second = context
-        context.store = LockRaceStore(context.store, .first, meeting)
-        second.store = LockRaceStore(second.store, .second, meeting)
+        context.store = LockRaceStore(context.store, .first, race)
+        second.store = LockRaceStore(second.store, .second, race)
         let beside = Task { [other, second] in
-            if other != nil { await meeting.wait(for: .firstHasLock) }
+            if other != nil { await race.wait(for: .firstHasLock) }
             let end = await RandomScenario.end(other, nil, second)
-            meeting.reach(.secondWaits)
+            race.reach(.secondWaits)
             return end
         }
         let own = await RandomScenario.end(command, spec, context)
-        meeting.reach(.firstHasLock)
+        race.reach(.firstHasLock)
         let others = await beside.value
         there.withLock { $0 = nil }
         if let killed = [inWorld, inStore].compactMap(\.self).first(where: \.isDead) {
