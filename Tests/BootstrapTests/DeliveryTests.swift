@@ -14,7 +14,7 @@ import Testing
     }
 
     /// Returns the script with its system paths redirected into the temporary folder.
-    private func moved(_ script: String) -> String {
+    private func redirected(_ script: String) -> String {
         script.replacing("/etc/slipway", with: "\(folder.path)/etc").replacing("/run/slipway", with: "\(folder.path)/run")
             .replacing("/opt/slipway", with: "\(folder.path)/opt").replacing("/var/lib/etcd", with: "\(folder.path)/data")
             .replacing("/var/lib/kubelet", with: "\(folder.path)/kubelet")
@@ -23,7 +23,7 @@ import Testing
     private func deliver(_ files: [DeliveredFile], whole: [String]? = nil) async throws -> [String] {
         let folders = [NodeFolder("\(folder.path)/private", mode: 0o700)]
         let result = try await Shell.run(
-            moved(NodeDelivery.script()), input: try NodeDelivery.archive(files, folders: folders, whole: whole))
+            redirected(NodeDelivery.script()), input: try NodeDelivery.archive(files, folders: folders, whole: whole))
         #expect(result.errors == "")
         #expect(result.status == 0)
         return NodeDelivery.changedFiles(in: result.output).map { String($0.dropFirst(folder.path.count + 1)) }
@@ -78,7 +78,7 @@ import Testing
         defer { folder.remove() }
         _ = try await deliver([file("a", "one")])
         #expect(try FileManager.default.contentsOfDirectory(atPath: "\(folder.path)/run") == [])
-        let broken = try await Shell.run(moved(NodeDelivery.script()), input: Array("no archive".utf8))
+        let broken = try await Shell.run(redirected(NodeDelivery.script()), input: Array("no archive".utf8))
         #expect(broken.status != 0)
         #expect(try FileManager.default.contentsOfDirectory(atPath: "\(folder.path)/run") == [])
     }
@@ -91,7 +91,7 @@ import Testing
 
     @Test func emptyMachineIsObserved() async throws {
         defer { folder.remove() }
-        let result = try await Shell.run(moved(ObservationScript.text))
+        let result = try await Shell.run(redirected(ObservationScript.text))
         #expect(result.status == 0)
         let facts = try ObservationScript.facts(from: result.output)
         #expect(facts.specDigest == nil)
@@ -103,7 +103,7 @@ import Testing
         // Disk usage is measured on the disk that holds kubelet's pods.
         try folder.write("", to: "kubelet/pods/x")
         try folder.write("#!/bin/sh\n[ \"$3\" = '%a %b' ] && echo '250 1000'\n", to: "bin/stat", mode: 0o755)
-        let second = try await Shell.run("PATH=\(folder.path)/bin:$PATH\n" + moved(ObservationScript.text))
+        let second = try await Shell.run("PATH=\(folder.path)/bin:$PATH\n" + redirected(ObservationScript.text))
         #expect(try ObservationScript.facts(from: second.output).diskUsed == 75)
     }
 
@@ -126,7 +126,7 @@ import Testing
         try folder.write(certificate, to: "pki/apiserver.crt")
         try folder.write("0123abcd  \(folder.path)/pki/apiserver.crt\n", to: "etc/content.sha256")
         let clock = "date() { if [ $# = 1 ]; then echo \(start + secondsSinceStart); else command date \"$@\"; fi; }\n"
-        let script = moved(ObservationScript.text).replacing("/etc/kubernetes/pki", with: "\(folder.path)/pki")
+        let script = redirected(ObservationScript.text).replacing("/etc/kubernetes/pki", with: "\(folder.path)/pki")
         let facts = try ObservationScript.facts(from: try await Shell.run(clock + script).output)
         #expect(facts.time == start + secondsSinceStart)
         #expect(facts.certificatesFrom == (secondsSinceStart < 0 ? start : nil))
@@ -150,7 +150,7 @@ import Testing
             """
         try folder.write(certificate, to: "kubelet/kubelet-client-current.pem")
         let clock = "date() { if [ $# = 1 ]; then echo \(expiry + secondsSinceExpiry); else command date \"$@\"; fi; }\n"
-        let script = moved(ObservationScript.text.replacing("/var/lib/kubelet/pki", with: "\(folder.path)/kubelet"))
+        let script = redirected(ObservationScript.text.replacing("/var/lib/kubelet/pki", with: "\(folder.path)/kubelet"))
         let facts = try ObservationScript.facts(from: try await Shell.run(clock + script).output)
         #expect(facts.certificatesUntil == (secondsSinceExpiry < 0 ? nil : expiry))
     }
@@ -165,7 +165,7 @@ import Testing
         _ = try await deliver(delivered)
         let mark = SecretsMark(generation: 3, version: "0123456789abcdef")
         let manifest = ContentManifest(content, delivered: delivered, secrets: mark)
-        let finished = try await Shell.run(moved(manifest.finishScript))
+        let finished = try await Shell.run(redirected(manifest.finishScript))
         #expect(finished.status == 0)
         #expect(folder.read("etc/content.json") == manifest.json)
         #expect(folder.read("etc/changed") == nil)
@@ -173,7 +173,7 @@ import Testing
         try folder.write("", to: "data/member/wal/0.wal")
 
         func observe() async throws -> HostFacts {
-            try ObservationScript.facts(from: try await Shell.run(moved(ObservationScript.text)).output)
+            try ObservationScript.facts(from: try await Shell.run(redirected(ObservationScript.text)).output)
         }
         var facts = try await observe()
         #expect(facts.specDigest == content.specDigest)
@@ -194,7 +194,7 @@ import Testing
         try folder.write("again", to: "a", mode: 0o600)
         #expect(try await observe().damagedFiles == both)
         _ = try await deliver(delivered)
-        _ = try await Shell.run(moved(manifest.finishScript))
+        _ = try await Shell.run(redirected(manifest.finishScript))
         #expect(try await observe().damagedFiles == [])
     }
 
@@ -203,7 +203,7 @@ import Testing
         let issuers: [String] = ["https://id.example.com/a_b/0011aabb", TokenIssuer.inCluster]
         let flags: [String] = issuers.map { UnitQuoting.argument("--service-account-issuer=\($0)") }
         try folder.write("ExecStart=server \\\n    " + flags.joined(separator: " \\\n    ") + "\n", to: "units/kube-apiserver.service")
-        let script = moved(ObservationScript.text).replacing("/etc/systemd/system", with: "\(folder.path)/units")
+        let script = redirected(ObservationScript.text).replacing("/etc/systemd/system", with: "\(folder.path)/units")
         let foreign = try ObservationScript.facts(from: try await Shell.run(script).output)
         #expect(foreign.issuers == nil)
         try folder.write("0123abcd  \(folder.path)/units/kube-apiserver.service\n", to: "etc/content.sha256")
@@ -221,7 +221,7 @@ import Testing
             ofItemAtPath: "\(folder.path)/kubelet/pki/kubelet-client-initial.pem")
         try FileManager.default.createSymbolicLink(
             atPath: "\(folder.path)/kubelet/pki/kubelet-client-current.pem", withDestinationPath: "kubelet-client-initial.pem")
-        let result = try await Shell.run(moved(ObservationScript.text))
+        let result = try await Shell.run(redirected(ObservationScript.text))
         let until = try ObservationScript.facts(from: result.output).certificatesUntil
         #expect((until != nil) == age.isDue)
     }
@@ -282,7 +282,7 @@ import Testing
             printf 'LoadState=loaded\\nActiveState=active\\nId=slipway-pod-bridge.service\\n'
 
             """, to: "bin/systemctl", mode: 0o755)
-        let result = try await Shell.run("PATH=\(folder.path)/bin:$PATH\n" + moved(ObservationScript.text))
+        let result = try await Shell.run("PATH=\(folder.path)/bin:$PATH\n" + redirected(ObservationScript.text))
         #expect(try ObservationScript.facts(from: result.output).services == [.etcd: "failed", .podBridge: "active"])
     }
 
@@ -301,7 +301,7 @@ import Testing
             esac
 
             """.replacing("\\\n", with: ""), to: "bin/etcdctl", mode: 0o755)
-        let result = try await Shell.run("PATH=\(folder.path)/bin:$PATH\n" + moved(ObservationScript.text))
+        let result = try await Shell.run("PATH=\(folder.path)/bin:$PATH\n" + redirected(ObservationScript.text))
         #expect(
             try ObservationScript.facts(from: result.output).etcd
                 == EtcdFacts(
@@ -323,7 +323,7 @@ import Testing
         let status = #"[{"Endpoint":"x","Status":{"header":{"member_id":1},"dbSize":\#(size),"leader":1}}]"#
         try folder.write("#!/bin/sh\ncase \"$*\" in *status*) echo '\(status)' ;; esac\n", to: "bin/etcdctl", mode: 0o755)
         let result = try await Shell.run(
-            "\(process)\necho $! >\(folder.path)/pid\nPATH=\(folder.path)/bin:$PATH\n" + moved(ObservationScript.text))
+            "\(process)\necho $! >\(folder.path)/pid\nPATH=\(folder.path)/bin:$PATH\n" + redirected(ObservationScript.text))
         #expect(try ObservationScript.facts(from: result.output).etcd?.errors == warnings)
     }
 
