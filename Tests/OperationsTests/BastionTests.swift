@@ -30,7 +30,7 @@ import Testing
     }
 
     private func withCluster<Result>(_ body: (Harness) async throws -> Result) async throws -> Result {
-        try await Self.made.copy(movesTags: true, body)
+        try await Self.made.copy(updatesStoreTag: true, body)
     }
 
     @Test func loginsUseBastionAndSecondUpdateIsEmpty() async throws {

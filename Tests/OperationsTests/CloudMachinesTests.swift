@@ -23,7 +23,7 @@ import Testing
     private static let made = CreatedCluster(spec(), provider: .aws)
 
     private func withCluster<Result>(_ body: (Harness) async throws -> Result) async throws -> Result {
-        try await Self.made.copy(movesTags: true, body)
+        try await Self.made.copy(updatesStoreTag: true, body)
     }
 
     private func endpoint(_ harness: Harness) async throws -> [String]? {

@@ -30,12 +30,12 @@ struct CreatedCluster: Sendable {
     }
 
     /// Runs `body` on a copy of the cluster.
-    /// - Parameter movesTags: Whether to point the network's store tag at the copy's own store.
-    func copy<Result>(movesTags: Bool = false, _ body: (Harness) async throws -> Result) async throws -> Result {
+    /// - Parameter updatesStoreTag: Whether to point the network's store tag at the copy's own store.
+    func copy<Result>(updatesStoreTag: Bool = false, _ body: (Harness) async throws -> Result) async throws -> Result {
         let made = try await made.value
         return try await Harness.with(simulator: Simulator(copying: made.simulator)) { harness in
             try made.files.write(to: harness.folder)
-            if movesTags { harness.simulator.network(try await harness.uid) { $0.tags[Tag.store] = harness.store.location } }
+            if updatesStoreTag { harness.simulator.network(try await harness.uid) { $0.tags[Tag.store] = harness.store.location } }
             return try await body(harness)
         }
     }

@@ -30,7 +30,7 @@ import Testing
     }
 
     @Test func kubeletIsConfiguredOnlyAfterProviderIsInstalled() async throws {
-        try await Self.made.copy(movesTags: true) { (harness: Harness) async throws -> Void in
+        try await Self.made.copy(updatesStoreTag: true) { (harness: Harness) async throws -> Void in
             #expect(!workerHas(Self.program, harness))
             let upload = "upload to \(Harness.worker): \(Self.program)"
             harness.simulator.fail { (what: String, _: Bool) -> (any Error)? in
@@ -70,7 +70,7 @@ import Testing
     }
 
     @Test func mirrorWithoutProviderFailsBeforeAnyChange() async throws {
-        try await Self.made.copy(movesTags: true) { (harness: Harness) async throws -> Void in
+        try await Self.made.copy(updatesStoreTag: true) { (harness: Harness) async throws -> Void in
             let simulator = harness.simulator
             let source = WithoutECR(base: simulator.assets)
             var context = harness.context

@@ -28,7 +28,7 @@ import Testing
     private static let made = CreatedCluster(spec())
 
     private func withCluster<Result>(_ body: (Harness) async throws -> Result) async throws -> Result {
-        try await Self.made.copy(movesTags: true, body)
+        try await Self.made.copy(updatesStoreTag: true, body)
     }
 
     private func recovering(_ harness: Harness, key: SSHKeyPair? = nil, mayStart: Bool = false) -> OperationContext {

@@ -32,7 +32,7 @@ import Testing
     /// Runs `body` on a cluster whose only control plane node has uploaded three backups.
     /// - Parameter padding: The number of extra bytes in the last backup.
     private func withCopies(padding: Int = 0, _ body: (Harness, OperationContext, _ ids: [String]) async throws -> Void) async throws {
-        try await Self.made.copy(movesTags: true) { harness in
+        try await Self.made.copy(updatesStoreTag: true) { harness in
             let state = try await harness.state()
             let permission = try #require(DesiredAWSNetwork(state.desired.spec).permitted.last)
             let policy = try RolePermissions.document(for: permission, cluster: state.identity, region: "us-east-1")
@@ -130,7 +130,7 @@ import Testing
     }
 
     @Test func unreachableBucketHidesNoOtherBackup() async throws {
-        try await Self.made.copy(movesTags: true) { harness in
+        try await Self.made.copy(updatesStoreTag: true) { harness in
             var context = harness.context
             context.sentBackups = { _, _ in throw SlipwayError(.unreachable, doing: "listing backups", cause: "no route to the bucket") }
             let made = try await BackupCluster(context)("demo")
