@@ -46,7 +46,7 @@ public final class SafetyMonitor: Sendable {
             Self.recordEvictions(old, new, in: &state)
             for (node, uids) in state.replacements {
                 guard let pod = new.pods.first(where: { uids.contains($0.uid) && !$0.isReady && !$0.isEnding }) else { continue }
-                if before.machines[node]?.record.role == .worker, after.machines[node] == nil, Self.mustWait(for: node, plan, after) {
+                if before.machines[node]?.record.role == .worker, after.machines[node] == nil, Self.mustWaitForPods(for: node, plan, after) {
                     state.report(.podsRunAgain, "\(node) was deleted before \(pod.name) was ready")
                 }
                 guard let pool = after.machines[node]?.record.tags[Tag.pool], pool != MachineRole.controlPlanePool,
@@ -80,7 +80,7 @@ public final class SafetyMonitor: Sendable {
     }
 
     /// Returns false if the user allows deleting the old machine before its replacement exists, or if no other worker remains.
-    private static func mustWait(for machine: String, _ plan: Plan, _ simulator: Simulator.Contents) -> Bool {
+    private static func mustWaitForPods(for machine: String, _ plan: Plan, _ simulator: Simulator.Contents) -> Bool {
         guard !plan.newMachines.contains(where: { $0.replaces == machine && simulator.machines[$0.name] == nil }) else { return false }
         let deleted = plan.targets(of: .deleteMachine)
         return simulator.machines.values.contains { $0.record.role == .worker && !deleted.contains($0.record.name) }
