@@ -39,7 +39,7 @@ extension NetworkBuilder {
             _ = try await aws.send(EC2.CreateTagsRequest(resources: [home], tags: AWSTags.ec2([APIRecord.tag: target.tag])))
             made.dns = sets
         }
-        if target.suffix == AWSAPIExposure.internal.suffix, !made.sharesVPC { try await nameHosts(made.vpc?.vpcId) }
+        if target.suffix == AWSAPIExposure.internal.suffix, !made.sharesVPC { try await enableHostnames(made.vpc?.vpcId) }
         let loadBalancer = made.loadBalancers[target.suffix]?.loadBalancer
         if sets.owner == nil || !sets.points(to: loadBalancer) {
             _ = try await aws.send(change(target, owner, to: loadBalancer, besides: sets))
@@ -49,7 +49,7 @@ extension NetworkBuilder {
     }
 
     /// Enables DNS hostnames. Private zones require them, and a newly created VPC has them disabled.
-    private func nameHosts(_ vpc: String?) async throws {
+    private func enableHostnames(_ vpc: String?) async throws {
         let known = try await aws.send(EC2.DescribeVpcAttributeRequest(attribute: "enableDnsHostnames", vpcId: vpc))
         guard known.enableDnsHostnames?.value != true else { return }
         _ = try await aws.send(EC2.ModifyVpcAttributeRequest(enableDnsHostnames: EC2.AttributeBooleanValue(value: true), vpcId: vpc))
