@@ -23,7 +23,7 @@ struct AWSClusterTests {
                 try await cluster.addPool()
                 try await cluster.expectRollWithoutFailure()
                 try await cluster.expectReplaced()
-                try await cluster.expectLossesNamed(every: 15)
+                try await cluster.expectLossesReported(every: 15)
                 try await cluster.delete()
                 let after = try await cluster.listing()
                 try check(after == before, "the account has changed:\n\(after)")

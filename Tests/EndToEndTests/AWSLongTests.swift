@@ -12,7 +12,7 @@ struct AWSLongTests {
             try await AWSMock.with(harness) { mock in
                 let cluster = AWSCluster(store: Store(harness: harness, name: "state-aws", mock: mock), mock: mock)
                 try await cluster.create()
-                try await cluster.expectLossesNamed(every: 1)
+                try await cluster.expectLossesReported(every: 1)
                 try await cluster.delete()
             }
         }

@@ -12,7 +12,7 @@ struct HostsClusterTests {
             try await HostsMock.with(harness) { mock in
                 let cluster = HostsCluster(mock: mock)
                 let found = try await HostsBaseline(mock)
-                try await expectFaultsNamed(cluster)
+                try await expectFaultsReported(cluster)
                 try await found.expectUnchanged(mock.hosts)
 
                 try await createWithAKill(cluster)
@@ -51,7 +51,7 @@ struct HostsClusterTests {
     }
 
     /// Checks that `validate hosts` reports each injected fault. Leaves a valid spec behind.
-    private func expectFaultsNamed(_ cluster: HostsCluster) async throws {
+    private func expectFaultsReported(_ cluster: HostsCluster) async throws {
         let mock = cluster.mock
         try cluster.writeSpec(workers: [.w1, .w2, .w3], unpinned: .w3)
         let remedies = try await cluster.expectFinding("login", at: .w3).map(\.remedy)

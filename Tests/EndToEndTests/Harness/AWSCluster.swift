@@ -167,7 +167,7 @@ struct AWSCluster: Sendable {
 
     /// Deletes rules and routes one at a time. Checks that validate names each, and that an update restores it.
     /// - Parameter every: Tests only every nth one, because each takes a while to restore.
-    func expectLossesNamed(every: Int) async throws {
+    func expectLossesReported(every: Int) async throws {
         let losses = try await python(
             """
             groups = {g["GroupId"]: g for g in ec2.describe_security_groups()["SecurityGroups"] if g["GroupName"].startswith("slipway-")}
