@@ -6,9 +6,9 @@ import SimulatedCloud
 struct EndState: Equatable {
     var lines: [String]
 
-    /// - Parameter namesRanges: whether to replace pod ranges and addresses with their machine's name. A rerun may reuse those that a
+    /// - Parameter normalizesRanges: whether to replace pod ranges and addresses with their machine's name. A rerun may reuse those that a
     ///   machine released, which a single run can't.
-    init(_ simulator: Simulator.Contents, _ state: ClusterState?, namesRanges: Bool = false) {
+    init(_ simulator: Simulator.Contents, _ state: ClusterState?, normalizesRanges: Bool = false) {
         var lines: [String] = []
         for machine in simulator.machines.values.sorted(by: { $0.record.name < $1.record.name }) {
             let name = machine.record.name
@@ -45,7 +45,7 @@ struct EndState: Equatable {
                 "known \(state.machines.values.count { $0.address != nil }) deleting \(state.deleting) \(state.desired.spec.pools)")
         }
         self.lines = lines.map { line in state.map { line.replacing($0.uid, with: "UID") } ?? line }
-        guard namesRanges else { return }
+        guard normalizesRanges else { return }
         for machine in simulator.machines.values {
             let own = [(machine.record.tags[Tag.podCIDR], "RANGE"), ("\(machine.record.address)", "ADDRESS")]
             for case (let text?, let word) in own {

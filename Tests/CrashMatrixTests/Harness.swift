@@ -106,7 +106,7 @@ struct Harness: Sendable {
     var contents: Simulator.Contents { simulator.with { $0 } }
 
     func picture(_ scenario: Scenario) async throws -> EndState {
-        EndState(contents, try await store.readState(scenario.wanted.name), namesRanges: scenario.action == .roll)
+        EndState(contents, try await store.readState(scenario.wanted.name), normalizesRanges: scenario.action == .roll)
     }
 
     /// Returns the differences from the result of an uninterrupted run.

@@ -173,7 +173,7 @@ struct ProcessHarness: Sendable {
     }
 
     func picture(_ scenario: Scenario) async throws -> EndState {
-        EndState(try contents(), try await store.readState("demo"), namesRanges: scenario.action == .roll)
+        EndState(try contents(), try await store.readState("demo"), normalizesRanges: scenario.action == .roll)
     }
 }
 

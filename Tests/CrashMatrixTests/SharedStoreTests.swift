@@ -53,7 +53,7 @@ struct SharedStoreTests {
             try await stage.run(Self.create, environment, more).expect(0)
             let trace = try String(contentsOfFile: "\(folder)/trace", encoding: .utf8).split(separator: "\n").map(String.init)
             let state = try await Self.store(kind, stage, prefix: prefix).readState("demo")
-            return (EndState(try stage.contents(), state, namesRanges: false), trace)
+            return (EndState(try stage.contents(), state, normalizesRanges: false), trace)
         }
     }
 
@@ -77,7 +77,7 @@ struct SharedStoreTests {
                 if again.status != 0 { wrongs.append("the rerun: \(again)") }
                 let state = try await store.readState("demo")
                 wrongs += EndState.wrongs(try stage.contents(), state)
-                wrongs += EndState(try stage.contents(), state, namesRanges: false).differences(from: picture)
+                wrongs += EndState(try stage.contents(), state, normalizesRanges: false).differences(from: picture)
                 if let secrets, try await store.readSecrets("demo") != secrets { wrongs.append("the secrets were regenerated") }
                 let update = try await stage.slipway(["update", "cluster", "demo", "--yes"], environment)
                 if update.status != 0 || !update.errors.contains("no changes") { wrongs.append("the next update: \(update)") }
@@ -132,7 +132,7 @@ struct SharedStoreTests {
                 try await stage.slipway(["delete", "cluster", "demo", "--yes"], environment).expect(66)
             } else {
                 let state = try await store.readState("demo")
-                #expect(EndState(after, state, namesRanges: false).differences(from: picture) == [])
+                #expect(EndState(after, state, normalizesRanges: false).differences(from: picture) == [])
                 let update = try await stage.slipway(["update", "cluster", "demo", "--yes"], environment)
                 #expect(update.status == 0 && update.errors.contains("no changes"), "\(update)")
             }
@@ -199,7 +199,7 @@ struct SharedStoreTests {
             #expect(try await store.runs("demo").count == 1, "only one process should have had work to do")
             let state = try await store.readState("demo")
             #expect(EndState.wrongs(try stage.contents(), state) == [])
-            #expect(EndState(try stage.contents(), state, namesRanges: false).differences(from: picture) == [])
+            #expect(EndState(try stage.contents(), state, normalizesRanges: false).differences(from: picture) == [])
             print("fifty at once on \(kind.rawValue): \(told) were told who holds the lock, \(50 - told) worked one after the other")
         }
     }

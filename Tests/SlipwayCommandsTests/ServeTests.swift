@@ -94,7 +94,7 @@ import Testing
 
     @Test func yieldingPassDoesNotMentionCtrlC() {
         let event = RunEvent(time: Date(timeIntervalSince1970: 0), elapsed: 0, kind: .interrupted, message: "leaving out 4")
-        let line = EventLines.text(event, page: Page(width: 80, color: false, height: nil), namesCtrlC: false)
+        let line = EventLines.text(event, page: Page(width: 80, color: false, height: nil), mentionsCtrlC: false)
         #expect(line == "00:00.0  stop    interrupted: leaving out 4")
     }
 

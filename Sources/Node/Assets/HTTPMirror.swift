@@ -161,7 +161,7 @@ public final class HTTPMirror: ClosableAssetSource {
         return BinaryOrigin(url: location(of: there), sha256: digest, member: ReleaseFile.member(binary, architecture))
     }
 
-    public func isPublished(_ image: ContainerImage) -> Bool { isOfficial && addresses.namesRegistries }
+    public func isPublished(_ image: ContainerImage) -> Bool { isOfficial && addresses.usesDefaultRegistries }
 
     /// Returns the build of the file that this source has, and its digest.
     private func published(_ wanted: ReleaseFile) async throws -> (file: ReleaseFile, digest: String) {

@@ -37,7 +37,7 @@ struct Addresses: Sendable, Equatable {
     subscript(upstream: Upstream) -> String { bases[upstream] ?? upstream.official }
 
     /// Whether images are pulled from the registries in their names, with no override.
-    var namesRegistries: Bool { bases[.registry] == nil }
+    var usesDefaultRegistries: Bool { bases[.registry] == nil }
 
     /// Returns the registry URL for an image. An override of the Kubernetes registry applies to all images.
     func registry(of image: ContainerImage) -> String {

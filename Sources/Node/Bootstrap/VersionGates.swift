@@ -16,7 +16,7 @@ struct VersionGates: Sendable {
     /// `master` role, has registry credentials for clouds built in, and lacks several settings of kubelet and the API server.
     var isLegacy: Bool { version.usesSystemPackages }
     /// Whether kubelet needs a flag to protect the pause image from garbage collection. Later releases query the runtime.
-    var namesPauseImage: Bool { !version.isAtLeast(1, 35) }
+    var needsPauseImageFlag: Bool { !version.isAtLeast(1, 35) }
 
     /// Etcd 3.6 has feature gates for what earlier ones call experimental.
     var hasEtcdFeatureGates: Bool { companions?.etcd.isAtLeast(3, 6) == true }

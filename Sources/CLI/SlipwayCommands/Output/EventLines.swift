@@ -8,20 +8,20 @@ struct EventLines: Sendable {
     let json: Bool
     var level = LogLevel.info
     /// Whether interrupt messages mention Ctrl-C. False for a keeper, whose runs are also interrupted by commands and pauses.
-    var namesCtrlC = true
+    var mentionsCtrlC = true
 
     func show(_ event: RunEvent) {
         guard LogLevel(of: event) <= level else { return }
         if json {
             console.emit(JSONLines.encoded(event))
-        } else if let line = EventLines.text(event, page: console.messages, reasons: level == .debug, namesCtrlC: namesCtrlC) {
+        } else if let line = EventLines.text(event, page: console.messages, reasons: level == .debug, mentionsCtrlC: mentionsCtrlC) {
             console.say(line)
         }
     }
 
     /// Returns the event's line, or nil if the event isn't shown.
     /// - Parameter reasons: Whether a step's start line includes the reason for the step.
-    static func text(_ event: RunEvent, page: Page, reasons: Bool = false, namesCtrlC: Bool = true) -> String? {
+    static func text(_ event: RunEvent, page: Page, reasons: Bool = false, mentionsCtrlC: Bool = true) -> String? {
         let what = [event.action?.rawValue, event.address?.description].compactMap { $0 }.joined(separator: " ")
         let message = event.message.replacing("\n", with: " ")
         func line(_ label: String, _ style: Page.Style, _ text: String) -> String {
@@ -47,7 +47,7 @@ struct EventLines: Sendable {
         case .stepFailed: return line("failed", .red, "\(what): \(message)")
         case .stepSkipped: return line("skip", .yellow, "\(what): \(message)")
         case .interrupted:
-            let advice = namesCtrlC ? "; press Ctrl-C again to exit immediately" : ""
+            let advice = mentionsCtrlC ? "; press Ctrl-C again to exit immediately" : ""
             return line("stop", .yellow, "interrupted: \(message)\(advice)")
         case .message: return line("", .dim, message)
         }

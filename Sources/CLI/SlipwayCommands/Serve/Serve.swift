@@ -55,7 +55,7 @@ struct ServeRun: AsyncParsableCommand {
 
     private func serve(in surroundings: CommandEnvironment) async throws {
         let console = surroundings.console
-        let lines = EventLines(console: console, json: output == .json, level: logLevel, namesCtrlC: false)
+        let lines = EventLines(console: console, json: output == .json, level: logLevel, mentionsCtrlC: false)
         let show: @Sendable (RunEvent) -> Void = { event in
             // The keeper's own messages aren't part of a run, so they have no elapsed time.
             guard !lines.json, event.kind == .message else { return lines.show(event) }

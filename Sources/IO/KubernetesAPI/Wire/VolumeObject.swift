@@ -43,7 +43,7 @@ extension VolumeObject {
         return BoundVolume(
             namespace: claim.namespace ?? "", claim: claim.name ?? "",
             nodes: nodes.filter { node in terms.contains { $0.fits(node) } }.map(\.name).sorted(),
-            isOfMachine: terms.contains { $0.expressions.contains(where: \.namesMachines) })
+            isOfMachine: terms.contains { $0.expressions.contains(where: \.selectsMachines) })
     }
 }
 
@@ -54,7 +54,7 @@ extension VolumeObject.Term {
         expressions.allSatisfy { expression in
             let value = node.labels[expression.key]
             // A machine whose Node was deleted has no labels left, and its disk is found by its name.
-            let isListed = (value ?? (expression.namesMachines ? node.name : nil)).map { (expression.values ?? []).contains($0) } ?? false
+            let isListed = (value ?? (expression.selectsMachines ? node.name : nil)).map { (expression.values ?? []).contains($0) } ?? false
             return switch expression.operator {
             case "In": isListed
             case "NotIn": !isListed
@@ -69,7 +69,7 @@ extension VolumeObject.Term {
 
 extension VolumeObject.Expression {
     /// Each storage driver has its own key for a node. An unknown key counts as one, because the opposite mistake would lose data.
-    fileprivate var namesMachines: Bool {
+    fileprivate var selectsMachines: Bool {
         let name = key.split(separator: "/").last ?? ""
         return !name.contains("zone") && !name.contains("region") && name != "os" && name != "arch"
     }

@@ -87,7 +87,7 @@ extension NodeRenderer {
         // NodeRestriction lets a node set only a few of its own labels. The rest are set through the API.
         command.flag(
             "node-labels", ["\(DesiredNodes.poolLabel)=\(input.pool)", "\(DesiredNodes.zoneLabel)=\(input.zone)"])
-        if gates.namesPauseImage { command.flag("pod-infra-container-image", NodeImages.pause) }
+        if gates.needsPauseImageFlag { command.flag("pod-infra-container-image", NodeImages.pause) }
         if gates.isLegacy {
             command.flag("register-with-taints", registrationTaints.map(\.flagText))
             command.flag("system-reserved", variable: MachineFact.systemReserved.rawValue)
