@@ -21,7 +21,7 @@ struct Admission {
     /// - Throws: `.refused`, with the command that resolves it.
     func check(_ state: ClusterState, secrets: SecretsMark? = nil, seen: Observation, in cloud: any Cloud) async throws {
         try await checkStore(state, seen: seen.cloud)
-        try await refuseNamesake(of: state, seen: seen.cloud, in: cloud)
+        try await refuseIfRecreated(of: state, seen: seen.cloud, in: cloud)
         try await checkAge(state, secrets: secrets, seen: seen)
     }
 
@@ -56,7 +56,7 @@ struct Admission {
     // MARK: An older copy
 
     /// Without this check, a copy from before a delete would rebuild its cluster beside the one that has the name now.
-    private func refuseNamesake(of state: ClusterState, seen: CloudObservation, in cloud: any Cloud) async throws {
+    private func refuseIfRecreated(of state: ClusterState, seen: CloudObservation, in cloud: any Cloud) async throws {
         guard !state.deleting, state.hasUnseenMachines(in: seen),
             let other = try await LostCluster(name: state.name, store: context.store).find(in: cloud, doing: Self.doing),
             other.identity.uid != state.uid
