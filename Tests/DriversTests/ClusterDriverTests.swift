@@ -72,7 +72,7 @@ import Testing
 
     /// A heartbeat from the second in which the kubelet started counts as fresh, because the next one is minutes away.
     @Test(arguments: [(1_767_225_610, true), (1_767_225_611, false)])
-    func heartbeatFromKubeletStartSecondCounts(start: Int, isNews: Bool) async throws {
+    func heartbeatFromKubeletStartSecondCounts(start: Int, isFresh: Bool) async throws {
         let scene = Scenario([ClusterDriverTests.registered()])
         scene.hosts.on("ActiveEnterTimestamp", says: "\(start)\n")
         scene.hosts.on("ping -c 1 -W 2 10.244.21.1 ")
@@ -87,7 +87,7 @@ import Testing
         #expect(try await driver.perform(step, in: scene.harness.context) == .changed)
         #expect(queries.withLock { $0 } == 0, "a new node has no stale heartbeat")
         #expect(try await driver.perform(step, in: scene.harness.context) == .unchanged)
-        #expect((queries.withLock { $0 } == 2) == isNews)
+        #expect((queries.withLock { $0 } == 2) == isFresh)
     }
 
     @Test func startupTaintIsRemovedLast() async throws {

@@ -120,7 +120,7 @@ public struct ClusterDriver: Driver {
         }
         // Remove the taint last, so that pods are scheduled only after labels, route, reachability and proxy are verified.
         if try await podNetwork.isInstalled(at: context.run.now(), check: { try await hasNetwork(state, cluster) }) {
-            if wasAdmitted { try await waitForNews(of: name, state: state, cluster: cluster, context: context) }
+            if wasAdmitted { try await waitForHeartbeat(of: name, state: state, cluster: cluster, context: context) }
             _ = try await wait("ready", name, state: state, cluster: cluster, context: context, until: \.isReady)
             if state.desired.spec.network.connectsPods {
                 try await machines.waitUntilReachable(name, podCIDR: design.podCIDR, state: state, context: context)
@@ -160,19 +160,19 @@ public struct ClusterDriver: Driver {
 
     /// Waits for the first heartbeat of a restarted kubelet, which may report not ready. Until then the node shows the old status.
     /// Timestamps have whole seconds, and a heartbeat from the second of the start counts, because the next one takes minutes.
-    private func waitForNews(of name: String, state: ClusterState, cluster: any ClusterAccess, context: StepContext) async throws {
-        @Sendable func news() async throws -> Date? {
+    private func waitForHeartbeat(of name: String, state: ClusterState, cluster: any ClusterAccess, context: StepContext) async throws {
+        @Sendable func lastHeartbeat() async throws -> Date? {
             let conditions = try await cluster.get(path: "/api/v1/nodes/\(name)")?["status"]?["conditions"]?.elements ?? []
             let ready = conditions.first { $0["type"]?.text == "Ready" }
             return ready?["lastHeartbeatTime"]?.text.flatMap { try? Date($0, strategy: .iso8601) }
         }
-        guard try await news() != nil else { return }
+        guard try await lastHeartbeat() != nil else { return }
         let answer = try await machines.run(
             "date +%s --date \"$(systemctl show --value --property=ActiveEnterTimestamp kubelet)\"", on: name, state: state,
             doing: "reading kubelet's start time")
         guard let start = Double(answer.text.trimmingCharacters(in: .whitespacesAndNewlines)) else { return }
         _ = try await context.run.poll(every: .milliseconds(500), for: .seconds(30), ridingOut: { _ in }) {
-            try await news().map { $0.timeIntervalSince1970 >= start } == true ? true : nil
+            try await lastHeartbeat().map { $0.timeIntervalSince1970 >= start } == true ? true : nil
         }
     }
 

@@ -35,7 +35,7 @@ struct PlanOutline {
             }
         }
         var lines = [page.styled(whole.title, .bold), ""]
-        lines += before.filter(isNews).map(line)
+        lines += before.filter(isWorthShowing).map(line)
         // If the cluster stays up, users need to see exactly which machines are disrupted.
         let disrupted = plan.takesClusterDown ? [] : Set(plan.disruptions.map(\.machine))
         lines += groups.map { group in
@@ -45,7 +45,7 @@ struct PlanOutline {
             }
             return whole.entry(group.change.verb, isIrreversible: group.change.isIrreversible, text)
         }
-        lines += after.filter(isNews).flatMap { [line($0)] + whole.deletions($0) }
+        lines += after.filter(isWorthShowing).flatMap { [line($0)] + whole.deletions($0) }
         lines.append("")
         lines += notes
         lines += whole.warnings(plan.warnings.map(names.shortened))
@@ -62,7 +62,7 @@ struct PlanOutline {
     }
 
     /// Returns false for routine steps, which the outline omits.
-    private func isNews(_ step: Step) -> Bool {
+    private func isWorthShowing(_ step: Step) -> Bool {
         switch step.action.name {
         case .markEtcd, .waitForAPI: false
         default: true

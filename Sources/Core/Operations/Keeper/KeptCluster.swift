@@ -259,7 +259,7 @@ final class KeptCluster: Sendable {
     }
 
     private func report(_ phase: KeeperStatus.Phase, _ detail: String = "") async throws {
-        let news = memory.withLock { memory -> String? in
+        let update = memory.withLock { memory -> String? in
             memory.status.phase = phase
             memory.status.detail = detail
             guard memory.lastMessage != memory.status.text else { return nil }
@@ -267,7 +267,7 @@ final class KeptCluster: Sendable {
             return memory.lastMessage
         }
         scaler.note(status)
-        if let news { keeper.say(news, of: name) }
+        if let update { keeper.say(update, of: name) }
         try await beat()
     }
 

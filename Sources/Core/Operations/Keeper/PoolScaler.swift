@@ -167,14 +167,14 @@ struct AutoscalerListener {
             lastMessage = ""
         }
         guard close == nil, let listen = keeper.listen, !scaler.pools.isEmpty else { return }
-        var news = "answering cluster-autoscaler"
+        var update = "answering cluster-autoscaler"
         do {
             close = try await listen(cluster, scaler)
         } catch {
             let failure = SlipwayError(wrapping: error, doing: "listening for cluster-autoscaler")
-            news = "\(failure)" + (failure.hint.map { "; \($0)" } ?? "")
+            update = "\(failure)" + (failure.hint.map { "; \($0)" } ?? "")
         }
-        if news != lastMessage { keeper.say(news, of: cluster) }
-        lastMessage = news
+        if update != lastMessage { keeper.say(update, of: cluster) }
+        lastMessage = update
     }
 }
