@@ -45,11 +45,11 @@ struct BastionChanges: Equatable {
         var names = MachineAllocator(
             MachineRole.bastionPool, role: .bastion, zones: zones, instanceType: type, input: input,
             occupied: situations.map(\.design.zone))
-        if situations.isEmpty { added.append(try names.next(zone: zones.first, after: .nobody, ranges: &ranges)) }
+        if situations.isEmpty { added.append(try names.next(zone: zones.first, after: .noMachine, ranges: &ranges)) }
         if case .roll(let selection) = scope, situations.count == 1, replaced == nil, let old = situations.first?.entry {
             let differs = Outdated.reason(old, bastionType: type, zones: zones, spec)
             if let reason = selection.reason(old, differs: differs) {
-                var design = try names.next(zone: zones.contains(old.zone) ? old.zone : zones.first, after: .nobody, ranges: &ranges)
+                var design = try names.next(zone: zones.contains(old.zone) ? old.zone : zones.first, after: .noMachine, ranges: &ranges)
                 design.replaces = old.name
                 swap = (old, reason, design)
             }

@@ -93,7 +93,7 @@ extension PlanningInput {
 struct PodRanges {
     /// The machines whose deletion a new machine may wait for.
     enum Predecessors {
-        case nobody
+        case noMachine
         /// Machines that only exist in the state.
         case lost
         /// Lost machines, and those that are replaced before this one.
@@ -118,7 +118,7 @@ struct PodRanges {
     }
 
     /// - Parameter remedy: The hint for the error if no range is left.
-    mutating func take(after predecessors: Predecessors = .nobody, remedy: String? = nil) throws -> IPv4CIDR {
+    mutating func take(after predecessors: Predecessors = .noMachine, remedy: String? = nil) throws -> IPv4CIDR {
         let waits = savesFreeOnes && predecessors == .replaced && !released.isEmpty
         guard let share = waits ? released.removeFirst() : free() ?? freed(by: predecessors) else {
             let size = "/\(NetworkSpec.machinePodPrefix)"
@@ -148,7 +148,7 @@ struct PodRanges {
     }
 
     private mutating func freed(by predecessors: Predecessors) -> IPv4CIDR? {
-        if predecessors != .nobody, !left.isEmpty { return left.removeFirst() }
+        if predecessors != .noMachine, !left.isEmpty { return left.removeFirst() }
         if predecessors == .replaced, !released.isEmpty { return released.removeFirst() }
         return nil
     }
