@@ -24,7 +24,7 @@ struct AuditLog: Sendable {
         var responseObject: Body?
 
         var hasBody: Bool { requestObject != nil || responseObject != nil }
-        var isNodes: Bool { user.groups?.contains("system:nodes") == true }
+        var isFromNode: Bool { user.groups?.contains("system:nodes") == true }
         var description: String { "\(level) \(user.username ?? "nobody") \(verb) \(requestURI)" }
     }
 
@@ -50,7 +50,7 @@ struct AuditLog: Sendable {
         entries.filter { entry in
             let resource = entry.objectRef?.resource
             return entry.requestURI.contains(/^\/(healthz|livez|readyz)/) || resource == "events"
-                || entry.isNodes
+                || entry.isFromNode
                     && (resource == "leases" && entry.verb != "create" || entry.objectRef?.subresource == "status" && resource == "nodes")
                 || entry.user.username?.hasPrefix("system:kube-") == true && resource == "leases" && ["get", "update"].contains(entry.verb)
         }
