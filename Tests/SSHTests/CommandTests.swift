@@ -40,14 +40,14 @@ extension SSHTests {
                     "read -r first; echo \"[$first]\"; cat", on: server.endpoint, input: Array("one\ntwo\0three".utf8),
                     timeout: .seconds(300))
                 #expect(result.output == Array("[one]\ntwo\0three".utf8))
-                let unread = try await hosts.run("echo done", on: server.endpoint, input: noise(8 << 20), timeout: .seconds(300))
+                let unread = try await hosts.run("echo done", on: server.endpoint, input: randomBytes(8 << 20), timeout: .seconds(300))
                 #expect(unread.text == "done\n")
             }
         }
 
         @Test func `8 MB of input is echoed on both output streams at once`() async throws {
             try await TestServer.with { server, hosts in
-                let input = noise(8 << 20)
+                let input = randomBytes(8 << 20)
                 let result = try await hosts.run(
                     """
                     mkfifo \(server.folder)/fifo
@@ -193,7 +193,7 @@ extension SSHTests {
                 try await withThrowingTaskGroup { group in
                     for number in 0..<20 {
                         group.addTask {
-                            let input = noise(200_000, seed: UInt64(number))
+                            let input = randomBytes(200_000, seed: UInt64(number))
                             let result = try await hosts.run(
                                 "cat; exit \(number)", on: server.endpoint, input: input, timeout: .seconds(300))
                             return result.exitStatus == number && result.output == input

@@ -39,7 +39,7 @@ extension SSHTests {
 
         @Test func `Large files transfer in both directions`() async throws {
             try await withJumpHost { _, target, endpoint, hosts in
-                let bytes = noise(9 << 20)
+                let bytes = randomBytes(9 << 20)
                 let path = "\(target.folder)/large"
                 try await hosts.upload(.bytes(bytes), to: path, mode: 0o600, on: endpoint, timeout: .seconds(300))
                 #expect(contents(of: path) == bytes)
@@ -119,7 +119,7 @@ extension SSHTests {
                             // Different pins make this count as another host, with its own connection.
                             var own = endpoint
                             own.acceptedFingerprints.append("SHA256:\(number)")
-                            let input = noise(300_000, seed: UInt64(number))
+                            let input = randomBytes(300_000, seed: UInt64(number))
                             return try await hosts.run("cat", on: own, input: input, timeout: .seconds(300)).output == input
                         }
                     }
@@ -193,7 +193,7 @@ extension SSHTests {
                 var through = target.endpoint
                 through.port = try #require(port)
                 let client = SSHHosts(options: .longTimeouts())
-                let bytes = noise(5 << 20)
+                let bytes = randomBytes(5 << 20)
                 let result = try await client.run("cat", on: through, input: bytes, timeout: .seconds(300))
                 #expect(result.output == bytes)
                 await hosts.close()

@@ -54,7 +54,7 @@ func isAlive(_ process: pid_t) -> Bool {
 }
 
 /// Returns pseudo-random bytes that are the same for the same seed.
-func noise(_ count: Int, seed: UInt64 = 1) -> [UInt8] {
+func randomBytes(_ count: Int, seed: UInt64 = 1) -> [UInt8] {
     var state = seed
     let words = (0..<(count + 7) / 8).map { _ in
         state = state &* 6_364_136_223_846_793_005 &+ 1_442_695_040_888_963_407

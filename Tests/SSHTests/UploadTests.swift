@@ -22,7 +22,7 @@ extension SSHTests {
             try await TestServer.with { server, hosts in
                 let folder = "\(server.folder)/up/a/b"
                 for (number, (bytes, mode)) in [
-                    ([], 0o644), (Array("key\n".utf8), 0o600), (noise(3_000_000), 0o755), ([0, 255, 10], 0o4755),
+                    ([], 0o644), (Array("key\n".utf8), 0o600), (randomBytes(3_000_000), 0o755), ([0, 255, 10], 0o4755),
                 ].enumerated() {
                     try await hosts.upload(
                         .bytes(bytes), to: "\(folder)/\(number)", mode: UInt16(mode), on: server.endpoint, timeout: .seconds(300))
@@ -54,7 +54,7 @@ extension SSHTests {
 
         @Test func `A local file is streamed`() async throws {
             try await TestServer.with { server, hosts in
-                let bytes = noise(64 << 20) + [1, 2, 3]
+                let bytes = randomBytes(64 << 20) + [1, 2, 3]
                 #expect(FileManager.default.createFile(atPath: "\(server.folder)/local", contents: Data(bytes)))
                 let sum = SHA256.hash(data: bytes).hexadecimal
                 try await hosts.upload(
@@ -66,7 +66,7 @@ extension SSHTests {
 
         @Test func `A large upload uses an enlarged pipe buffer`() async throws {
             try await TestServer.with { server, hosts in
-                let bytes = noise(2 << 20)
+                let bytes = randomBytes(2 << 20)
                 let upload = try FileUpload(.bytes(bytes), to: "\(server.folder)/remote", mode: 0o600, on: server.endpoint)
                 // F_GETPIPE_SZ
                 let script = upload.command(timeout: .zero).script + "\nperl -e 'print fcntl STDIN, 1032, 0'"
@@ -108,7 +108,7 @@ extension SSHTests {
                 #expect(FileManager.default.createFile(atPath: "\(folder)/file", contents: nil))
                 for path in ["\(folder)/taken", "\(folder)/file/below"] {
                     let error = try await #require(throws: SlipwayError.self) {
-                        try await hosts.upload(.bytes(noise(3_000_000)), to: path, mode: 0o600, on: server.endpoint, timeout: .seconds(300))
+                        try await hosts.upload(.bytes(randomBytes(3_000_000)), to: path, mode: 0o600, on: server.endpoint, timeout: .seconds(300))
                     }
                     #expect(error.retry == .permanent)
                     #expect(error.doing == "uploading \(path)")
@@ -149,7 +149,7 @@ extension SSHTests {
                 try #require(mkfifo(local, 0o600) == 0)
                 let writer = open(local, O_RDWR | O_CLOEXEC)
                 defer { Glibc.close(writer) }
-                var bytes = noise(1000)
+                var bytes = randomBytes(1000)
                 try #require(write(writer, &bytes, bytes.count) == bytes.count)
                 let call = Task {
                     try await hosts.upload(
@@ -170,7 +170,7 @@ extension SSHTests {
         private static func feed(_ writer: Int32, until task: Task<Void, any Error>) async throws {
             _ = fcntl(writer, F_SETFL, O_NONBLOCK)
             let feeder = Task.detached {
-                var bytes = noise(4096)
+                var bytes = randomBytes(4096)
                 while !Task.isCancelled {
                     _ = write(writer, &bytes, bytes.count)
                     try await Task.sleep(for: .milliseconds(5))
