@@ -37,7 +37,7 @@ import Testing
     }
 
     /// Polls five times a second and returns after how many seconds the machine is reported as down, or nil after three minutes.
-    private func noticed(_ stubs: StatusSequence) async -> Int? {
+    private func secondsUntilDetected(_ stubs: StatusSequence) async -> Int? {
         let watch = BootWatch(stubs.cloud)
         for tick in 0..<900 {
             let now = Date(timeIntervalSince1970: 1_800_000_000 + Double(tick) / 5)
@@ -47,26 +47,26 @@ import Testing
     }
 
     @Test func machineThatStopsAfterRunningIsDetected() async {
-        #expect(await noticed(StatusSequence([.running, .stopped])) == 4)
-        #expect(await noticed(StatusSequence([.running, .running, nil, .terminated])) == 8)
+        #expect(await secondsUntilDetected(StatusSequence([.running, .stopped])) == 4)
+        #expect(await secondsUntilDetected(StatusSequence([.running, .running, nil, .terminated])) == 8)
     }
 
     @Test func runningOrUnknownMachineIsNotReported() async {
         let stubs = StatusSequence([.running])
-        #expect(await noticed(stubs) == nil)
+        #expect(await secondsUntilDetected(stubs) == nil)
         #expect(stubs.queries.withLock { $0 } == 90, "the cloud is queried every two seconds")
-        #expect(await noticed(StatusSequence([.unknown])) == nil)
-        #expect(await noticed(StatusSequence([nil])) == nil)
+        #expect(await secondsUntilDetected(StatusSequence([.unknown])) == nil)
+        #expect(await secondsUntilDetected(StatusSequence([nil])) == nil)
     }
 
     /// A machine can briefly appear stopped while it reboots.
     @Test func singleStoppedStatusIsIgnored() async {
-        #expect(await noticed(StatusSequence([.running, .stopped, .running])) == nil)
+        #expect(await secondsUntilDetected(StatusSequence([.running, .stopped, .running])) == nil)
     }
 
     /// An eventually consistent cloud may still report a machine as stopped after it was started.
     @Test func machineNeverSeenRunningGetsAGracePeriod() async {
-        #expect(await noticed(StatusSequence([.stopped])) == 30)
-        #expect(await noticed(StatusSequence(Array(repeating: .stopped, count: 10) + [.running])) == nil)
+        #expect(await secondsUntilDetected(StatusSequence([.stopped])) == 30)
+        #expect(await secondsUntilDetected(StatusSequence(Array(repeating: .stopped, count: 10) + [.running])) == nil)
     }
 }
