@@ -46,7 +46,7 @@ public struct DesiredNode: Codable, Sendable, Equatable {
     /// The value of `unbalancedLabel` on nodes that are about to be removed. Any other value is permanent.
     public static let leavingValue = "leaving"
     /// The value of `unbalancedLabel` on spot instances that AWS is about to reclaim. The machine sets it (`node-spot-notice.sh`).
-    public static let noticeValue = "spot-notice"
+    public static let spotNoticeValue = "spot-notice"
 
     /// These annotations list the label keys and the taints that Slipway set on a node. Slipway removes those when the spec drops them, and
     /// leaves all others alone.
