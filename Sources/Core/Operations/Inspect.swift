@@ -46,7 +46,7 @@ public struct Inspect: Sendable {
             do {
                 async let status = KeeperFiles(name, in: context.store).status(uid: nil)
                 if let state = try await context.store.readState(name) {
-                    all.append(await notingStop(summary(state, keeper: await status)))
+                    all.append(await markingIfStopped(summary(state, keeper: await status)))
                 }
             } catch let error as SlipwayError {
                 all.append(
@@ -61,11 +61,11 @@ public struct Inspect: Sendable {
     public func cluster(_ name: String) async throws -> ClusterSummary {
         async let status = KeeperFiles(name, in: context.store).status(uid: nil)
         let state = try await context.recoveredState(of: name)
-        return await notingStop(summary(state, keeper: await status))
+        return await markingIfStopped(summary(state, keeper: await status))
     }
 
     /// Sets `isStopped` from the run logs, because listing clusters must work without access to their clouds.
-    private func notingStop(_ cluster: ClusterSummary) async -> ClusterSummary {
+    private func markingIfStopped(_ cluster: ClusterSummary) async -> ClusterSummary {
         guard cluster.phase == "created", let id = try? await context.store.runs(cluster.name).last,
             id.hasSuffix("-\(CommandKind.stop.name)"),
             let stop = try? await context.summaries(ofRuns: [id], of: cluster.name).last, stop.outcome == .succeeded

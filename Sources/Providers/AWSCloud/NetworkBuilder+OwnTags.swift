@@ -10,7 +10,7 @@ extension NetworkBuilder {
         guard note != TrackedList(keys) || found.ownTags != desired.tags else { return }
         let gone = note.items.filter { desired.tags[$0] == nil }
         // Each step removes tags first, because the number of tags is limited and IAM's keys are case-insensitive.
-        try await noting(AWSTags.ownKeys, keys) {
+        try await trackingChange(AWSTags.ownKeys, keys) {
             try await retagEC2(without: gone)
             try await retagLoadBalancers(without: gone)
             try await retagRoles(without: gone)

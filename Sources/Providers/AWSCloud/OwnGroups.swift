@@ -9,7 +9,7 @@ extension NetworkBuilder {
             let wanted: [String] = desired.ownGroups[role] ?? []
             let note = found.note(AWSTags.ownGroups(role))
             guard note != TrackedList(wanted) else { continue }
-            try await noting(AWSTags.ownGroups(role), wanted) {
+            try await trackingChange(AWSTags.ownGroups(role), wanted) {
                 for instance in found.instances where instance.role == role && instance.status != .terminated {
                     let present = Set(instance.securityGroups.compactMap(\.groupId))
                     var groups = present.subtracting(note.items).union(wanted)

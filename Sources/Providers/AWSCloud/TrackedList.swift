@@ -51,7 +51,7 @@ extension AWSInventory {
 
 extension NetworkBuilder {
     /// Marks the list as changing, runs `work`, then stores `wanted`. A workers' group that doesn't exist yet gets its lists at creation.
-    func noting(_ key: String, _ wanted: [String], _ work: () async throws -> Void) async throws {
+    func trackingChange(_ key: String, _ wanted: [String], _ work: () async throws -> Void) async throws {
         try await note(key, found.note(key).transitioning(to: wanted))
         try await work()
         try await note(key, TrackedList(wanted))
