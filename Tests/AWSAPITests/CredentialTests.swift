@@ -13,7 +13,7 @@ import Testing
     private static var silent: FakeTransport { FakeTransport { _, _ in throw TransportFailure("no route", isTimeout: true) } }
 
     private func find(_ environment: [String: String], _ transport: FakeTransport = silent) async throws -> AWSCredentials {
-        let settings = try AWSSettings(Sample.nowhere.merging(environment) { $1 })
+        let settings = try AWSSettings(Sample.isolatedEnvironment.merging(environment) { $1 })
         return try await CredentialChain(settings, transport: transport, context: .live).credentials()
     }
 
@@ -87,7 +87,7 @@ import Testing
             let end = Date(timeIntervalSince1970: 1_800_000_000 + Double(count) * 3600).formatted(.iso8601)
             return FakeTransport.xml(200, #"{"AccessKeyId":"L\#(count)","SecretAccessKey":"s","Expiration":"\#(end)"}"#)
         }
-        let settings = try AWSSettings(Sample.nowhere.merging(["AWS_CONTAINER_CREDENTIALS_RELATIVE_URI": "/x"]) { $1 })
+        let settings = try AWSSettings(Sample.isolatedEnvironment.merging(["AWS_CONTAINER_CREDENTIALS_RELATIVE_URI": "/x"]) { $1 })
         let chain = CredentialChain(settings, transport: transport, context: clock.context)
         #expect(try await chain.credentials().accessKeyID == "L1")
         try await clock.context.sleep(.seconds(3200))
