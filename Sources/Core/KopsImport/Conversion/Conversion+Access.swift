@@ -54,8 +54,8 @@ extension Conversion {
         for credential in input.all(.sshKey) {
             let field = credential.spec["publicKey"]
             let key = (field.text ?? "").trimmingCharacters(in: .whitespacesAndNewlines)
-            if let objection = Self.objection(to: { $0.spec.access.sshPublicKeys = [key] }) {
-                ledger.record(field, .lost(objection))
+            if let validationError = Self.validationError(to: { $0.spec.access.sshPublicKeys = [key] }) {
+                ledger.record(field, .lost(validationError))
                 continue
             }
             if !cluster.spec.access.sshPublicKeys.contains(key) { cluster.spec.access.sshPublicKeys.append(key) }
@@ -70,7 +70,7 @@ extension Conversion {
         var oidc = OIDCSpec(issuer: issuer, clientID: client, usernameClaim: server["oidcUsernameClaim"].text ?? "sub")
         if let claim = server["oidcGroupsClaim"].text { oidc.groupsClaim = claim }
         let fields = ["oidcIssuerURL", "oidcClientID", "oidcUsernameClaim", "oidcGroupsClaim"].map { server[$0] }
-        guard Self.objection(to: { $0.spec.access.oidc = oidc }) == nil else {
+        guard Self.validationError(to: { $0.spec.access.oidc = oidc }) == nil else {
             // Don't use the validation message, which could repeat a URL that contains a password.
             for field in fields { ledger.record(field, .lost("the issuer, client or a claim is not valid: set access.oidc yourself")) }
             return

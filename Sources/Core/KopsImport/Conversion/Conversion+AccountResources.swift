@@ -25,8 +25,8 @@ extension Conversion {
     private mutating func convertBoundary() {
         let field = old["iam.permissionsBoundary"]
         guard let arn = field.text else { return }
-        if let objection = Self.objection(to: { $0.spec.cloud.aws?.permissionsBoundary = arn }) {
-            ledger.record(field, .lost(objection))
+        if let validationError = Self.validationError(to: { $0.spec.cloud.aws?.permissionsBoundary = arn }) {
+            ledger.record(field, .lost(validationError))
         } else {
             aws.permissionsBoundary = arn
             ledger.record(field, .carried("aws.permissionsBoundary: it must allow what the add-ons and backups need"))
@@ -42,8 +42,8 @@ extension Conversion {
             let all: [String] = arns.contains(arn) ? arns : arns + [arn]
             if !appliesToAll {
                 ledger.record(item, .lost("groups with their own iam.profile did not have it: to use it for all, add it to \(place)"))
-            } else if let objection = Self.objection(to: { $0.spec.cloud.aws?.nodePolicies = all }) {
-                ledger.record(item, .lost(objection))
+            } else if let validationError = Self.validationError(to: { $0.spec.cloud.aws?.nodePolicies = all }) {
+                ledger.record(item, .lost(validationError))
             } else {
                 arns = all
                 ledger.record(item, .changed("\(place): only pods on the host network get its permissions"))
@@ -63,14 +63,14 @@ extension Conversion {
             }
             let appliesToAll = lists.allSatisfy { list in list.contains { $0.text == id } }
             let all: [String] = ids.contains(id) ? ids : ids + [id]
-            let objection = Self.objection { trial in
+            let validationError = Self.validationError { trial in
                 trial.spec.cloud.aws?.vpcID = vpc
                 trial.spec.cloud.aws?.nodeSecurityGroups = all
             }
             if !appliesToAll {
                 ledger.record(item, .lost("only some groups of this role use it: to use it for all of them, add it to \(place)"))
-            } else if let objection {
-                ledger.record(item, .lost(objection))
+            } else if let validationError {
+                ledger.record(item, .lost(validationError))
             } else {
                 ids = all
                 ledger.record(item, .carried(place))
@@ -83,7 +83,7 @@ extension Conversion {
         let keys: [String?] = nodeGroups.map { Self.volumeKey(of: $0) }
         var verdict = Verdict.lost("there is one key for all volumes, and not all groups used this one: set aws.volumeKey before create")
         if let key = keys.compactMap({ $0 }).first, Set(keys).count == 1 {
-            if let reason = objection(toVolumeKey: key) {
+            if let reason = validationError(toVolumeKey: key) {
                 verdict = .lost(reason)
             } else {
                 aws.volumeKey = key
@@ -107,10 +107,10 @@ extension Conversion {
     }
 
     /// Validates the key in the cluster's region, because a key is valid only in its own region.
-    private func objection(toVolumeKey key: String) -> String? {
+    private func validationError(toVolumeKey key: String) -> String? {
         let region = aws.region
         let zones = [region + "a"]
-        return Self.objection { trial in
+        return Self.validationError { trial in
             trial.spec.cloud.aws?.region = region
             trial.spec.cloud.aws?.volumeKey = key
             trial.spec.controlPlane.zones = zones

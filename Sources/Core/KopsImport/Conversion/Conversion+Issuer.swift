@@ -5,8 +5,8 @@ extension Conversion {
     mutating func convertTokenIssuer() {
         let field = old["serviceAccountIssuerDiscovery.discoveryStore"]
         guard let store = field.text else { return }
-        if let objection = Self.objection(to: { $0.spec.cloud.aws?.issuerStore = store }) {
-            ledger.record(field, .lost(objection))
+        if let validationError = Self.validationError(to: { $0.spec.cloud.aws?.issuerStore = store }) {
+            ledger.record(field, .lost(validationError))
             return
         }
         aws.issuerStore = store

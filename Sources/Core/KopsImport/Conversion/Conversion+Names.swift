@@ -9,8 +9,8 @@ extension Conversion {
     mutating func convertName(given: String?) throws {
         let oldName = input.cluster.name
         let name = given ?? derivedName
-        if let objection = Self.objection(to: { $0.metadata.name = name }) {
-            throw ImportError(.usage, objection, hint: "choose another --name")
+        if let validationError = Self.validationError(to: { $0.metadata.name = name }) {
+            throw ImportError(.usage, validationError, hint: "choose another --name")
         }
         guard name != oldName else {
             throw ImportError(

@@ -49,7 +49,7 @@ extension Conversion {
             for item in registry.children {
                 guard let mirror = item.text else { continue }
                 let entry = RegistrySpec(name: registry.key, mirrors: [mirror])
-                if Self.objection(to: { $0.spec.registries = [entry] }) != nil {
+                if Self.validationError(to: { $0.spec.registries = [entry] }) != nil {
                     // Don't use the validation message, which could repeat a URL that contains a token.
                     ledger.record(item, .lost("registries takes a registry's host name, and URLs without login or query: add it there"))
                 } else {

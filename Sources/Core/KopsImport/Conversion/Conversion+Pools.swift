@@ -23,7 +23,7 @@ extension Conversion {
     private mutating func convertSize(of group: KopsObject) -> (count: Int, maximum: Int?) {
         let least = group.spec["minSize"]
         let most = group.spec["maxSize"]
-        let given: Int? = least.number.flatMap { number in Self.objection(to: { Self.fit(number, into: &$0) }) == nil ? number : nil }
+        let given: Int? = least.number.flatMap { number in Self.validationError(to: { Self.fit(number, into: &$0) }) == nil ? number : nil }
         // kops' default when `minSize` is missing.
         let count: Int = given ?? 2
         guard let maximum = most.number, maximum > count, isAutoscaled(group), hasRoom(for: maximum) else {
@@ -67,7 +67,7 @@ extension Conversion {
     private func hasRoom(for machines: Int) -> Bool {
         let others: Int = cluster.spec.pools.reduce(cluster.spec.controlPlane.count) { $0 + $1.largestSize }
         let (all, overflows) = others.addingReportingOverflow(machines)
-        return !overflows && Self.objection(to: { Self.fit(all, into: &$0) }) == nil
+        return !overflows && Self.validationError(to: { Self.fit(all, into: &$0) }) == nil
     }
 
     /// Sets the trial pool's count, with a pod range large enough for any count.
@@ -98,7 +98,7 @@ extension Conversion {
     private mutating func convertOtherTypes(of group: KopsObject, besides first: String) -> [String]? {
         var others: [String] = []
         for type in Self.instanceTypes(of: group) where type != first && !others.contains(type) {
-            if Self.objection(to: { $0.spec.pools[0].instanceType = type }) == nil { others.append(type) }
+            if Self.validationError(to: { $0.spec.pools[0].instanceType = type }) == nil { others.append(type) }
         }
         for item in group.spec["mixedInstancesPolicy.instances"].children where others.contains(item.text ?? "") {
             ledger.record(item, .carried("pools[].otherInstanceTypes"))
@@ -110,8 +110,8 @@ extension Conversion {
         var labels: [String: String] = [:]
         for label in group.spec["nodeLabels"].children where label.field != nil {
             let value = label.text ?? ""
-            if let objection = Self.objection(to: { $0.spec.pools[0].labels = [label.key: value] }) {
-                ledger.record(label, .lost(objection))
+            if let validationError = Self.validationError(to: { $0.spec.pools[0].labels = [label.key: value] }) {
+                ledger.record(label, .lost(validationError))
             } else {
                 labels[label.key] = value
                 ledger.record(label, .carried("pools[].labels"))
@@ -128,8 +128,8 @@ extension Conversion {
                 continue
             }
             let all = taints + [taint]
-            if let objection = Self.objection(to: { $0.spec.pools[0].taints = all }) {
-                ledger.record(item, .lost(objection))
+            if let validationError = Self.validationError(to: { $0.spec.pools[0].taints = all }) {
+                ledger.record(item, .lost(validationError))
             } else {
                 taints = all
                 ledger.record(item, .carried("pools[].taints"))
@@ -160,16 +160,16 @@ extension Conversion {
         if case .percent = update.maxUnavailable, update.maxUnavailable.count(of: count, roundingUp: false) == 0 {
             update.maxUnavailable = .count(1)
         }
-        let objection = Self.objection { trial in
+        let validationError = Self.validationError { trial in
             Self.fit(count, into: &trial)
             trial.spec.pools[0].update = update
         }
         for field in surges + gaps { ledger.record(field, .ignored("each pool has a value of its own")) }
-        let verdict: Verdict = objection.map { Verdict.lost($0) } ?? Verdict.carried("pools[].update")
+        let verdict: Verdict = validationError.map { Verdict.lost($0) } ?? Verdict.carried("pools[].update")
         for fields in [surges, gaps] {
             if let field = fields.first { ledger.record(field, verdict) }
         }
-        return objection == nil ? update : UpdateSpec()
+        return validationError == nil ? update : UpdateSpec()
     }
 
     private static func amount(_ field: KopsValue) -> CountOrPercent? { field.text.flatMap { CountOrPercent($0) } }

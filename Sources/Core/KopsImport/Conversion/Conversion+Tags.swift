@@ -30,7 +30,7 @@ extension Conversion {
     private mutating func convertTag(_ tag: KopsValue, as verdict: Verdict) {
         var tags: [String: String] = aws.tags ?? [:]
         tags[tag.key] = tag.text ?? ""
-        if let reason = claim(by: tag) ?? objection(toTags: tags) {
+        if let reason = claim(by: tag) ?? validationError(toTags: tags) {
             ledger.record(tag, .lost(reason))
         } else {
             aws.tags = tags
@@ -51,13 +51,13 @@ extension Conversion {
         return "the tag names the old cluster: add it to aws.tags with the new name, if you need it"
     }
 
-    private func objection(toTags tags: [String: String]) -> String? {
+    private func validationError(toTags tags: [String: String]) -> String? {
         guard tags.count + cluster.spec.pools.count <= AWSCloudSpec.spareTags else {
             return "the number of tags and pools together is limited to \(AWSCloudSpec.spareTags): choose which to keep in aws.tags"
         }
         let keys: [String: String] = tags.mapValues { _ in "" }
-        if let reason = Self.objection(to: { $0.spec.cloud.aws?.tags = keys }) { return reason }
-        guard Self.objection(to: { $0.spec.cloud.aws?.tags = tags }) != nil else { return nil }
+        if let reason = Self.validationError(to: { $0.spec.cloud.aws?.tags = keys }) { return reason }
+        guard Self.validationError(to: { $0.spec.cloud.aws?.tags = tags }) != nil else { return nil }
         // Don't use the validation message, which would repeat the value.
         return "the value is too long, or has characters that IAM refuses: add the tag to aws.tags with another value"
     }

@@ -54,7 +54,7 @@ struct Conversion {
     static let defaultType: String = CloudProvider.aws.traits.defaultInstanceType
 
     /// Returns the validation error that a change would cause, or nil if it is valid. This avoids duplicating the validation rules.
-    static func objection(to change: (inout Cluster) -> Void) -> String? {
+    static func validationError(to change: (inout Cluster) -> Void) -> String? {
         var trial = smallest
         change(&trial)
         return SpecValidation.diagnostics(for: trial).first { $0.severity == .error }.map(text)

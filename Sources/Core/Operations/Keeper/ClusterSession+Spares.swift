@@ -28,11 +28,11 @@ extension ClusterSession {
 
     /// The checks take seconds, so hosts are added one by one only if some fail. Two copies of one disk fail only together.
     private func unfitHosts(of claims: [DesiredMachine], in desired: Cluster) async throws -> [IPv4Address] {
-        if claims.count > 1, try await objection(to: claims, in: desired) == nil { return [] }
+        if claims.count > 1, try await preflightRefusal(to: claims, in: desired) == nil { return [] }
         var fit: [DesiredMachine] = []
         var unfit: [IPv4Address] = []
         for claim in claims {
-            guard let address = claim.host?.address, let cause = try await objection(to: fit + [claim], in: desired) else {
+            guard let address = claim.host?.address, let cause = try await preflightRefusal(to: fit + [claim], in: desired) else {
                 fit.append(claim)
                 continue
             }
@@ -42,7 +42,7 @@ extension ClusterSession {
         return unfit
     }
 
-    private func objection(to claims: [DesiredMachine], in desired: Cluster) async throws -> String? {
+    private func preflightRefusal(to claims: [DesiredMachine], in desired: Cluster) async throws -> String? {
         do {
             try await cloud.preflight(claims, of: desired)
             return nil
