@@ -45,13 +45,13 @@ struct ManifestFiles: Sendable {
         let folders = names.filter {
             FileManager.default.fileExists(atPath: "\(whole)/\($0)", isDirectory: &isFolder) && isFolder.boolValue
         }
-        for name in folders where hasObjects("\(whole)/\(name)") {
+        for name in folders where hasManifests("\(whole)/\(name)") {
             warn(
                 Diagnostic(
                     .warning, path: "", message: "the folder \(TerminalText.quoted(name)) in it is skipped, as with kubectl",
                     suggestion: "add \(TerminalText.clean("\(title)/\(name)")) to files", file: title))
         }
-        let files = names.filter { Self.isObjects($0) && !folders.contains($0) }
+        let files = names.filter { Self.isManifestName($0) && !folders.contains($0) }
         guard !files.isEmpty else { throw refusal(path, "there is no YAML or JSON file in this folder") }
         return try files.map { name in
             do {
@@ -63,12 +63,12 @@ struct ManifestFiles: Sendable {
         }
     }
 
-    private static func isObjects(_ name: String) -> Bool {
+    private static func isManifestName(_ name: String) -> Bool {
         [".yaml", ".yml", ".json"].contains { name.lowercased().hasSuffix($0) }
     }
 
-    private func hasObjects(_ folder: String) -> Bool {
-        FileManager.default.enumerator(atPath: folder)?.contains { ($0 as? String).map(Self.isObjects) == true } == true
+    private func hasManifests(_ folder: String) -> Bool {
+        FileManager.default.enumerator(atPath: folder)?.contains { ($0 as? String).map(Self.isManifestName) == true } == true
     }
 
     private func file(_ file: String, of path: String) throws -> NamedText {
