@@ -452,7 +452,7 @@ import Testing
         }
         #expect(try await enforcerOutcome() == (true, false))
         #expect(try await enforcerOutcome { spec, _ in spec.kubernetesVersion = Fixtures.version } == (false, true))
-        let lacksModule = try await enforcerOutcome { _, simulator in simulator.obstruct(AddonSpec.networkPolicies, cause: "no nft_queue") }
+        let lacksModule = try await enforcerOutcome { _, simulator in simulator.blockAddon(AddonSpec.networkPolicies, cause: "no nft_queue") }
         #expect(lacksModule == (false, true))
         #expect(try await enforcerOutcome { spec, _ in spec.network.provider = .other } == (false, false))
         let own = "{apiVersion: apps/v1, kind: DaemonSet, metadata: {name: kube-network-policies, namespace: kube-system}}"
@@ -464,7 +464,7 @@ import Testing
         try await Harness.withCluster { harness in
             let before = try await harness.update().plan
             #expect(before.isEmpty)
-            harness.simulator.obstruct(AddonSpec.networkPolicies, cause: "no nft_queue")
+            harness.simulator.blockAddon(AddonSpec.networkPolicies, cause: "no nft_queue")
             var cluster = Self.named
             let unasked = try await harness.update(cluster, yes: false).plan
             #expect(unasked.warnings == [])

@@ -126,7 +126,7 @@ public final class Simulator: Sendable {
     public func account() async throws -> String? { owner }
 
     /// Makes the simulator report a blocker for an add-on from now on.
-    public func obstruct(_ addon: String, cause: String) { blockers.withLock { $0[addon] = cause } }
+    public func blockAddon(_ addon: String, cause: String) { blockers.withLock { $0[addon] = cause } }
     public func blocker(to addon: String) async -> String? { blockers.withLock { $0[addon] } }
 
     /// Sets the instance types that have no spot capacity in a zone, replacing the previous set.
