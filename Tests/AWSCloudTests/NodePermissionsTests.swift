@@ -11,7 +11,7 @@ import Testing
 struct NodePermissionsTests {
     private func rolesWithPolicy(_ account: Account) async throws -> Int {
         var count = 0
-        for role in MachineRole.ofNodes {
+        for role in MachineRole.nodeRoles {
             let name = AWSNames(cluster: Sample.identity).profile(role)
             let policies: [String] = try await account.owner().send(IAM.ListRolePoliciesRequest(roleName: name)).policyNames
             if policies.contains("slipway-ecr") { count += 1 }

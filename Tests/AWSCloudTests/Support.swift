@@ -222,7 +222,7 @@ enum Sample {
                 Tag.role: role.rawValue,
                 Tag.token: "\(identity.uid)-\(name)",
             ], hostKey: Secret(Array("-----BEGIN OPENSSH PRIVATE KEY-----\nseed\n-----END OPENSSH PRIVATE KEY-----\n".utf8)),
-            authorizedKeys: [sshKey], toolsCheck: role.isOfNodes ? RequiredTools.check(for: role, sharesAPIAddress: false) : nil,
+            authorizedKeys: [sshKey], toolsCheck: role.isNodeRole ? RequiredTools.check(for: role, sharesAPIAddress: false) : nil,
             cloud: spec().cloud)
     }
 

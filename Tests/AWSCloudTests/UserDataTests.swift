@@ -27,7 +27,7 @@ struct UserDataTests {
     }
 
     /// The machine is later checked with exactly the same script, so there is only one list of tools and one way to check them.
-    @Test(arguments: MachineRole.ofNodes) func `User data contains the tools check verbatim`(_ role: MachineRole) throws {
+    @Test(arguments: MachineRole.nodeRoles) func `User data contains the tools check verbatim`(_ role: MachineRole) throws {
         let data = Self.data(role)
         let script = try #require(data.text.split(separator: "    content: |\n").last?.split(separator: "runcmd:").first)
         let plain = script.split(separator: "\n", omittingEmptySubsequences: false).map { $0.hasPrefix("      ") ? $0.dropFirst(6) : $0 }

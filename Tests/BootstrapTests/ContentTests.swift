@@ -4,7 +4,7 @@ import Foundation
 import Testing
 
 @Suite struct ContentTests {
-    @Test(arguments: MachineRole.ofNodes) func pathsAreUniqueAndSafe(role: MachineRole) throws {
+    @Test(arguments: MachineRole.nodeRoles) func pathsAreUniqueAndSafe(role: MachineRole) throws {
         let content = try NodeContent.render(Fixture.input(role))
         let paths = content.files.map(\.path)
         #expect(Set(paths).count == paths.count)
@@ -15,7 +15,7 @@ import Testing
         }
     }
 
-    @Test(arguments: MachineRole.ofNodes) func everyServiceHasItsUnit(role: MachineRole) throws {
+    @Test(arguments: MachineRole.nodeRoles) func everyServiceHasItsUnit(role: MachineRole) throws {
         let content = try NodeContent.render(Fixture.input(role))
         for service in content.services {
             #expect(content.file(at: "\(NodePaths.units)/\(service.unit)") != nil, "\(service)")
@@ -26,7 +26,7 @@ import Testing
         #expect(content.services == (role == .worker ? NodeService.node : NodeService.controlPlane + NodeService.node))
     }
 
-    @Test(arguments: MachineRole.ofNodes) func keysAndConfigsAreOwnerOnly(role: MachineRole) throws {
+    @Test(arguments: MachineRole.nodeRoles) func keysAndConfigsAreOwnerOnly(role: MachineRole) throws {
         let content = try NodeContent.render(Fixture.input(role))
         for file in content.files {
             switch file.content {
@@ -131,7 +131,7 @@ import Testing
     }
 
     /// The spec's keys can log in alongside Slipway's own. Changing them restarts nothing.
-    @Test(arguments: MachineRole.ofNodes) func authorizedKeysCombineClusterAndSpecKeys(role: MachineRole) throws {
+    @Test(arguments: MachineRole.nodeRoles) func authorizedKeysCombineClusterAndSpecKeys(role: MachineRole) throws {
         var input = try Fixture.input(role)
         input.sshPublicKeys = ["ssh-ed25519 AAAA ann@example.com", "ssh-ed25519 BBBB"]
         let content = try NodeContent.render(input)

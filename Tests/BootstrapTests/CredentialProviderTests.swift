@@ -33,7 +33,7 @@ import Testing
         let found: Substring? = words.first { $0.hasPrefix(flag) }
         let folder: Substring = try #require(found).dropFirst(flag.count)
         let version = KubernetesVersion(major: 1, minor: minor, patch: 0)
-        for role in MachineRole.ofNodes {
+        for role in MachineRole.nodeRoles {
             let paths: [String] = NodeBinaries(for: role, version, companions: nil, ecr: true).all.map(\.path)
             #expect(paths.contains("\(folder)/\(name)"))
         }

@@ -3,7 +3,7 @@ import ClusterModel
 import Testing
 
 @Suite struct DigestTests {
-    @Test(arguments: MachineRole.ofNodes) func lateValuesAreNotInTheDigest(role: MachineRole) throws {
+    @Test(arguments: MachineRole.nodeRoles) func lateValuesAreNotInTheDigest(role: MachineRole) throws {
         let real = try Fixture.input(role)
         var moved = real
         moved.late.address = "100.96.8.77"
@@ -18,7 +18,7 @@ import Testing
         #expect(try NodeContent.render(moved).files != NodeContent.render(real).files)
     }
 
-    @Test(arguments: MachineRole.ofNodes) func machineCountsDoNotAffectDigest(role: MachineRole) throws {
+    @Test(arguments: MachineRole.nodeRoles) func machineCountsDoNotAffectDigest(role: MachineRole) throws {
         let isControlPlane = role == .controlPlane
         let machine = DesiredMachine(
             name: "demo-x-a-1", pool: isControlPlane ? MachineRole.controlPlanePool : "nodes", zone: "local-a", role: role, ordinal: 1,
@@ -71,7 +71,7 @@ import Testing
         #expect(!EtcdFormation.environment(token: "t", members: []).inDigest)
     }
 
-    @Test(arguments: MachineRole.ofNodes) func poolFilesAreIdenticalOnAllMachines(role: MachineRole) throws {
+    @Test(arguments: MachineRole.nodeRoles) func poolFilesAreIdenticalOnAllMachines(role: MachineRole) throws {
         let one = try NodeContent.render(Fixture.input(role))
         var late = Fixture.late
         late.address = "100.96.8.99"

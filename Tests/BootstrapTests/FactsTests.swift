@@ -20,7 +20,7 @@ import Testing
         }
     }
 
-    @Test(arguments: MachineRole.ofNodes, Facts.minors) func everyFlagIsKnown(role: MachineRole, minor: Int) throws {
+    @Test(arguments: MachineRole.nodeRoles, Facts.minors) func everyFlagIsKnown(role: MachineRole, minor: Int) throws {
         let (content, facts) = (try content(role, minor: minor), try Facts(minor: minor))
         let version = KubernetesVersion(major: 1, minor: minor, patch: 0)
         for binary in try NodeBinaries(for: role, version, of: Fixtures.cluster().spec).all.filter({ $0.upstream == .kubernetes }).map(
@@ -43,7 +43,7 @@ import Testing
         #expect(Facts.unknownFlags(in: unit, known: known) == [])
     }
 
-    @Test(arguments: MachineRole.ofNodes, Facts.minors) func everyFieldIsKnown(role: MachineRole, minor: Int) throws {
+    @Test(arguments: MachineRole.nodeRoles, Facts.minors) func everyFieldIsKnown(role: MachineRole, minor: Int) throws {
         let facts = try Facts(minor: minor)
         var kinds: Set<String> = []
         for file in try content(role, minor: minor).files where file.path.hasPrefix("/etc/kubernetes/") && file.mode == 0o600 {

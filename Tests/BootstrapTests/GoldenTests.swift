@@ -8,7 +8,7 @@ import Testing
     /// The releases whose version-dependent files are stored in full. `changes.txt` has the differences between releases.
     static let versions = ["1.20.2", "1.36.3"]
 
-    @Test(arguments: MachineRole.ofNodes) func nodeContentMatchesGolden(role: MachineRole) throws {
+    @Test(arguments: MachineRole.nodeRoles) func nodeContentMatchesGolden(role: MachineRole) throws {
         try expectGolden(
             listing(try NodeContent.render(Fixture.input(role))) { !$0.path.hasPrefix(NodePaths.scripts) }, "\(role.rawValue)-1.20.2.txt")
     }

@@ -30,7 +30,7 @@ import Testing
         return node
     }
 
-    @Test(arguments: MachineRole.ofNodes, Facts.minors) func renderedNodesPass(role: MachineRole, minor: Int) throws {
+    @Test(arguments: MachineRole.nodeRoles, Facts.minors) func renderedNodesPass(role: MachineRole, minor: Int) throws {
         let node = try node(role, minor: minor)
         #expect(Benchmark.checks.flatMap { $0.problems(on: node) } == [])
         let applicable = Benchmark.checks.filter { $0.appliesTo(node) }.count

@@ -6,7 +6,7 @@ import Testing
 
 @Suite struct UnitTests {
     /// Runs `systemd-analyze verify` with stub binaries. It prints nothing for valid units.
-    @Test(arguments: MachineRole.ofNodes, ["1.20.2", "1.36.3"]) func unitsPassSystemdVerify(role: MachineRole, version: String) async throws
+    @Test(arguments: MachineRole.nodeRoles, ["1.20.2", "1.36.3"]) func unitsPassSystemdVerify(role: MachineRole, version: String) async throws
     {
         let root = try TemporaryFolder()
         defer { root.remove() }
@@ -48,7 +48,7 @@ import Testing
 
     /// If a required unit fails twice in a row, systemd permanently gives up on the units that depend on it.
     @Test func unitsRestartAndHaveNoHardDependencies() throws {
-        for role in MachineRole.ofNodes {
+        for role in MachineRole.nodeRoles {
             let content = try NodeContent.render(Fixture.input(role))
             for service in content.services {
                 let unit = content.text(at: "\(NodePaths.units)/\(service.unit)")

@@ -75,7 +75,7 @@ struct EndState: Equatable {
         for network in simulator.networks.values {
             if network.cluster.uid != state?.uid { wrongs.append("a network is orphaned: \(network.cluster)") }
             let nodes = Set(network.nodes.map(\.name))
-            let wanted = Set(simulator.machines.values.filter { $0.record.role.isOfNodes }.map(\.record.name))
+            let wanted = Set(simulator.machines.values.filter { $0.record.role.isNodeRole }.map(\.record.name))
             if nodes != wanted { wrongs.append("nodes \(nodes.sorted()) of machines \(wanted.sorted())") }
             if Set(network.routes.values) != wanted || network.routes.count != wanted.count {
                 wrongs.append("routes \(network.routes) of machines \(wanted.sorted())")

@@ -92,7 +92,7 @@ import Testing
     }
 
     /// Both use one list of programs, so a machine that was provisioned by the first check passes the second.
-    @Test(arguments: MachineRole.ofNodes, [true, false])
+    @Test(arguments: MachineRole.nodeRoles, [true, false])
     func provisioningAndLoginUseTheSameToolsCheck(_ role: MachineRole, _ sharesAPIAddress: Bool) async throws {
         let machine = Fixtures.machine(role)
         let harness = StepHarness(Fixtures.state([machine]))

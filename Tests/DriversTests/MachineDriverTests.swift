@@ -147,7 +147,7 @@ import Testing
     }
 
     @Test func onlyControlPlaneNodesNeedEtcd() async throws {
-        for role in MachineRole.ofNodes {
+        for role in MachineRole.nodeRoles {
             let hosts = FakeHosts()
             hosts.on("conntrack")
             let name = role == .worker ? Sample.worker : Sample.controlPlaneNode

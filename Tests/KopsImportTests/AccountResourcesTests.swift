@@ -13,7 +13,7 @@ import Testing
             nodes: "cloudLabels: {cost: c, team: b, tier: web}"
         ).imported()
         #expect(new.aws.tags == ["team": "a", "cost": "c"])
-        #expect(new.list(ofNodes: "spec.cloudLabels.cost") == .changed)
+        #expect(new.list(nodeRoles: "spec.cloudLabels.cost") == .changed)
         #expect(new.report.lost.map(\.field) == ["spec.cloudLabels.url", "spec.cloudLabels.team", "spec.cloudLabels.tier"])
         let printed = "\(new.report)"
         #expect(!printed.contains("hunter2"))
@@ -82,7 +82,7 @@ import Testing
         let used = "rootVolumeEncryption: true, \(named)"
         let new = try Sample(cluster: Self.inEurope, master: used, nodes: used).imported()
         #expect(new.aws.volumeKey == Self.key)
-        #expect(new.list(ofNodes: "spec.rootVolumeEncryptionKey") == .changed)
+        #expect(new.list(nodeRoles: "spec.rootVolumeEncryptionKey") == .changed)
         let others = [
             Sample(cluster: Self.inEurope, nodes: used), Sample(cluster: Self.inEurope, master: named, nodes: named),
             Sample(master: used, nodes: used),
@@ -90,7 +90,7 @@ import Testing
         for sample in others {
             let without = try sample.imported()
             #expect(without.aws.volumeKey == nil, "\(sample)")
-            #expect(without.list(ofNodes: "spec.rootVolumeEncryptionKey") == .lost, "\(sample)")
+            #expect(without.list(nodeRoles: "spec.rootVolumeEncryptionKey") == .lost, "\(sample)")
         }
     }
 }

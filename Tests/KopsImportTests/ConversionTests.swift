@@ -161,7 +161,7 @@ import Testing
     @Test func mixedTopologyBecomesPrivate() throws {
         let new = try Sample(cluster: Sample.privateSubnets(), nodes: "subnets: [u]").imported()
         #expect(new.aws.isPrivate)
-        #expect(new.list(ofNodes: "spec.subnets[0]") == .lost)
+        #expect(new.list(nodeRoles: "spec.subnets[0]") == .lost)
     }
 
     @Test func podAndServiceRangesAvoidTheVPCAndAreLargeEnough() throws {
@@ -205,7 +205,7 @@ import Testing
         let enabled = "clusterAutoscaler: {enabled: true}"
         let new = try Sample(cluster: enabled, nodes: "maxSize: 300, autoscale: true").imported()
         #expect(new.spec.pools[0].minimum == 3 && new.spec.pools[0].maximum == 300)
-        #expect(new.list(ofNodes: "spec.maxSize") == .carried && new.list(ofNodes: "spec.autoscale") == .carried)
+        #expect(new.list(nodeRoles: "spec.maxSize") == .carried && new.list(nodeRoles: "spec.autoscale") == .carried)
         #expect(new.spec.network.podCIDR.prefix == 11)
         for nodes in ["maxSize: 3", "maxSize: 9, autoscale: false", "maxSize: 9, manager: Karpenter", "maxSize: 9999999999"] {
             let pool = try Sample(cluster: enabled, nodes: nodes).imported().spec.pools[0]
@@ -223,7 +223,7 @@ import Testing
     @Test func groupWithoutAutoscalerGetsItsMinimumSize() throws {
         let new = try Sample(nodes: "maxSize: 10", more: [Sample.group("api", "role: APIServer")]).imported()
         #expect(new.spec.pools.map(\.count) == [3])
-        #expect(new.list(ofNodes: "spec.maxSize") == .lost)
+        #expect(new.list(nodeRoles: "spec.maxSize") == .lost)
         #expect(new.list("spec.role", of: "InstanceGroup/api") == .lost)
     }
 
@@ -233,14 +233,14 @@ import Testing
         #expect(new.spec.pools[0].spot == isSpot)
         #expect(new.spec.pools[0].instanceType == "c5.large")
         #expect(new.spec.pools[0].instanceTypes == (isSpot ? ["c5.large", "c4.large"] : ["c5.large"]))
-        let isLost: Bool = new.list(ofNodes: "spec.mixedInstancesPolicy.instances[1]") == .lost
+        let isLost: Bool = new.list(nodeRoles: "spec.mixedInstancesPolicy.instances[1]") == .lost
         #expect(isLost != isSpot)
     }
 
     @Test func maxPriceMeansSpot() throws {
         let new = try Sample(nodes: "maxPrice: '0.1'").imported()
         #expect(new.spec.pools[0].spot)
-        #expect(new.list(ofNodes: "spec.maxPrice") == .lost)
+        #expect(new.list(nodeRoles: "spec.maxPrice") == .lost)
     }
 
     @Test func labelsAndTaintsAreImportedIndividually() throws {
@@ -259,12 +259,12 @@ import Testing
         let mixed = try Sample(master: "image: ubuntu/noble", nodes: "image: ami-1").imported()
         #expect(mixed.aws.image == nil)
         #expect(mixed.list("spec.image", of: "InstanceGroup/master") == .changed)
-        #expect(mixed.list(ofNodes: "spec.image") == .lost)
+        #expect(mixed.list(nodeRoles: "spec.image") == .lost)
     }
 
     @Test func customImageNameIsLost() throws {
         let new = try Sample(nodes: "image: 123456789012/hardened").imported()
-        #expect(new.list(ofNodes: "spec.image") == .lost)
+        #expect(new.list(nodeRoles: "spec.image") == .lost)
         #expect(new.report.lost.first?.note.contains("Debian 13") == true)
         #expect(!new.notes("GovCloud"))
         let government = try Sample(cluster: "subnets: [{name: a, zone: us-gov-west-1a, type: Public}]").imported()

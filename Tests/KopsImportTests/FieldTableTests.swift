@@ -30,7 +30,7 @@ import Testing
         ("target: {terraform: {providerExtraConfig: {alias: a}}}", .ignored),
     ]
 
-    private static let ofNodes: [Case] = [
+    private static let nodeRoles: [Case] = [
         ("iam: {profile: arn}", .lost), ("packages: [nfs-common]", .lost), ("additionalUserData: [{name: a}]", .lost),
         ("rootVolumeType: gp3", .carried), ("rootVolumeType: gp2", .changed), ("rootVolumeSize: large", .lost),
     ]
@@ -41,7 +41,7 @@ import Testing
             let report = try Sample(cluster: text).imported().report
             #expect(report[outcome].count == plain[outcome].count + 1, "\(text)")
         }
-        for (text, outcome) in Self.ofNodes {
+        for (text, outcome) in Self.nodeRoles {
             let report = try Sample(nodes: text).imported().report
             #expect(report[outcome].count == plain[outcome].count + 1, "\(text)")
         }

@@ -87,7 +87,7 @@ extension ImportedCluster {
         ImportReport.Outcome.allCases.first { outcome in report[outcome].contains { $0.field == field && $0.object == object } }
     }
 
-    func list(ofNodes field: String) -> ImportReport.Outcome? { list(field, of: "InstanceGroup/nodes") }
+    func list(nodeRoles field: String) -> ImportReport.Outcome? { list(field, of: "InstanceGroup/nodes") }
 
     func notes(_ text: String) -> Bool { report.notes.contains { $0.contains(text) } }
 }

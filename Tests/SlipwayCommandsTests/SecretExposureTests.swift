@@ -87,7 +87,7 @@ import Testing
             texts.append(("scripts", shell.simulator.scripts.all.joined(separator: "\n")))
             texts.append(("the simulator's change log", shell.simulator.changes.all.joined(separator: "\n")))
             let needles = secrets.flatMap { secret in
-                (SecretEncodings.of(secret.bytes) + SecretEncodings.ofLines(String(decoding: secret.bytes, as: UTF8.self))).map {
+                (SecretEncodings.of(secret.bytes) + SecretEncodings.inLines(String(decoding: secret.bytes, as: UTF8.self))).map {
                     (secret.name, $0)
                 }
             }

@@ -132,7 +132,7 @@ public struct CloudDriver: Driver {
             MachineRequest(
                 cluster: cluster, design: design, token: token, tags: tags, hostKey: hostKey.privateKeyFile,
                 authorizedKeys: secrets.authorizedKeys(comment: "slipway-\(cluster.name)") + spec.access.sshPublicKeys,
-                toolsCheck: design.role.isOfNodes
+                toolsCheck: design.role.isNodeRole
                     ? RequiredTools.check(
                         for: design.role, version: design.version ?? spec.kubernetesVersion, sharesAPIAddress: cloud.sharesAPIAddress)
                     : nil, wantedFiles: binaries, markerFiles: notes, cloud: spec.cloud.applying(make)))
@@ -183,7 +183,7 @@ public struct CloudDriver: Driver {
     ) async throws -> (files: [String: AssetFile], notes: [String: String]) {
         // Only a local disk can be populated before the first boot. Other machines download their binaries or receive them later.
         guard cloud.provider.traits.sharesHost else { return ([:], [:]) }
-        guard design.role.isOfNodes, let version = design.version ?? spec.kubernetesVersion else { return ([:], [:]) }
+        guard design.role.isNodeRole, let version = design.version ?? spec.kubernetesVersion else { return ([:], [:]) }
         let source = try assets(spec.assets.source, try await cloud.architecture(of: design.instanceType))
         var files: [String: AssetFile] = [:]
         let binaries = try NodeBinaries(for: design.role, version, of: spec)
@@ -194,7 +194,7 @@ public struct CloudDriver: Driver {
     private func entry(_ design: DesiredMachine, _ make: MachineTemplate?, cluster: ClusterIdentity, hostKey: String) -> MachineEntry {
         var entry = MachineEntry(
             design, make: make, token: cluster.token(of: design.name), hostKeyFingerprint: design.host == nil ? hostKey : nil)
-        if design.role.isOfNodes { entry.isNew = true }
+        if design.role.isNodeRole { entry.isNew = true }
         return entry
     }
 

@@ -96,7 +96,7 @@ public struct MachineDriver: Driver {
         let role = state.machines[machine]?.role ?? .worker
         // A bastion needs no programs beyond the base system.
         let version = state.machines[machine]?.version ?? state.desired.spec.kubernetesVersion
-        let check = role.isOfNodes ? RequiredTools.check(for: role, version: version, sharesAPIAddress: sharesAPIAddress) : "true"
+        let check = role.isNodeRole ? RequiredTools.check(for: role, version: version, sharesAPIAddress: sharesAPIAddress) : "true"
         let result: HostResult
         if try await needsOwnHostKey(machine, state: state) {
             // Check for programs afterwards: the first boot may still install some, and the new key waits for it to finish.
@@ -106,7 +106,7 @@ public struct MachineDriver: Driver {
             result = try await login.hosts.run(check, on: endpoint, timeout: .seconds(20))
         } else {
             result = try await firstLogin(check, on: machine, state: state, context: context)
-            if !role.isOfNodes { try await recordOwnHostKey(machine, context: context) }
+            if !role.isNodeRole { try await recordOwnHostKey(machine, context: context) }
         }
         if result.exitStatus != 0 { try await installMissing(result, check: check, on: machine, context: context) }
         return .changed

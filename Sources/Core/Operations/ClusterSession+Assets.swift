@@ -9,7 +9,7 @@ extension ClusterSession {
         guard cloud.provider.traits.alwaysHasEgress, spec.assets.isFolder else { return nil }
         var bytes = 0
         do {
-            for machine in plan.newMachines where machine.role.isOfNodes {
+            for machine in plan.newMachines where machine.role.isNodeRole {
                 guard let version = machine.version ?? spec.kubernetesVersion else { continue }
                 let source = try infrastructure.assets(spec.assets.source, try await cloud.architecture(of: machine.instanceType))
                 // The first request for a binary also computes its checksum, which takes seconds for all of them.

@@ -78,7 +78,7 @@ extension Plan {
 
 extension Observation {
     /// The observation without cordons and backup ages, which say nothing about whether machines are serving.
-    var ofServing: Observation {
+    var ignoringCordonsAndBackups: Observation {
         var copy = self
         for index in copy.cluster.nodes.indices { copy.cluster.nodes[index].unschedulable = false }
         copy.hosts = hosts.mapValues { host in

@@ -189,7 +189,7 @@ struct ClusterSession: Sendable {
             desired: state.desired, state: state, secretsVersion: try await secretsCache.existing()?.versionID, digests: digests)
         let concerned = Set(state.machines.controlPlane.map(\.name) + [machine])
         let report = Validation.report(
-            desired: state.desired, state: state, observation: try await clients.observe(state, only: concerned).ofServing,
+            desired: state.desired, state: state, observation: try await clients.observe(state, only: concerned).ignoringCordonsAndBackups,
             content: content, now: context.run.now())
         // Ignore the machine being replaced, whose problems may be the reason for the roll. A worker needs only the API, so one unhealthy
         // control plane node out of three must not block its replacement.

@@ -10,7 +10,7 @@ public struct Infrastructure: Sendable {
     /// Returns the folders of this host's mirrors, by release.
     public var mirrors: @Sendable () -> [KubernetesVersion: String]
     /// Creates the cloud and host clients for an inventory. Set only for providers that can't list their own machines.
-    public var ofHosts: (@Sendable (HostInventory) -> (cloud: any Cloud, hosts: any HostAccess))?
+    public var forInventory: (@Sendable (HostInventory) -> (cloud: any Cloud, hosts: any HostAccess))?
     /// Whether this process runs in the cluster's own network.
     public var isInside = false
 
@@ -28,9 +28,9 @@ public struct Infrastructure: Sendable {
 
     /// Returns a copy for the hosts in `inventory`. All copies share logins and connections.
     func with(_ inventory: HostInventory?) -> Infrastructure {
-        guard let inventory, let ofHosts else { return self }
+        guard let inventory, let forInventory else { return self }
         var copy = self
-        (copy.cloud, copy.hosts) = ofHosts(inventory)
+        (copy.cloud, copy.hosts) = forInventory(inventory)
         return copy
     }
 }

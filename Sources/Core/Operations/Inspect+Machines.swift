@@ -102,7 +102,7 @@ extension Inspect {
         }
         let foreign = (records ?? []).filter { state.machines[$0.name] == nil }.map { MachineSummary($0) }
         let all = (known + foreign).map { machine -> MachineSummary in
-            guard let list, machine.role.isOfNodes else { return machine }
+            guard let list, machine.role.isNodeRole else { return machine }
             var machine = machine
             machine.node = NodeStatus(nodes[machine.name])
             machine.joined = list.joinTimes[machine.name]

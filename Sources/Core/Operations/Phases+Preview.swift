@@ -23,7 +23,7 @@ extension Phases {
                 } else {
                     forecast = Forecast(disruptions: more, unknown: roll.plan.deferrals?.map(\.explanation) ?? [])
                 }
-                if run.command != .restore, rolledToo.contains(where: \.role.isOfNodes) {
+                if run.command != .restore, rolledToo.contains(where: \.role.isNodeRole) {
                     forecast.unknown.append("the machines that are added first are rolled as well")
                 }
             // Until a restore has put etcd back, nothing else can be planned, as `unplanned` says.

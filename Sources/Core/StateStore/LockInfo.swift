@@ -35,7 +35,7 @@ public struct LockInfo: Codable, Sendable, Equatable {
     public var who: String { "\(user)@\(host)" }
 
     /// True if the holder ran on this host and has exited.
-    public var isOfDeadProcess: Bool {
+    public var isHolderDead: Bool {
         host == LockInfo.hostName() && kill(pid, 0) != 0 && errno == ESRCH
     }
 

@@ -25,7 +25,7 @@ final class ChannelCarrier {
     func run() {
         var failure: any Error = ConnectionFailure(reason: "the connection to it was closed")
         do {
-            repeat { try carry() } while isOfUse
+            repeat { try carry() } while isNeeded
         } catch is DeadlinePassed {
             failure = ConnectionFailure(reason: "it stopped accepting data")
         } catch {
@@ -38,7 +38,7 @@ final class ChannelCarrier {
         for channel in channels { channel.closeSocket() }
     }
 
-    private var isOfUse: Bool {
+    private var isNeeded: Bool {
         guard channels.isEmpty else { return true }
         // Closing the session is the only way to cancel a pending open.
         if let opening { return opening.request.isWaiting || Deadline.now < opening.since + Gateway.hangTimeout }

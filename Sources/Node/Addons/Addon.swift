@@ -157,7 +157,7 @@ extension ClusterSpec {
     public func images(of addon: Addon, on role: MachineRole, for version: KubernetesVersion? = nil) -> [ContainerImage] {
         guard let version = version ?? kubernetesVersion else { return [] }
         let place: MachineRole = pools.contains { $0.count > 0 } ? .worker : .controlPlane
-        let isThere = addon.isOnAllNodes ? role.isOfNodes : role == (addon.usesCloud ? .controlPlane : place)
+        let isThere = addon.isOnAllNodes ? role.isNodeRole : role == (addon.usesCloud ? .controlPlane : place)
         return isThere ? addon.images(version, tags: assets.versions(for: version).images) : []
     }
 }

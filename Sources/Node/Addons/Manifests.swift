@@ -35,7 +35,7 @@ public enum Manifests {
     }
 
     /// References to the objects of each built-in add-on.
-    private static let ofAddons: [(addon: Addon, objects: [AddonRecord.Reference])] = {
+    private static let builtInObjects: [(addon: Addon, objects: [AddonRecord.Reference])] = {
         let network = NetworkSpec(podCIDR: SpecDefaults.podCIDR, serviceCIDR: SpecDefaults.serviceCIDR)
         let input = AddonInput(version: SupportedVersions.example, network: network, workers: 1, resolvesOutside: true)
         return Addon.all.map { ($0, ((try? $0.objects(input)) ?? []).map { AddonRecord.Reference($0).identity }) }
@@ -44,7 +44,7 @@ public enum Manifests {
     /// Maps the objects of the spec's built-in add-ons to the add-ons' names. Without an `addons` list, all available ones count.
     public static func owners(in spec: ClusterSpec) -> [AddonRecord.Reference: String] {
         var owners: [AddonRecord.Reference: String] = [:]
-        for (addon, objects) in ofAddons where addon.fits(spec.cloud.provider.traits) {
+        for (addon, objects) in builtInObjects where addon.fits(spec.cloud.provider.traits) {
             guard spec.addons?.contains(where: { $0.name == addon.name }) ?? true else { continue }
             for object in objects { owners[object] = addon.name }
         }

@@ -22,9 +22,9 @@ public final class DirectoryMirror: ClosableAssetSource {
 
     public func newestVersion() async throws -> KubernetesVersion {
         let doing = "finding the newest version in \(name)"
-        let text = try await read("\(path)/\(NewestFile.ofAll)", doing: doing)
+        let text = try await read("\(path)/\(NewestFile.overall)", doing: doing)
         guard let version = NewestFile.version(text) else {
-            throw SlipwayError(.failed, doing: doing, cause: "\(path)/\(NewestFile.ofAll) does not contain a version")
+            throw SlipwayError(.failed, doing: doing, cause: "\(path)/\(NewestFile.overall) does not contain a version")
         }
         return version
     }

@@ -65,7 +65,7 @@ public final class HTTPMirror: ClosableAssetSource {
     }
 
     /// The file that names the default version. For the official source, that is the newest tested minor, not upstream's newest.
-    private var newestFile: String { isOfficial ? NewestFile.of(minor: (1, SupportedVersions.example.minor)) : NewestFile.ofAll }
+    private var newestFile: String { isOfficial ? NewestFile.of(minor: (1, SupportedVersions.example.minor)) : NewestFile.overall }
 
     public func versions(for release: KubernetesVersion) async throws -> MirrorVersions? {
         guard !isOfficial else { return nil }
@@ -224,7 +224,7 @@ public final class HTTPMirror: ClosableAssetSource {
                 : MirrorFolder.completionHint("FOLDER", architecture, with: wanted.upstream)
                     + "; FOLDER is what \(addresses[.kubernetes]) serves"
         }
-        for newest in [NewestFile.of(minor: (version.major, version.minor)), NewestFile.ofAll] {
+        for newest in [NewestFile.of(minor: (version.major, version.minor)), NewestFile.overall] {
             guard let text = try? await requests.text("\(addresses[.kubernetes])/\(newest)"), let found = NewestFile.version(text) else {
                 continue
             }

@@ -29,8 +29,8 @@ public enum MirrorFolder {
                 (try? String(contentsOfFile: "\(folder)/\(file)", encoding: .utf8)).flatMap { NewestFile.version($0) }
             }
             // An older mirror names its release only in the file for all minors, which may be overwritten now.
-            for release in [newest(in: NewestFile.ofAll), version].compactMap(\.self) {
-                for file in [NewestFile.of(minor: (release.major, release.minor)), NewestFile.ofAll] {
+            for release in [newest(in: NewestFile.overall), version].compactMap(\.self) {
+                for file in [NewestFile.of(minor: (release.major, release.minor)), NewestFile.overall] {
                     if newest(in: file).map({ $0 < release }) ?? true { try write("\(release.tag)\n", to: "\(folder)/\(file)") }
                 }
             }
@@ -55,7 +55,7 @@ public enum MirrorFolder {
             let path = "\(folder)/\(name)"
             // The `complete` marker is written last, so a mirror without it is unfinished.
             guard FileManager.default.fileExists(atPath: "\(path)/complete"),
-                let text = try? String(contentsOfFile: "\(path)/\(NewestFile.ofAll)", encoding: .utf8),
+                let text = try? String(contentsOfFile: "\(path)/\(NewestFile.overall)", encoding: .utf8),
                 let version = NewestFile.version(text)
             else { return nil }
             return (version, path)

@@ -109,7 +109,7 @@ public struct ReleaseFile: Sendable, Hashable {
 /// The marker files that name the newest release. Each contains a version such as `v1.20.2`.
 enum NewestFile {
     /// The marker for the newest release overall. In a mirror, it names the newest one that the mirror has.
-    static let ofAll = "stable.txt"
+    static let overall = "stable.txt"
 
     static func of(minor: (major: Int, minor: Int)) -> String { "stable-\(minor.major).\(minor.minor).txt" }
 

@@ -14,7 +14,7 @@ public struct NodeBinaries: Sendable {
     /// - Parameter ecr: whether the cluster pulls from ECR.
     init(for role: MachineRole, _ version: KubernetesVersion, companions: ComponentVersions?, ecr: Bool) {
         self.version = version
-        guard role.isOfNodes else {
+        guard role.isNodeRole else {
             all = []
             return
         }

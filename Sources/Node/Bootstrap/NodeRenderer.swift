@@ -32,7 +32,7 @@ struct NodeRenderer {
     /// Renders the content, leaving the digest empty.
     func content() throws -> NodeContent {
         var copy = self
-        guard input.role.isOfNodes else {
+        guard input.role.isNodeRole else {
             copy.addLogins()
             return NodeContent(files: copy.files, folders: copy.folders, certificates: [], services: [], specDigest: "")
         }

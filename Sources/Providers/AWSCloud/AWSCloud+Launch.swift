@@ -78,7 +78,7 @@ extension AWSCloud {
                         volumeSize: max(settings.volumeSize, image.smallestVolume), volumeType: "gp3"))
             ],
             clientToken: token,
-            iamInstanceProfile: request.role.isOfNodes ? EC2.IamInstanceProfileSpecification(name: names.profile(request.role)) : nil,
+            iamInstanceProfile: request.role.isNodeRole ? EC2.IamInstanceProfileSpecification(name: names.profile(request.role)) : nil,
             imageId: image.id,
             instanceInitiatedShutdownBehavior: request.market == .spot ? "terminate" : "stop",
             instanceMarketOptions: request.market.map(EC2.InstanceMarketOptionsRequest.init), instanceType: request.instanceType,

@@ -11,7 +11,7 @@ extension AWSCloud {
         let principal: String
         let denials: [PolicySimulation.Denial]
         do {
-            guard let simulation = try await simulationOfCaller(for: cluster) else { return [] }
+            guard let simulation = try await callerSimulation(for: cluster) else { return [] }
             principal = simulation.principal
             denials = try await simulation.denials(of: needed)
         } catch let error as AWSError {
@@ -40,7 +40,7 @@ extension AWSCloud {
     }
 
     /// Returns nil for the account's root user, which has no policies and needs none.
-    private func simulationOfCaller(for cluster: ClusterIdentity) async throws -> PolicySimulation? {
+    private func callerSimulation(for cluster: ClusterIdentity) async throws -> PolicySimulation? {
         let caller: String = try await aws.send(STS.GetCallerIdentityRequest()).arn ?? ""
         // arn:PARTITION:SERVICE::ACCOUNT:KIND/NAME
         let parts: [String] = caller.split(separator: ":", maxSplits: 5, omittingEmptySubsequences: false).map { String($0) }

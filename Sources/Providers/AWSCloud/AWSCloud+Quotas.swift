@@ -152,7 +152,7 @@ extension AWSCloud {
     }
 
     private static func isOwned(_ tags: [EC2.Tag], by cluster: String) -> Bool {
-        AWSTags.read(tags)[AWSTags.ofKubernetes(cluster)] == "owned"
+        AWSTags.read(tags)[AWSTags.kubernetesClusterKey(cluster)] == "owned"
     }
 
     /// The hard limit on routes per table, which no quota increase lifts.

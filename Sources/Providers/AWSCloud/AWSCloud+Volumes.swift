@@ -7,7 +7,7 @@ public import ClusterModel
 extension AWSCloud {
     public func volumes(_ cluster: ClusterIdentity) async throws -> [VolumeRecord] {
         try await at(Address(.cluster, cluster.name), doing: "looking for its volumes") {
-            async let named = volumes([AWSInventory.filter("tag:\(AWSTags.ofKubernetes(cluster.name))", "owned")])
+            async let named = volumes([AWSInventory.filter("tag:\(AWSTags.kubernetesClusterKey(cluster.name))", "owned")])
             async let owned = volumes([AWSInventory.owned(cluster)])
             let all = Dictionary(
                 try await (named + owned).compactMap { volume in volume.volumeId.map { ($0, volume) } },

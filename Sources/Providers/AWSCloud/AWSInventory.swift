@@ -143,7 +143,7 @@ struct AWSInventory: Sendable {
 
     private static func profiles(_ names: AWSNames, _ aws: AWSAccount) async throws -> [MachineRole: IAM.InstanceProfile] {
         try await withThrowingTaskGroup(of: (MachineRole, IAM.InstanceProfile?).self) { tasks in
-            for role in MachineRole.ofNodes {
+            for role in MachineRole.nodeRoles {
                 tasks.addTask {
                     (
                         role,

@@ -33,17 +33,17 @@ enum AWSTags {
     static let maxTags = 50
 
     /// Returns the tag key that Kubernetes components use to mark a cluster's resources.
-    static func ofKubernetes(_ cluster: String) -> String { "kubernetes.io/cluster/\(cluster)" }
+    static func kubernetesClusterKey(_ cluster: String) -> String { "kubernetes.io/cluster/\(cluster)" }
 
     /// Returns true if the tags mark a resource as created for `cluster` by the cloud controller or the Load Balancer Controller.
     static func claim(_ tags: [String: String], for cluster: String) -> Bool {
-        tags[ofKubernetes(cluster)] == "owned" || tags["elbv2.k8s.aws/cluster"] == cluster
+        tags[kubernetesClusterKey(cluster)] == "owned" || tags["elbv2.k8s.aws/cluster"] == cluster
     }
 
     /// Adds the ownership tags that Slipway and Kubernetes components rely on.
     static func owned(_ tags: [String: String], cluster: ClusterIdentity, name: String) -> [String: String] {
         tags.merging([
-            ofKubernetes(cluster.name): "owned", "Name": name, ClusterModel.Tag.cluster: cluster.name,
+            kubernetesClusterKey(cluster.name): "owned", "Name": name, ClusterModel.Tag.cluster: cluster.name,
             ClusterModel.Tag.clusterUID: cluster.uid,
         ]) { _, ours in ours }
     }

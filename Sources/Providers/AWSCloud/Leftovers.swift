@@ -82,7 +82,7 @@ private struct Evidence {
         let used = admittedGroups.union(left.loadBalancers.flatMap(\.groups)).subtracting(usedByOthers)
         for group in namedGroups where isCandidate(AWSTags.read(group.tags)) {
             let hasUID = AWSTags.read(group.tags)[ClusterModel.Tag.clusterUID] == cluster.uid
-            let isUsed = group.isOfController && used.contains(group.groupId ?? "")
+            let isUsed = group.isControllerManaged && used.contains(group.groupId ?? "")
             if hasUID || isUsed || (isAlone && !hasNeighbours) { left.groups.append(group) } else { left.ambiguous.append(group.words) }
         }
         return left
@@ -111,7 +111,7 @@ private struct Evidence {
     private var isAlone: Bool {
         !namedGroups.contains { group in
             if let uid = AWSTags.read(group.tags)[ClusterModel.Tag.clusterUID] { return uid != cluster.uid }
-            return hasNeighbours && !group.isOfController
+            return hasNeighbours && !group.isControllerManaged
         }
     }
 
@@ -138,5 +138,5 @@ extension DiscoveredLoadBalancer {
 extension EC2.SecurityGroup {
     var words: String { "security group \(groupName ?? groupId ?? "")" }
     /// True if the name has the prefix that both controllers use.
-    fileprivate var isOfController: Bool { groupName?.hasPrefix("k8s-") == true }
+    fileprivate var isControllerManaged: Bool { groupName?.hasPrefix("k8s-") == true }
 }

@@ -159,7 +159,7 @@ struct NetworkRemoval: Sendable {
     private func profiles() async throws {
         let keepers: [String] = KeeperPermission.allCases.map(\.rawValue)
         let hasKeeper: Bool = found.permitted.contains { $0.hasPrefix(KeeperPermission.cluster.rawValue) }
-        try await each(MachineRole.ofNodes) { role in
+        try await each(MachineRole.nodeRoles) { role in
             let name = names.profile(role)
             if let profile = found.profiles[role] {
                 // Revoke these before deleting the profile whose tags list them.

@@ -6,7 +6,7 @@ extension NetworkBuilder {
     /// Gives both node roles a policy for each entry in the desired `nodePermissions`, and removes obsolete policies.
     func updateNodePermissions() async throws {
         let wanted: [String] = desired.nodePermissions
-        for role in MachineRole.ofNodes {
+        for role in MachineRole.nodeRoles {
             let name = names.profile(role)
             let recorded: TrackedList = found.profiles[role]?.nodePermissions ?? TrackedList([])
             guard recorded != TrackedList(wanted) else { continue }

@@ -5,7 +5,7 @@ import ClusterModel
 extension NetworkBuilder {
     /// Adds existing machines to the user's security groups, and removes them from groups that the spec no longer lists.
     func changeOwnGroups() async throws {
-        for role in MachineRole.ofNodes {
+        for role in MachineRole.nodeRoles {
             let wanted: [String] = desired.ownGroups[role] ?? []
             let note = found.note(AWSTags.ownGroups(role))
             guard note != TrackedList(wanted) else { continue }
@@ -33,7 +33,7 @@ extension AWSCloud {
             guard let group = groups.first(where: { $0.groupId == id }) else { return "the VPC \(vpc) has no security group \(id)" }
             let tags = AWSTags.read(group.tags)
             // The cloud controller fails on a machine with two such groups, and a delete would mistake this one for a leftover.
-            guard tags[AWSTags.ofKubernetes(cluster.name)] != nil || AWSTags.claim(tags, for: cluster.name) else { return nil }
+            guard tags[AWSTags.kubernetesClusterKey(cluster.name)] != nil || AWSTags.claim(tags, for: cluster.name) else { return nil }
             return "the security group \(id) is tagged as the cluster's, which only one of a machine's groups may be"
         }
     }

@@ -5,7 +5,7 @@ import ClusterModel
 extension NetworkBuilder {
     /// Attaches the user's managed policies to machines' roles, and detaches those that the spec no longer names.
     func changeOwnPolicies() async throws {
-        for role in MachineRole.ofNodes {
+        for role in MachineRole.nodeRoles {
             let name = names.profile(role)
             let wanted: [String] = desired.ownPolicies[role] ?? []
             let recorded = found.profiles[role]?.ownPolicies ?? TrackedList([])

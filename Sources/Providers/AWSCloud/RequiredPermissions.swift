@@ -50,7 +50,7 @@ struct RequiredPermissions: Sendable {
         need("ChangeResourceRecordSets", on: zone, if: desired.dnsName != nil)
         need("ModifyVpcAttribute", on: .ec2("vpc", "vpc"), if: namesHosts)
         need("PutRolePolicy", on: role, if: !desired.permitted.isEmpty)
-        for kind in MachineRole.ofNodes {
+        for kind in MachineRole.nodeRoles {
             let its = Resource.new(service: "iam", path: "role\(desired.rolePath ?? "/")\(names.profile(kind))")
             need("AttachRolePolicy", "ListAttachedRolePolicies", on: its, if: desired.ownPolicies[kind] != nil)
             need("PutRolePolicy", on: its, if: !desired.nodePermissions.isEmpty)

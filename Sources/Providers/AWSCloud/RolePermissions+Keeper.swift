@@ -4,7 +4,7 @@ import ClusterModel
 extension RolePermissions {
     /// Returns the policy statements for a keeper permission, or nil for any other permission.
     /// - Parameter arn: the ARN prefix of the region's partition.
-    static func ofKeeper(_ permission: String, cluster: ClusterIdentity, arn: String) throws -> [JSONValue]? {
+    static func keeperStatements(_ permission: String, cluster: ClusterIdentity, arn: String) throws -> [JSONValue]? {
         let name = String(permission.prefix { $0 != ":" })
         let value = String(permission.dropFirst(name.count + 1))
         guard let kind = KeeperPermission(rawValue: name) else { return nil }

@@ -10,7 +10,7 @@ enum RolePermissions {
 
     /// Returns the JSON policy document for a permission.
     static func document(for permission: String, cluster: ClusterIdentity, region: String) throws -> String {
-        let own: JSONValue = ["StringEquals": ["aws:ResourceTag/\(AWSTags.ofKubernetes(cluster.name))": "owned"]]
+        let own: JSONValue = ["StringEquals": ["aws:ResourceTag/\(AWSTags.kubernetesClusterKey(cluster.name))": "owned"]]
         let backups = "\(DesiredAWSNetwork.backups):"
         let arn = "arn:\(partition(region))"
         let allowed: [JSONValue]
@@ -18,7 +18,7 @@ enum RolePermissions {
             allowed = sending(to: try S3Folder("s3://\(permission.dropFirst(backups.count))"), of: cluster, region: region)
         } else {
             allowed =
-                try ofKeeper(permission, cluster: cluster, arn: arn) ?? statements(permission, cluster: cluster.name, own: own, arn: arn)
+                try keeperStatements(permission, cluster: cluster, arn: arn) ?? statements(permission, cluster: cluster.name, own: own, arn: arn)
         }
         let policy: JSONValue = ["Version": "2012-10-17", "Statement": .array(allowed)]
         let encoder = JSONEncoder()
@@ -27,7 +27,7 @@ enum RolePermissions {
     }
 
     private static func statements(_ addon: String, cluster: String, own: JSONValue, arn: String) -> [JSONValue] {
-        let made: JSONValue = ["StringEquals": ["aws:RequestTag/\(AWSTags.ofKubernetes(cluster))": "owned"]]
+        let made: JSONValue = ["StringEquals": ["aws:RequestTag/\(AWSTags.kubernetesClusterKey(cluster))": "owned"]]
         return switch addon {
         case "load-balancer":
             [

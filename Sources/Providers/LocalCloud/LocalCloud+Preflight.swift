@@ -46,7 +46,7 @@ extension LocalCloud {
             missing.append("the kernel module nft_queue: \(blocker)")
             hints.append("take \(AddonSpec.networkPolicies) out of addons, or use a host that has the module")
         }
-        missing += await missingOfKernel() + missingOfDisk()
+        missing += await missingKernelFeatures() + missingDiskRequirements()
         if missing.isEmpty {
             try checkFits([spec.spec.controlPlane.instanceType] + spec.spec.pools.map(\.instanceType))
             try checkInotifyInstances(spec)
@@ -89,7 +89,7 @@ extension LocalCloud {
         return (try? await Tool.attempt("modprobe", ["--dry-run", "--quiet", "nft_queue"]).succeeded) == true
     }
 
-    private func missingOfKernel() async -> [String] {
+    private func missingKernelFeatures() async -> [String] {
         var missing: [String] = []
         let filesystems = (try? disk.text("/proc/filesystems")) ?? nil
         if filesystems?.contains("overlay") != true, (try? await Tool.attempt("modprobe", ["--dry-run", "overlay"]))?.succeeded != true {
@@ -107,7 +107,7 @@ extension LocalCloud {
         return missing
     }
 
-    private func missingOfDisk() -> [String] {
+    private func missingDiskRequirements() -> [String] {
         var missing: [String] = []
         for path in [records.root, cacheRoot] where !Self.isPlain(path) {
             missing.append("a plain absolute path instead of '\(path)' (letters, digits and ._-/ only)")

@@ -38,7 +38,7 @@ enum BackupScripts {
             let time = moment.now.formatted(.iso8601).filter { !"-:".contains($0) }
             let name = "\(time)-\(revision)"
             machine.files[EtcdBackup.path(name)] = SimulatedFile(Array("etcd at \(name)".utf8), keepsText: true)
-            if let objects = contents.networks[machine.cluster.uid]?.objectsOfEtcd {
+            if let objects = contents.networks[machine.cluster.uid]?.etcdObjects {
                 contents.copies = (contents.copies ?? [:]).merging([name: objects]) { $1 }
             }
             return success("\(name)\n")
@@ -74,7 +74,7 @@ enum BackupScripts {
         machine.hasEtcdData = true
         etcd.revision = Int(unpacked[1]) ?? 0
         etcd.raised = Int(unpacked[2]) ?? 0
-        if let objects = contents.copies?[String(unpacked[0])] { contents.networks[machine.cluster.uid]?.objectsOfEtcd = objects }
+        if let objects = contents.copies?[String(unpacked[0])] { contents.networks[machine.cluster.uid]?.etcdObjects = objects }
         return success("")
     }
 
@@ -100,7 +100,7 @@ extension Simulator {
 }
 
 extension Simulator.Network {
-    var objectsOfEtcd: Simulator.EtcdObjects {
+    var etcdObjects: Simulator.EtcdObjects {
         get { Simulator.EtcdObjects(nodes: nodes, pods: pods, objects: objects, applied: appliedObjects) }
         set { (nodes, pods, objects, appliedObjects) = (newValue.nodes, newValue.pods, newValue.objects, newValue.applied) }
     }

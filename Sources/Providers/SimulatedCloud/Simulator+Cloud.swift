@@ -118,7 +118,7 @@ extension Simulator: CloudWithDefaults, LoadBalancerService {
                 role: request.role, instanceType: request.instanceType, market: request.market, address: address, status: .running,
                 tags: request.tags.merging([Tag.token: request.token]) { $1 })
             var machine = Machine(cluster: request.cluster, record: record)
-            let isHidden = network.isPrivate == true && request.role.isOfNodes
+            let isHidden = network.isPrivate == true && request.role.isNodeRole
             if !sharesAPIAddress, !isHidden { machine.record.accessAddress = machine.accessAddress }
             if hostKeysAreSeeds { machine.servedHostKey = request.tags[Tag.hostKey] }
             machine.bootedAt = moment.end(of: .boot, request.name)

@@ -46,7 +46,7 @@ struct SecretSearch: Sendable {
 
     /// Adds the text, its base64 decoding, and the base64 encodings of both.
     private mutating func add(_ name: String, _ text: String) {
-        for form in SecretEncodings.ofLines(text) { needles.append((name, form)) }
+        for form in SecretEncodings.inLines(text) { needles.append((name, form)) }
     }
 
     /// Reports which secrets appear in which texts, and anything that looks like a private key.

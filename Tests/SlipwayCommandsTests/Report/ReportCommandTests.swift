@@ -211,7 +211,7 @@ import Testing
             }
 
             let report = try await leaking.report()
-            let needles = values.flatMap { $0.contains("\n") ? SecretEncodings.ofLines($0) : SecretEncodings.of(Array($0.utf8)) }
+            let needles = values.flatMap { $0.contains("\n") ? SecretEncodings.inLines($0) : SecretEncodings.of(Array($0.utf8)) }
             for (path, text) in report.files.merging(["the terminal": report.run.messages], uniquingKeysWith: { $1 }) {
                 #expect(!needles.contains { Data(text.utf8).range(of: $0) != nil }, "\(path) has a secret")
             }

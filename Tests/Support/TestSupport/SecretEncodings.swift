@@ -20,7 +20,7 @@ public enum SecretEncodings {
     }
 
     /// Returns the patterns for a text such as a PEM file: each line that could be key material, both as is and base64-decoded.
-    public static func ofLines(_ text: String) -> [Data] {
+    public static func inLines(_ text: String) -> [Data] {
         text.split(whereSeparator: \.isNewline).flatMap { line -> [Data] in
             let line = line.trimmingCharacters(in: .whitespaces)
             guard line.utf8.count >= 24, !line.contains("-----"), !line.hasPrefix("#") else { return [] }

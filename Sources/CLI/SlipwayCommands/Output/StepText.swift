@@ -25,7 +25,7 @@ enum StepText {
         case .cloud(.createMachine(let desired)):
             return
                 "\(desired.name): \(desired.role.rawValue), \(Self.size(of: desired)), zone \(desired.zone)"
-                + (desired.role.isOfNodes ? ", pods \(desired.podCIDR)" : "")
+                + (desired.role.isNodeRole ? ", pods \(desired.podCIDR)" : "")
                 + (desired.replaces.map { ", replaces \($0)" } ?? "")
         case .cloud(.startMachine): return "start \(name)"
         case .cloud(.stopMachine): return "stop \(name)"

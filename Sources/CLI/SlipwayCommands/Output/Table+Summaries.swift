@@ -15,7 +15,7 @@ extension Table {
             ]
             if wide {
                 row += [machine.address ?? "-"] + (hasAccessAddresses ? [machine.accessAddress ?? "-"] : [])
-                row += [machine.role.rawValue, machine.zone, machine.role.isOfNodes ? machine.podCIDR : "-", machine.rollReason ?? "-"]
+                row += [machine.role.rawValue, machine.zone, machine.role.isNodeRole ? machine.podCIDR : "-", machine.rollReason ?? "-"]
             }
             rows.append(row)
         }

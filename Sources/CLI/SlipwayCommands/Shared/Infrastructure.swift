@@ -15,14 +15,14 @@ extension Infrastructure {
     static func real(_ place: CloudLocation, say: @escaping @Sendable (String) -> Void) throws -> Infrastructure {
         let cloud: any Cloud
         let ssh = SSHHosts()
-        var ofHosts: (@Sendable (HostInventory) -> (cloud: any Cloud, hosts: any HostAccess))?
+        var forInventory: (@Sendable (HostInventory) -> (cloud: any Cloud, hosts: any HostAccess))?
         switch place.provider {
         case .aws: cloud = try AWSCloud(settings: AWSSettings(), region: place.region, say: say)
         case .local: cloud = LocalCloud(progress: say)
         case .hosts:
             let logins = HostLogins(ssh: ssh, localUser: Operator(CommandEnvironment.current))
             cloud = HostsCloud(HostInventory(), logins: logins, say: say)
-            ofHosts = { inventory in
+            forInventory = { inventory in
                 let cloud = HostsCloud(inventory, logins: logins, say: say)
                 return (cloud, cloud.access)
             }
@@ -33,7 +33,7 @@ extension Infrastructure {
         var infrastructure = Infrastructure(
             cloud: cloud, hosts: ssh, assets: { try sources.source($0, $1) }, connect: { try KubernetesClient(endpoint: $0) },
             mirrors: { MirrorFolder.known() })
-        infrastructure.ofHosts = ofHosts
+        infrastructure.forInventory = forInventory
         return infrastructure
     }
 

@@ -143,7 +143,7 @@ struct StatusText {
 
 extension Inspect.MachineSummary {
     /// A node may still look ready for a while after its machine has stopped.
-    fileprivate var isReady: Bool { status == MachineRecord.Status.running.rawValue && (node == .ready || !role.isOfNodes) }
+    fileprivate var isReady: Bool { status == MachineRecord.Status.running.rawValue && (node == .ready || !role.isNodeRole) }
 
     /// The display priority. Machines with lower values are shown first.
     fileprivate var urgency: Int { (isReady ? 2 : 0) + (role == .controlPlane ? 0 : 1) }

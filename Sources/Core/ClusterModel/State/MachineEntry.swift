@@ -48,7 +48,7 @@ public struct MachineEntry: Sendable, Equatable {
 
     /// The address to log in to, or nil until the machine is created.
     public var loginAddress: IPv4Address? { instance.accessAddress ?? instance.address }
-    public var isNode: Bool { design.role.isOfNodes }
+    public var isNode: Bool { design.role.isNodeRole }
 }
 
 extension MachineEntry: Codable {
@@ -75,6 +75,6 @@ public enum MachineRole: String, Codable, Sendable, CaseIterable {
     public static let bastionPool = "bastion"
 
     /// The roles of machines that are Kubernetes nodes.
-    public static let ofNodes: [MachineRole] = [.controlPlane, .worker]
-    public var isOfNodes: Bool { self != .bastion }
+    public static let nodeRoles: [MachineRole] = [.controlPlane, .worker]
+    public var isNodeRole: Bool { self != .bastion }
 }

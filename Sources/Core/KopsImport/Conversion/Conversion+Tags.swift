@@ -9,11 +9,11 @@ extension Conversion {
 
     mutating func convertTags() {
         for tag in Self.tags(in: old) { convertTag(tag, as: .carried("aws.tags")) }
-        let ofNodes: [[KopsValue]] = nodeGroups.map { Self.tags(in: $0.spec) }
+        let nodeRoles: [[KopsValue]] = nodeGroups.map { Self.tags(in: $0.spec) }
         for group in input.all(.group) {
             for tag in Self.tags(in: group.spec) {
                 let value: String = tag.text ?? ""
-                let appliesToAll = ofNodes.allSatisfy { tags in tags.contains { $0.key == tag.key && $0.text == tag.text } }
+                let appliesToAll = nodeRoles.allSatisfy { tags in tags.contains { $0.key == tag.key && $0.text == tag.text } }
                 let known: String? = aws.tags?[tag.key]
                 if known == value || (known == nil && appliesToAll) {
                     convertTag(tag, as: .changed("aws.tags: it applies to all of the cluster's resources, not only to this group"))

@@ -79,7 +79,7 @@ extension Conversion {
         if let vpc = given ?? named {
             if shareSubnets() || takeFreePart() {
                 aws.vpcID = vpc
-                if named != nil { ledger.record(old["networkID"], .carried("aws.vpcID")) } else { warnOfSharing(vpc) }
+                if named != nil { ledger.record(old["networkID"], .carried("aws.vpcID")) } else { warnAboutSharedVPC(vpc) }
             } else {
                 takeNewVPC()
                 let note = "the files show no free range in \(vpc), so the VPC is new: peer the two, or set aws.vpcID and aws.vpcCIDR"
@@ -92,7 +92,7 @@ extension Conversion {
         recordSubnets()
     }
 
-    private mutating func warnOfSharing(_ vpc: String) {
+    private mutating func warnAboutSharedVPC(_ vpc: String) {
         let tag = "kubernetes.io/cluster/\(TerminalText.clean(input.cluster.name))"
         notes.append(
             "kops created \(vpc), and would try to delete it under the new cluster: first change the tag \(tag) from owned to shared, "

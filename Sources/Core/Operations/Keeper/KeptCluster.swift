@@ -101,7 +101,7 @@ final class KeptCluster: Sendable {
     private func claim(_ state: ClusterState, _ context: OperationContext) async throws -> KeeperStatus? {
         let last = try await files.lastStatus(uid: state.uid)
         let isOwn = last?.keeper.id == keeper.identity.id
-        if let last, !isOwn, last.phase != .ended, !isSilent(last), !last.keeper.isOfDeadProcess {
+        if let last, !isOwn, last.phase != .ended, !isSilent(last), !last.keeper.isHolderDead {
             // A keeper that can't reach the cluster yields to one that can.
             guard last.phase == .held, last.isBlind == true, let observation = try? await context.observation(at: state), observation.observationProblem == nil else {
                 return last

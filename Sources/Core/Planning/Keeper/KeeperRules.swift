@@ -43,15 +43,15 @@ public struct KeeperRules: Sendable {
 
     public static func verdict(on observation: KeeperObservation, watch: FaultTracker, history: KeeperHistory, now: Date) -> KeeperVerdict {
         let rules = KeeperRules(observation: observation, watch: watch, history: history.settled(by: observation), now: now)
-        if let verdict = rules.ofCluster ?? rules.operatorVerdict { return verdict }
-        return observation.createsMachines ? rules.ofStorm ?? rules.ofWorkers : rules.ofHosts
+        if let verdict = rules.clusterVerdict ?? rules.operatorVerdict { return verdict }
+        return observation.createsMachines ? rules.massFailureVerdict ?? rules.workersVerdict : rules.hostsVerdict
     }
 
     private var update: String { "slipway update cluster \(observation.cluster)" }
     private var validate: String { "slipway validate cluster \(observation.cluster)" }
 
     /// The verdict for the cluster as a whole, or nil if its workers can and need to be evaluated.
-    private var ofCluster: KeeperVerdict? {
+    private var clusterVerdict: KeeperVerdict? {
         if let begun = observation.begun {
             return .needsPerson("\(begun) was started and has not finished; if it is no longer running, run it again")
         }
@@ -89,7 +89,7 @@ public struct KeeperRules: Sendable {
     }
 
     /// The verdict for a mass failure, which has a common cause that would affect new machines too.
-    private var ofStorm: KeeperVerdict? {
+    private var massFailureVerdict: KeeperVerdict? {
         // Clouds reclaim spot machines in bulk, which doesn't mean that new ones would fail. Machines that the autoscaler wants removed
         // count until their removal starts, or it could hide a mass failure by deleting them.
         let begun = Set(history.unfinished.filter { $0.kind == .shrink }.flatMap(\.machines))
@@ -111,7 +111,7 @@ public struct KeeperRules: Sendable {
     }
 
     /// The verdict for the workers. Unfinished replacements come first, then the cheapest repairs.
-    private var ofWorkers: KeeperVerdict {
+    private var workersVerdict: KeeperVerdict {
         // Unfinished removals are covered by the scale requests.
         let replacements = history.unfinished.filter { $0.kind != .shrink }
         let free = observation.pools.filter { pool in !replacements.contains { $0.pool == pool } }
@@ -119,22 +119,22 @@ public struct KeeperRules: Sendable {
         var verdicts: [KeeperVerdict] = replacements.map { afterBackOff($0) }
         for pool in free {
             let gone = faulty.filter { $0.pool == pool && $0.condition == .gone }
-            if !gone.isEmpty { verdicts.append(ofGone(gone, in: pool)) }
+            if !gone.isEmpty { verdicts.append(goneVerdict(gone, in: pool)) }
         }
         verdicts += free.flatMap { observation.scaling(of: $0) }.map { afterBackOff($0) }
-        verdicts += faulty.filter { $0.condition == .stopped }.map { ofStopped($0) }
-        verdicts += faulty.filter { $0.condition == .hung }.map { ofHung($0) }
-        verdicts += faulty.filter { $0.condition == .notReady }.map { ofNotReady($0) }
+        verdicts += faulty.filter { $0.condition == .stopped }.map { stoppedVerdict($0) }
+        verdicts += faulty.filter { $0.condition == .hung }.map { hungVerdict($0) }
+        verdicts += faulty.filter { $0.condition == .notReady }.map { notReadyVerdict($0) }
         return Self.highest(of: verdicts)
     }
 
     /// The verdict for existing hosts, which only their owner repairs. Pools still scale, because a failed host's pods may need a spare.
-    private var ofHosts: KeeperVerdict {
+    private var hostsVerdict: KeeperVerdict {
         var verdicts: [KeeperVerdict] = []
         let leaving = observation.leaving
         let failing: [KeeperObservation.Machine] = faulty + observation.machines.filter { leaving.contains($0.name) && observation.isSilentHost($0) }
         if !failing.isEmpty { verdicts.append(.needsPerson("\(text(failing)), and the keeper does not repair hosts; see: \(validate)")) }
-        if ofStorm == nil { verdicts += observation.pools.flatMap { observation.scaling(of: $0) }.map { afterBackOff($0) } }
+        if massFailureVerdict == nil { verdicts += observation.pools.flatMap { observation.scaling(of: $0) }.map { afterBackOff($0) } }
         return Self.highest(of: verdicts)
     }
 
@@ -142,7 +142,7 @@ public struct KeeperRules: Sendable {
         verdicts.reduce(KeeperVerdict.calm) { $1.rank > $0.rank ? $1 : $0 }
     }
 
-    private func ofGone(_ machines: [KeeperObservation.Machine], in pool: String) -> KeeperVerdict {
+    private func goneVerdict(_ machines: [KeeperObservation.Machine], in pool: String) -> KeeperVerdict {
         guard machines.allSatisfy({ watch.age(of: $0, at: now) >= Self.interval }) else { return .waiting(text(machines)) }
         let count = observation.maxima[pool] ?? observation.counts[pool, default: 0]
         guard replaced(.gone, in: pool) + machines.count <= count else {
@@ -151,14 +151,14 @@ public struct KeeperRules: Sendable {
         return afterBackOff(KeeperRepair(kind: .gone, pool: pool, machines: machines.map(\.name)))
     }
 
-    private func ofStopped(_ machine: KeeperObservation.Machine) -> KeeperVerdict {
+    private func stoppedVerdict(_ machine: KeeperObservation.Machine) -> KeeperVerdict {
         guard watch.age(of: machine, at: now) >= Self.interval else { return .waiting(text([machine])) }
         let starts = history.recent(.stopped, at: now).filter { $0.machine == machine.name }
         guard starts.count < Self.hourlyLimit else { return .held("\(text([machine])), after \(starts.count) starts within an hour") }
         return afterBackOff(KeeperRepair(kind: .stopped, pool: machine.pool, machines: [machine.name]))
     }
 
-    private func ofHung(_ machine: KeeperObservation.Machine) -> KeeperVerdict {
+    private func hungVerdict(_ machine: KeeperObservation.Machine) -> KeeperVerdict {
         guard watch.age(of: machine, at: now) >= Self.gracePeriod, !history.unfinished.contains(where: { $0.kind == .hung }) else {
             return .waiting("\(text([machine])); it is replaced after ten minutes, one at a time")
         }
@@ -169,7 +169,7 @@ public struct KeeperRules: Sendable {
     }
 
     /// Leaves a machine that accepts logins to an operator, who can diagnose it and may already be working on it.
-    private func ofNotReady(_ machine: KeeperObservation.Machine) -> KeeperVerdict {
+    private func notReadyVerdict(_ machine: KeeperObservation.Machine) -> KeeperVerdict {
         guard watch.age(of: machine, at: now) >= Self.gracePeriod else { return .waiting(text([machine])) }
         return .needsPerson("\(text([machine])), but answers logins; see: \(validate)")
     }

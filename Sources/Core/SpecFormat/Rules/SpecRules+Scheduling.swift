@@ -78,18 +78,18 @@ enum KubernetesName {
             "\(TerminalText.quoted(value)) is not \(what): letters, digits, '-', '_' and '.', with a letter or digit at both ends")
     }
 
-    private static let prefixesOfNodes = ["node-role.kubernetes.io/", "node.kubernetes.io/", "kubelet.kubernetes.io/"]
+    private static let nodeLabelPrefixes = ["node-role.kubernetes.io/", "node.kubernetes.io/", "kubelet.kubernetes.io/"]
     private static let setBySlipway = [
         "node-role.kubernetes.io/control-plane", "node-role.kubernetes.io/master", "node.kubernetes.io/instance-type",
     ]
 
     /// Workloads migrated from kops select nodes by this label. A kubelet may not set it, but Slipway labels nodes through the API.
-    private static let groupOfKops = "kops.k8s.io/instancegroup"
+    private static let kopsGroupLabel = "kops.k8s.io/instancegroup"
 
     /// Users may set role labels and the labels that Kubernetes allows for nodes, but nothing else under its domains or Slipway's.
     static func isReservedLabel(_ key: String) -> Bool {
-        guard isUnderReservedDomain(key), key != groupOfKops else { return false }
-        return setBySlipway.contains(key) || !prefixesOfNodes.contains { key.hasPrefix($0) }
+        guard isUnderReservedDomain(key), key != kopsGroupLabel else { return false }
+        return setBySlipway.contains(key) || !nodeLabelPrefixes.contains { key.hasPrefix($0) }
     }
 
     /// Kubernetes' node controllers add and remove taints under `node.kubernetes.io`. Role taints are allowed.

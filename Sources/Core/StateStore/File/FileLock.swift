@@ -48,7 +48,7 @@ final class FileLock: Sendable {
 
     /// Returns the holder, or nil if the lock is free, even if a killed process left its owner file behind.
     static func holder(_ folder: ClusterFolder, _ files: FileSystem) throws -> LockInfo? {
-        guard let owner = readOwner(folder, files), !owner.isOfDeadProcess, let file = try files.open(folder.lock, O_RDONLY) else {
+        guard let owner = readOwner(folder, files), !owner.isHolderDead, let file = try files.open(folder.lock, O_RDONLY) else {
             return nil
         }
         // Only the kernel can tell for a process on another host or a reused PID. The probe fails while the lock is held, so it never

@@ -42,7 +42,7 @@ extension FileStateStore {
             if let lock = try await BlockingWork.run({ try FileLock.attempt(folder, as: owner, files) }) { return lock }
             let holder = try await BlockingWork.run { FileLock.readOwner(folder, files) }
             // A new holder may not have written its owner file yet, so the file may still name its predecessor.
-            let isKnown = holder.map { !$0.isOfDeadProcess } ?? false
+            let isKnown = holder.map { !$0.isHolderDead } ?? false
             guard waited < max(timeout, isKnown ? .zero : Self.grace) else { return nil }
             if !hasNotified, timeout > .zero, isKnown || waited >= Self.grace {
                 hasNotified = true
@@ -55,7 +55,7 @@ extension FileStateStore {
 
     private func held(_ folder: ClusterFolder, cluster: String) async -> SlipwayError {
         let text = try? await BlockingWork.run { FileLock.readOwner(folder, files) }
-        let holder = text.flatMap { $0.isOfDeadProcess ? nil : $0 }
+        let holder = text.flatMap { $0.isHolderDead ? nil : $0 }
         return SlipwayError(
             .tryAgain, at: Address(.state, cluster), doing: "taking the lock",
             cause: "the lock is held by " + (holder.map { "\($0)" } ?? "an unidentified process"),

@@ -78,14 +78,14 @@ public struct AWSCloudSpec: Codable, Sendable, Equatable {
 
     /// Returns the custom managed policies for machines of this role, sorted.
     public func policies(of role: MachineRole) -> [String] {
-        guard role.isOfNodes else { return [] }
+        guard role.isNodeRole else { return [] }
         let given: [String]? = role == .controlPlane ? controlPlanePolicies : nodePolicies
         return Set(given ?? []).sorted()
     }
 
     /// Returns the additional security groups for machines of this role, sorted.
     public func securityGroups(of role: MachineRole) -> [String] {
-        guard role.isOfNodes else { return [] }
+        guard role.isNodeRole else { return [] }
         let given: [String]? = role == .controlPlane ? controlPlaneSecurityGroups : nodeSecurityGroups
         return Set(given ?? []).sorted()
     }

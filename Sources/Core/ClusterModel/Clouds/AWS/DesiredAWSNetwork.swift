@@ -114,7 +114,7 @@ public struct DesiredAWSNetwork: Sendable, Equatable {
         natZones = !aws.isPrivate || sharesSubnets ? [] : aws.natGateways == .one ? Array(controlPlaneZones.prefix(1)) : zones
         machineTables = sharesSubnets ? [] : aws.isPrivate ? natZones.map(AWSRouteTable.nat) : [.main]
         rules = SecurityRule.all(spec, vpcCIDR: aws.vpcCIDR)
-        roles = MachineRole.ofNodes + (spec.hasBastion ? [.bastion] : [])
+        roles = MachineRole.nodeRoles + (spec.hasBastion ? [.bastion] : [])
         exposure = aws.apiExposure
         let asking: [String] = (spec.addons ?? []).map(\.name).filter { Self.addonsNeedingPermissions.contains($0) }.sorted()
         let sending: [String] = spec.backups?.folder.map { [Self.backups(to: $0)] } ?? []
@@ -134,7 +134,7 @@ public struct DesiredAWSNetwork: Sendable, Equatable {
 
     private static func byRole(_ items: (MachineRole) -> [String]) -> [MachineRole: [String]] {
         var all: [MachineRole: [String]] = [:]
-        for role in MachineRole.ofNodes { all[role] = items(role) }
+        for role in MachineRole.nodeRoles { all[role] = items(role) }
         return all.filter { !$0.value.isEmpty }
     }
 
@@ -171,7 +171,7 @@ public struct DesiredAWSNetwork: Sendable, Equatable {
         for subnet in subnets { parts[AWSNetworkPart.subnet(subnet.zone, subnet.use)] = subnet.text }
         for role in roles {
             parts[AWSNetworkPart.group(role)] = "present"
-            if role.isOfNodes { parts[AWSNetworkPart.profile(role)] = "present" }
+            if role.isNodeRole { parts[AWSNetworkPart.profile(role)] = "present" }
         }
         parts[AWSNetworkPart.permissions] = AWSNetworkPart.permitted(permitted)
         for rule in rules { parts[rule.part] = rule.purpose }
@@ -180,11 +180,11 @@ public struct DesiredAWSNetwork: Sendable, Equatable {
             parts[AWSNetworkPart.listener(loadBalancer.suffix)] = "tcp \(NodePorts.api)"
         }
         if let dnsName { parts[AWSNetworkPart.record(dnsName)] = AWSNetworkPart.pointsToAPI }
-        for role in MachineRole.ofNodes where !nodePermissions.isEmpty {
+        for role in MachineRole.nodeRoles where !nodePermissions.isEmpty {
             parts[AWSNetworkPart.ownPermissions(role)] = nodePermissions.joined(separator: ", ")
         }
         for (key, value) in tags { parts[AWSNetworkPart.ownTag(key)] = value }
-        for role in MachineRole.ofNodes { parts[AWSNetworkPart.ownBoundary(role)] = boundary }
+        for role in MachineRole.nodeRoles { parts[AWSNetworkPart.ownBoundary(role)] = boundary }
         for (role, ids) in ownGroups { parts[AWSNetworkPart.ownGroups(role)] = ids.joined(separator: ", ") }
         for (role, arns) in ownPolicies { parts[AWSNetworkPart.ownPolicies(role)] = arns.joined(separator: ", ") }
         return parts

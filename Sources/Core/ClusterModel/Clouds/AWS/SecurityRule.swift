@@ -73,8 +73,8 @@ public struct SecurityRule: Sendable, Hashable {
         let hasBastion = spec.hasBastion
         let sshLists: [String] = spec.cloud.aws?.sshPrefixLists ?? []
         let apiLists: [String] = spec.cloud.aws?.apiPrefixLists ?? []
-        for role in MachineRole.ofNodes + (hasBastion ? [.bastion] : []) {
-            if hasBastion, role.isOfNodes {
+        for role in MachineRole.nodeRoles + (hasBastion ? [.bastion] : []) {
+            if hasBastion, role.isNodeRole {
                 rules.append(allow(role, "tcp", 22, from: .group(.bastion), "SSH through the bastion"))
             } else {
                 rules += spec.access.ssh.map { allow(role, "tcp", 22, from: .range($0), "SSH") }
@@ -111,7 +111,7 @@ public struct SecurityRule: Sendable, Hashable {
         }
         // A pod network that the user installs may need any tunnel, routing protocol or health check between nodes.
         if !spec.network.connectsPods {
-            rules += MachineRole.ofNodes.map { allow(.controlPlane, "-1", from: .group($0), "network of pods") }
+            rules += MachineRole.nodeRoles.map { allow(.controlPlane, "-1", from: .group($0), "network of pods") }
         }
         // A range that is listed twice yields one rule.
         var seen: Set<String> = []
