@@ -64,7 +64,7 @@ struct HighAvailabilityTests {
 
     @Test("every node's allocatable resources are its instance type's, minus the reserved share")
     func allocatableMatchesInstanceType() async throws {
-        try await onHA { cluster in
+        try await withHACluster { cluster in
             let nodes = try await cluster.store.expectAllocatable(Self.name)
             try check(Set(nodes.map(\.type)) == ["local.small", "local.medium"], "the types are \(nodes.map(\.type))")
         }
@@ -72,7 +72,7 @@ struct HighAvailabilityTests {
 
     @Test("a pod that fills a node gets nothing killed, and a pod over its own limit is the only one killed")
     func onlyPodOverItsLimitIsKilled() async throws {
-        try await onHA { cluster in
+        try await withHACluster { cluster in
             let node = try unwrap(
                 try await cluster.store.nodes(Self.name).first { $0.name == "ha-nodes-a-1" }, "ha-nodes-a-1 is not a node")
             let pods = MemoryPods(store: cluster.store, cluster: Self.name)
@@ -109,7 +109,7 @@ struct HighAvailabilityTests {
 
     @Test("the API stays available at its address when the holder's API server or etcd stops")
     func apiAddressFailsOver() async throws {
-        try await onHA { cluster in
+        try await withHACluster { cluster in
             let damages: [(String, String)] = [
                 ("stopped API server", "systemctl stop kube-apiserver"),
                 ("killed API server", "systemctl kill --signal=KILL kube-apiserver"),
@@ -135,7 +135,7 @@ struct HighAvailabilityTests {
 
     @Test("the API survives a killed control plane machine, and update --yes restarts it without an outage")
     func apiSurvivesDeadControlPlaneNode() async throws {
-        try await onHA { cluster in
+        try await withHACluster { cluster in
             let holder = try await cluster.holder()
             let leader = try unwrap(try await cluster.host().leaders()[holder], "\(holder) has no process 1")
             let machine = try unwrap(cluster.machines.first { $0.name == holder }, "\(holder) is not a machine")
@@ -173,7 +173,7 @@ struct HighAvailabilityTests {
 
     @Test("two of three control plane nodes keep serving while a zone is disconnected, and the cluster recovers afterwards")
     func clusterSurvivesLossOfZone() async throws {
-        try await onHA { cluster in
+        try await withHACluster { cluster in
             let holder = try await cluster.holder()
             let zone = try unwrap(cluster.machines.first { $0.name == holder }?.zone, "\(holder) has no zone")
             let lost = cluster.machines.filter { $0.zone == zone }
@@ -198,7 +198,7 @@ struct HighAvailabilityTests {
 
     @Test("pods select a pool by its label, and pending pods start on a worker that update adds")
     func podsAreScheduledByLabelAndOnNewWorker() async throws {
-        try await onHA { cluster in
+        try await withHACluster { cluster in
             let workload = SpreadPods(cluster: cluster)
             try await workload.deploy(replicas: 3, running: 2, heavy: true)
             let places = try await workload.nodes()
@@ -224,7 +224,7 @@ struct HighAvailabilityTests {
 
     @Test("a dead worker's pods run elsewhere")
     func deadWorkersPodsAreRescheduled() async throws {
-        try await onHA { cluster in
+        try await withHACluster { cluster in
             let workload = SpreadPods(cluster: cluster)
             try await workload.deploy(replicas: 1, running: 1, heavy: false)
             let place = try unwrap(try await workload.nodes().spread.first, "the pod runs nowhere")
@@ -240,7 +240,7 @@ struct HighAvailabilityTests {
 
     @Test("stop shuts down every machine, and start brings the cluster back with its data")
     func stopAndStartKeepData() async throws {
-        try await onHA { cluster in
+        try await withHACluster { cluster in
             _ = try await cluster.kubectl("create", "configmap", "slept")
             try await cluster.store.slipway("stop", "cluster", Self.name, "--yes").expect(0)
             let stopped = try await cluster.store.machines(Self.name)
@@ -257,7 +257,7 @@ struct HighAvailabilityTests {
 
     @Test("a pool moves to another instance type, the control plane is rolled, and no request fails")
     func noRequestFailsDuringRoll() async throws {
-        try await onHA { cluster in
+        try await withHACluster { cluster in
             _ = try await cluster.kubectl("delete", "deployment", "spread", "heavy", "--ignore-not-found")
             try await cluster.expectRollWithoutFailure()
         }
@@ -265,7 +265,7 @@ struct HighAvailabilityTests {
 
     @Test("delete removes everything, even if it is killed while deleting machines and the network")
     func killedDeleteRemovesEverything() async throws {
-        try await onHA { cluster in
+        try await withHACluster { cluster in
             let host = try await cluster.host()
             let moments = [
                 Moment("while machines are deleted") { $0.kind == .stepStarted && $0.action == .deleteMachine },
@@ -289,7 +289,7 @@ struct HighAvailabilityTests {
         """
     }
 
-    private func onHA(_ name: String = #function, _ body: (HACluster) async throws -> Void) async throws {
+    private func withHACluster(_ name: String = #function, _ body: (HACluster) async throws -> Void) async throws {
         try await withHarness(name) { harness in try await body(try await HACluster.standing(on: harness)) }
     }
 }
