@@ -43,7 +43,7 @@ struct Fleet: Equatable {
         let desired = input.desired
         let state = input.state
         var ranges = PodRanges(range: desired.spec.network.podCIDR, taken: input.takenPodRanges, left: input.leftPodRanges)
-        ranges.savesFreeOnes = savesRanges
+        ranges.savesFreeRanges = savesRanges
         controlPlaneChanges = try ControlPlaneChanges(input, scope: scope, ranges: &ranges)
         bastions = try BastionChanges(input, scope: scope, ranges: &ranges)
         poolChanges = []
@@ -102,7 +102,7 @@ struct PodRanges {
 
     /// Whether a replacement waits for another machine's range even if some are free. That is slower, but saves the free ranges for later
     /// pools that have no machine to wait for.
-    var savesFreeOnes = false
+    var savesFreeRanges = false
     private let range: IPv4CIDR
     private var taken: Set<IPv4CIDR>
     private var next = 0
@@ -119,7 +119,7 @@ struct PodRanges {
 
     /// - Parameter remedy: The hint for the error if no range is left.
     mutating func take(after predecessors: Predecessors = .noMachine, remedy: String? = nil) throws -> IPv4CIDR {
-        let waits = savesFreeOnes && predecessors == .replaced && !released.isEmpty
+        let waits = savesFreeRanges && predecessors == .replaced && !released.isEmpty
         guard let share = waits ? released.removeFirst() : free() ?? freed(by: predecessors) else {
             let size = "/\(NetworkSpec.machinePodPrefix)"
             throw SlipwayError(
