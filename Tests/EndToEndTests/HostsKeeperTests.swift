@@ -25,7 +25,7 @@ struct HostsKeeperTests {
     private func runScenario(_ mock: HostsMock, variables: [String: String], digest: String) async throws {
         let cluster = HostsCluster(mock: mock)
         func slipway(_ arguments: String...) async throws {
-            let result = try await mock.run(at: .operatorsDesk, mock.harness.binary, arguments, environment: variables)
+            let result = try await mock.run(at: .operatorNetwork, mock.harness.binary, arguments, environment: variables)
             mock.harness.say("\(text(result.seconds))  \(result.status)  slipway \(arguments.prefix(2).joined(separator: " "))")
             try result.expect(0)
         }

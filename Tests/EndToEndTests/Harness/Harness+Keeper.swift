@@ -30,7 +30,7 @@ extension Harness {
         }
         do {
             if let mock {
-                try await mock.run(at: .operatorsDesk, "sh", arguments, environment: variables) { try await runScenario($0) }.expect(0)
+                try await mock.run(at: .operatorNetwork, "sh", arguments, environment: variables) { try await runScenario($0) }.expect(0)
             } else {
                 try await run("sh", arguments, environment: variables) { try await runScenario($0) }.expect(0)
             }

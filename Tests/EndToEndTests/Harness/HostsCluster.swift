@@ -63,7 +63,7 @@ struct HostsCluster: Sendable {
     ) async throws -> ProgramResult {
         let before = try mock.logins
         var result = try await mock.run(
-            at: .operatorsDesk, harness.binary, arguments,
+            at: .operatorNetwork, harness.binary, arguments,
             environment: ["SLIPWAY_STATE": store, "SLIPWAY_SUDO_PASSWORD_FILE": passwordFile ?? mock.passwordFile], meanwhile: meanwhile)
         result.command = "slipway \(arguments.joined(separator: " "))"
         harness.say("\(text(result.seconds))  \(result.status)  \(result.command.replacing("\(harness.folder)/", with: ""))")

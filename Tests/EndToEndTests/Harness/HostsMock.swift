@@ -33,7 +33,7 @@ struct HostsMock: Sendable {
     /// Where a program runs.
     enum Place: String, Sendable {
         /// Can only reach the jump host.
-        case operatorsDesk = "operator"
+        case operatorNetwork = "operator"
         /// Can reach all hosts.
         case router = "inside"
     }

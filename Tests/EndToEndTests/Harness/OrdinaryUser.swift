@@ -41,7 +41,7 @@ struct OrdinaryUser: Sendable {
             "env", "--ignore-environment", "--chdir", home, "HOME=\(home)", "PATH=/usr/bin:/bin",
         ]
         let inRoot: [String] = root.map { ["unshare", "--mount", "sh", "-euc", Self.enter, "enter", $0, home, Setup.mirror] } ?? []
-        var result = try await mock.run(at: .operatorsDesk, "env", inRoot + asUser + command)
+        var result = try await mock.run(at: .operatorNetwork, "env", inRoot + asUser + command)
         result.command = command.joined(separator: " ")
         mock.harness.say("\(text(result.seconds))  \(result.status)  \(result.command)")
         return result
