@@ -72,7 +72,7 @@ enum SchemaBuilder {
     /// Returns the schema of a mapping in a spec.
     static func mapping(_ fields: [FieldOutline]) -> JSONValue {
         let required = fields.filter { $0.remedy != nil }.map(\.key)
-        let properties = fields.map { ($0.key, $0.remedy == nil ? orNothing($0.schema) : $0.schema) }
+        let properties = fields.map { ($0.key, $0.remedy == nil ? nullable($0.schema) : $0.schema) }
         var schema: [String: JSONValue] = [
             "type": .string("object"), "additionalProperties": .bool(false),
             "properties": .object(Dictionary(properties, uniquingKeysWith: { first, _ in first })),
@@ -82,7 +82,7 @@ enum SchemaBuilder {
     }
 
     /// Allows null, because a key without a value counts as absent.
-    private static func orNothing(_ schema: JSONValue) -> JSONValue {
+    private static func nullable(_ schema: JSONValue) -> JSONValue {
         guard case .object(var members) = schema else { return schema }
         if let type = members["type"] { members["type"] = .array((type.text.map { [.string($0)] } ?? type.elements) + [.string("null")]) }
         if let choices = members["enum"] { members["enum"] = .array(choices.elements + [.null]) }
