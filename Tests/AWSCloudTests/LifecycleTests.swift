@@ -74,7 +74,7 @@ struct LifecycleTests {
         _ = try await cloud.ensureNetwork(Sample.network())
         let left = try #require(try await cloud.observe(Sample.identity).network?.parts)
         #expect(
-            left.filter { $0.value == AWSNetworkPart.othersRule }.keys.sorted() == [
+            left.filter { $0.value == AWSNetworkPart.foreignRule }.keys.sorted() == [
                 "rule nodes: tcp 22 from 10.1.0.0/16", "rule nodes: tcp 22 from 10.7.0.0/16",
             ])
         #expect(NetworkDifference.reasons(on: .aws, desired: try #require(try Sample.spec().networkParts()), observed: left) == [])

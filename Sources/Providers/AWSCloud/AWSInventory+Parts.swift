@@ -28,7 +28,7 @@ extension AWSInventory {
         for table in routeTables.keys where !table.isShared { parts[AWSNetworkPart.defaultRoute(table)] = target(of: table) }
         for (role, group) in groups {
             parts[AWSNetworkPart.group(role)] = "present"
-            for rule in allRules(of: group, role) { parts[rule.part] = rule.isOurs ? rule.purpose : AWSNetworkPart.othersRule }
+            for rule in allRules(of: group, role) { parts[rule.part] = rule.isOurs ? rule.purpose : AWSNetworkPart.foreignRule }
         }
         for (role, profile) in profiles where !profile.roles.isEmpty { parts[AWSNetworkPart.profile(role)] = "present" }
         for (suffix, loadBalancer) in loadBalancers {

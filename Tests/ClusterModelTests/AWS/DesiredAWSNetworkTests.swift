@@ -82,7 +82,7 @@ struct DesiredAWSNetworkTests {
         #expect(
             NetworkDifference.reasons(
                 on: .aws, desired: ["rule a": "one purpose", "rule b": "SSH"],
-                observed: ["rule a": "another", "rule b": AWSNetworkPart.othersRule, "rule c": AWSNetworkPart.othersRule]) == [])
+                observed: ["rule a": "another", "rule b": AWSNetworkPart.foreignRule, "rule c": AWSNetworkPart.foreignRule]) == [])
         #expect(NetworkDifference.summary([]) == nil)
         #expect(NetworkDifference.summary(reasons)?.old == "differs: a, b, rule c")
     }

@@ -62,6 +62,6 @@ extension CloudTraits {
             // A leftover record misleads users. A leftover subnet does no harm, and may still contain machines.
             guard AWSNetworkPart.isRule(name) else { return desired != nil || AWSNetworkPart.isRecord(name) }
             // A rule works whatever its description says. Rules that others added are left alone.
-            return observed == nil || (desired == nil && observed != AWSNetworkPart.othersRule)
+            return observed == nil || (desired == nil && observed != AWSNetworkPart.foreignRule)
         })
 }

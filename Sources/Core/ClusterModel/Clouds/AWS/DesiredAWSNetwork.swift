@@ -274,7 +274,7 @@ public enum AWSNetworkPart {
     public static func shared(_ vpc: String) -> String { "\(vpc), shared" }
     public static func isRule(_ part: String) -> Bool { part.hasPrefix("rule ") }
     /// The value for a rule that Slipway didn't create.
-    public static let othersRule = "created by others"
+    public static let foreignRule = "created by others"
     public static func record(_ dnsName: String) -> String { "record \(dnsName)" }
     public static func isRecord(_ part: String) -> Bool { part.hasPrefix("record ") }
     /// The value for a correct DNS record.
