@@ -88,8 +88,8 @@ public enum SlipwayMain {
                 return SlipwayExit.code(of: .usage)
             default:
                 // Operating system errors aren't bugs.
-                let isOurs = error is UserFile.Problem || error is SystemError
-                if let reason = isOurs ? "\(error)" : SystemErrorText.text(error) {
+                let isSystemError = error is UserFile.Problem || error is SystemError
+                if let reason = isSystemError ? "\(error)" : SystemErrorText.text(error) {
                     return report(SlipwayError(.failed, doing: "reading and writing files", cause: reason), console: console)
                 }
                 let unforeseen = SlipwayError(
