@@ -107,7 +107,7 @@ extension SSHTests {
 
         /// Runs a script that prints something, writes its PID to the file `pid`, and times out. On a busy machine the timeout may expire
         /// before the script gets that far, so this retries with longer timeouts.
-        private func runOutOfTime(_ script: String, _ server: TestServer, _ hosts: SSHHosts) async throws -> (
+        private func runUntilTimeout(_ script: String, _ server: TestServer, _ hosts: SSHHosts) async throws -> (
             error: SlipwayError, seconds: Int
         ) {
             _ = try await hosts.run("true", on: server.endpoint)
@@ -123,7 +123,7 @@ extension SSHTests {
 
         @Test func `A script that times out is stopped with its children, and its last lines are reported`() async throws {
             try await TestServer.with { server, hosts in
-                let (error, seconds) = try await runOutOfTime(
+                let (error, seconds) = try await runUntilTimeout(
                     "sleep 600 & echo $! > \(server.folder)/child; echo still waiting >&2; "
                         + "\(writePID(in: "\(server.folder)/pid")); sleep 601",
                     server,
@@ -142,7 +142,7 @@ extension SSHTests {
         func `A script or child that ignores SIGTERM is killed`(isChild: Bool) async throws {
             try await TestServer.with { server, hosts in
                 let deaf = "trap '' TERM; echo waiting >&2; \(writePID(in: "\(server.folder)/pid")); exec sleep 900"
-                _ = try await runOutOfTime(isChild ? "(\(deaf)) & sleep 900" : deaf, server, hosts)
+                _ = try await runUntilTimeout(isChild ? "(\(deaf)) & sleep 900" : deaf, server, hosts)
                 let pid = try #require(process(in: "\(server.folder)/pid"))
                 #expect(await eventually { !isAlive(pid) })
             }
