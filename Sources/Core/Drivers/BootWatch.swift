@@ -13,7 +13,7 @@ actor BootWatch {
     private var lastAsked: Date?
     private var hasRun: Set<String> = []
     /// The time since which each machine has continuously been reported as stopped or terminated.
-    private var over: [String: Date] = [:]
+    private var downSince: [String: Date] = [:]
     /// The number of consecutive such reports for each machine.
     private var downReports: [String: Int] = [:]
 
@@ -26,22 +26,22 @@ actor BootWatch {
             // A failed request leaves the known status unchanged.
             if let machines = try? await cloud.observe(cluster).machines { note(machines, now: now) }
         }
-        guard let since = over[machine], downReports[machine, default: 0] > 1 else { return false }
+        guard let since = downSince[machine], downReports[machine, default: 0] > 1 else { return false }
         return hasRun.contains(machine) || now.timeIntervalSince(since) >= Self.gracePeriod / .seconds(1)
     }
 
     /// Returns whether the machine was reported down and one more report would confirm it.
-    func suspects(_ machine: String) -> Bool { over[machine] != nil && hasRun.contains(machine) }
+    func suspects(_ machine: String) -> Bool { downSince[machine] != nil && hasRun.contains(machine) }
 
     private func note(_ machines: [MachineRecord], now: Date) {
         for machine in machines {
             switch machine.status {
             case .running:
                 hasRun.insert(machine.name)
-                over[machine.name] = nil
+                downSince[machine.name] = nil
                 downReports[machine.name] = nil
             case .stopped, .terminated:
-                over[machine.name] = over[machine.name] ?? now
+                downSince[machine.name] = downSince[machine.name] ?? now
                 downReports[machine.name, default: 0] += 1
             case .unknown: break
             }
