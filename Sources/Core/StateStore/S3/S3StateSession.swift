@@ -96,7 +96,7 @@ public actor S3StateSession: StateSession {
     func begin(_ document: StateDocument, doing: String) async throws {
         let bytes = try document.bytes()
         try await lease.verify()
-        guard let etag = try await objects.putOwn(keys.state, bytes, if: .absent) else { throw overtaken(doing) }
+        guard let etag = try await objects.putOwn(keys.state, bytes, if: .absent) else { throw writeConflict(doing) }
         begin(document, stored: S3Object(bytes: bytes, etag: etag), foldedSequence: document.body.sequence)
         segmentFolder = keys.segments(continuing: document)
     }
@@ -139,7 +139,7 @@ public actor S3StateSession: StateSession {
         let bytes = try SecretsDocument(sealing: secrets, lineage: lineage, with: seal).bytes()
         try await lease.verify()
         let condition: S3Condition = before.map { .matches(etag: $0.etag) } ?? .absent
-        guard let etag = try await objects.putOwn(keys.secrets, bytes, if: condition) else { throw overtaken("saving the secrets") }
+        guard let etag = try await objects.putOwn(keys.secrets, bytes, if: condition) else { throw writeConflict("saving the secrets") }
         secretsObject = S3Object(bytes: bytes, etag: etag)
         try await keepCopy(of: bytes, over: copy)
         return seal.use
@@ -150,7 +150,7 @@ public actor S3StateSession: StateSession {
     private func keepCopy(of bytes: [UInt8], over copy: S3Object?) async throws {
         let condition: S3Condition = copy.map { .matches(etag: $0.etag) } ?? .absent
         guard try await objects.putOwn(keys.secretsCopy, bytes, if: condition) != nil else {
-            throw overtaken("keeping a copy of the secrets")
+            throw writeConflict("keeping a copy of the secrets")
         }
     }
 
@@ -183,7 +183,7 @@ public actor S3StateSession: StateSession {
         try await lease.verify()
         // The tombstone removes the cluster atomically. Leftovers from a crash are purged when the next lock is taken.
         guard try await objects.putOwn(keys.state, Tombstone.bytes(uid: uid, by: owner), if: condition) != nil else {
-            throw overtaken("removing the state")
+            throw writeConflict("removing the state")
         }
         phase = .removed
         try await purge()
@@ -226,7 +226,7 @@ public actor S3StateSession: StateSession {
     func misuse(_ doing: String) -> SlipwayError { phase.misuse(doing, cluster: cluster) }
 
     /// Returns the error for a failed conditional write: another process wrote although this one holds the lock.
-    func overtaken(_ doing: String) -> SlipwayError {
+    func writeConflict(_ doing: String) -> SlipwayError {
         SlipwayError(
             .tryAgain, at: Address(.state, cluster), doing: doing, cause: "another process wrote in between; this change was not stored",
             hint: "run the same command again to resume")
