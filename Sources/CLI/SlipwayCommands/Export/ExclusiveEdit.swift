@@ -30,7 +30,7 @@ struct ExclusiveEdit {
         let lock = try lock()
         defer {
             // Unlink before unlocking, so that a waiter sees that its lock file was removed and creates a new one.
-            if lock.isOwnFile { unlink(lockPath) }
+            if lock.isSeparateFile { unlink(lockPath) }
             lock.file.unlock()
         }
         while try !finish(change) {}
@@ -65,7 +65,7 @@ struct ExclusiveEdit {
     private struct Lock {
         let file: Descriptor
         /// True for a separate lock file; false if the edited file itself is locked.
-        let isOwnFile: Bool
+        let isSeparateFile: Bool
     }
 
     private func lock() throws -> Lock {
@@ -73,7 +73,7 @@ struct ExclusiveEdit {
             let lock = try openLock()
             try lock.file.lock()
             // A lock on a file that another editor removed protects nothing.
-            if try !lock.isOwnFile || lock.file.isCurrent() { return lock }
+            if try !lock.isSeparateFile || lock.file.isCurrent() { return lock }
         }
     }
 
@@ -84,12 +84,12 @@ struct ExclusiveEdit {
             do throws(SystemError) {
                 let file = try Descriptor(lockPath, O_CREAT | O_RDWR | O_NOFOLLOW)
                 SudoUser.current?.adopt(lockPath)
-                return Lock(file: file, isOwnFile: true)
+                return Lock(file: file, isSeparateFile: true)
             } catch {
                 guard [EACCES, EPERM, EROFS].contains(error.number), status() != nil else { throw error }
             }
         }
-        return Lock(file: Descriptor(taking: try UserFile.open(path, O_RDONLY), path), isOwnFile: false)
+        return Lock(file: Descriptor(taking: try UserFile.open(path, O_RDONLY), path), isSeparateFile: false)
     }
 
     // MARK: File

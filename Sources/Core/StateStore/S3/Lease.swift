@@ -106,7 +106,7 @@ final class Lease: Sendable {
                 }
                 guard !status.withLock({ $0.isReleased }) else { return }
                 let sentAt = clock()
-                if let etag = try await objects.putOwn(key, next.bytes(), if: .matches(etag: known)) {
+                if let etag = try await objects.putUnique(key, next.bytes(), if: .matches(etag: known)) {
                     status.withLock { status in
                         status.document = next
                         status.etag = etag
@@ -170,7 +170,7 @@ final class Lease: Sendable {
             }
             var next = document.renewed(context)
             next.status = .free
-            if try await objects.putOwn(key, next.bytes(), if: .matches(etag: known)) != nil { return }
+            if try await objects.putUnique(key, next.bytes(), if: .matches(etag: known)) != nil { return }
             // A renewal that the release cancelled may have taken effect.
             try await examine()
         }

@@ -50,7 +50,7 @@ extension ObjectStore {
     /// Conditionally writes bytes that are unique to this write. If the condition fails, it reads the object back, because an earlier
     /// attempt may have succeeded without a response.
     /// - Returns: The object's ETag, or nil if the condition failed.
-    func putOwn(_ key: String, _ bytes: [UInt8], if condition: S3Condition) async throws -> String? {
+    func putUnique(_ key: String, _ bytes: [UInt8], if condition: S3Condition) async throws -> String? {
         switch try await put(key, bytes, if: condition) {
         case .stored(let etag): return etag
         case .conditionFailed:
@@ -58,7 +58,7 @@ extension ObjectStore {
             if found.bytes == bytes { return found.etag }
             // Some services send ETags in quotes and accept them only without.
             guard case .matches(let etag) = condition, etag == found.etag, etag.hasPrefix("\"") else { return nil }
-            return try await putOwn(key, bytes, if: .matches(etag: etag.filter { $0 != "\"" }))
+            return try await putUnique(key, bytes, if: .matches(etag: etag.filter { $0 != "\"" }))
         }
     }
 

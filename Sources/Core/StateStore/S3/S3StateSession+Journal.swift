@@ -69,7 +69,7 @@ extension S3StateSession {
         let key = ClusterKeys.segment(from: first, in: segmentFolder)
         let bytes = batch.flatMap(\.line)
         try await lease.ensure(for: S3Bucket.timeout)
-        guard try await objects.putOwn(key, bytes, if: .absent) != nil else { throw writeConflict("writing the journal") }
+        guard try await objects.putUnique(key, bytes, if: .absent) != nil else { throw writeConflict("writing the journal") }
         // The next holder reads the journal after taking the lock, so it will see this segment if the lock is still ours.
         try await lease.verify()
         puts += 1
@@ -99,7 +99,7 @@ extension S3StateSession {
             try await lease.verify()
             try await keep(before)
             unanswered = (bytes, document.body.sequence)
-            guard let etag = try await objects.putOwn(keys.state, bytes, if: .matches(etag: before.etag)) else {
+            guard let etag = try await objects.putUnique(keys.state, bytes, if: .matches(etag: before.etag)) else {
                 throw writeConflict("writing the state")
             }
             unanswered = nil

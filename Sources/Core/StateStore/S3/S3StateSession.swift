@@ -96,7 +96,7 @@ public actor S3StateSession: StateSession {
     func begin(_ document: StateDocument, doing: String) async throws {
         let bytes = try document.bytes()
         try await lease.verify()
-        guard let etag = try await objects.putOwn(keys.state, bytes, if: .absent) else { throw writeConflict(doing) }
+        guard let etag = try await objects.putUnique(keys.state, bytes, if: .absent) else { throw writeConflict(doing) }
         begin(document, stored: S3Object(bytes: bytes, etag: etag), foldedSequence: document.body.sequence)
         segmentFolder = keys.segments(continuing: document)
     }
@@ -139,7 +139,7 @@ public actor S3StateSession: StateSession {
         let bytes = try SecretsDocument(sealing: secrets, lineage: lineage, with: seal).bytes()
         try await lease.verify()
         let condition: S3Condition = before.map { .matches(etag: $0.etag) } ?? .absent
-        guard let etag = try await objects.putOwn(keys.secrets, bytes, if: condition) else { throw writeConflict("saving the secrets") }
+        guard let etag = try await objects.putUnique(keys.secrets, bytes, if: condition) else { throw writeConflict("saving the secrets") }
         secretsObject = S3Object(bytes: bytes, etag: etag)
         try await keepCopy(of: bytes, over: copy)
         return seal.use
@@ -149,7 +149,7 @@ public actor S3StateSession: StateSession {
     /// lock can't bring back an old copy.
     private func keepCopy(of bytes: [UInt8], over copy: S3Object?) async throws {
         let condition: S3Condition = copy.map { .matches(etag: $0.etag) } ?? .absent
-        guard try await objects.putOwn(keys.secretsCopy, bytes, if: condition) != nil else {
+        guard try await objects.putUnique(keys.secretsCopy, bytes, if: condition) != nil else {
             throw writeConflict("keeping a copy of the secrets")
         }
     }
@@ -182,7 +182,7 @@ public actor S3StateSession: StateSession {
         }
         try await lease.verify()
         // The tombstone removes the cluster atomically. Leftovers from a crash are purged when the next lock is taken.
-        guard try await objects.putOwn(keys.state, Tombstone.bytes(uid: uid, by: owner), if: condition) != nil else {
+        guard try await objects.putUnique(keys.state, Tombstone.bytes(uid: uid, by: owner), if: condition) != nil else {
             throw writeConflict("removing the state")
         }
         phase = .removed

@@ -80,7 +80,7 @@ extension S3StateStore {
             if let left = timeStillHeld(found, document, cluster: cluster) { return .held(document, etag: found.etag, endsIn: left) }
             let mine = LockDocument(holder: owner, lease: lease).renewed(context)
             let sentAt = clock()
-            guard let etag = try await objects.putOwn(keys.lock, mine.bytes(), if: .matches(etag: found.etag)) else {
+            guard let etag = try await objects.putUnique(keys.lock, mine.bytes(), if: .matches(etag: found.etag)) else {
                 try refusals.record(found.etag)
                 continue
             }
@@ -140,7 +140,7 @@ extension S3StateStore {
             free.status = .free
             let remover = LockInfo.current(operation: "unlock cluster \(cluster)", version: SlipwayVersion.text, context: context)
             free.removedBy = "'slipway unlock' of \(remover.who), process \(remover.pid)"
-            guard try await objects.putOwn(keys.lock, free.bytes(), if: .matches(etag: found.etag)) != nil else {
+            guard try await objects.putUnique(keys.lock, free.bytes(), if: .matches(etag: found.etag)) != nil else {
                 try refusals.record(found.etag)
                 continue
             }
