@@ -115,7 +115,7 @@ struct EnterpriseAccountTests {
         spec.cloud.aws?.permissionsBoundary = company.policies[2]
         let lifted = Sample.network(spec)
         await #expect(throws: SlipwayError.self) { try await cloud.ensureNetwork(lifted) }
-        _ = try await account.ownersCloud().ensureNetwork(lifted)
+        _ = try await account.adminCloud().ensureNetwork(lifted)
         let changed: [String] = [
             "boundary \(company.policies[2])", "group \(company.groups[1])", "group \(company.groups[2])",
             "list \(NodePorts.api) \(company.list)", "policy control-plane \(company.policies[1])", "tags team=b",

@@ -23,7 +23,7 @@ struct Account: Sendable {
     func owner() throws -> AWSAccount { try AWSAccount(settings: try settings(key: "AKIDEXAMPLE"), region: "us-east-1") }
 
     /// Returns a cloud with full permissions.
-    func ownersCloud() throws -> AWSCloud {
+    func adminCloud() throws -> AWSCloud {
         try AWSCloud(settings: try settings(key: "AKIDEXAMPLE"), region: "us-east-1", context: .withoutDelays, say: { _ in })
     }
 
