@@ -25,7 +25,7 @@ struct Download {
     static let largest = 2 << 30
     private let largest: Int
     /// Whether part of the content came from an earlier request.
-    private var isPatched = false
+    private var isResumed = false
 
     init(
         _ url: String, _ digest: String, by witness: String = "its checksum file", into file: CacheFile, _ requests: Requests,
@@ -45,7 +45,7 @@ struct Download {
     /// Throws `RequestFailure` if the file can't be downloaded, or `.failed` if its digest doesn't match.
     mutating func run() async throws -> CacheFile {
         try await receive()
-        if file.digest != digest, isPatched {
+        if file.digest != digest, isResumed {
             // The parts may come from different versions of the file, so start over once.
             progress(.retrying("the resumed download does not match its checksum"), 0, total)
             try await clear()
@@ -101,7 +101,7 @@ struct Download {
                 try await clear()
                 throw RequestFailure(url, "the file changed while it was downloaded", .transient)
             }
-            isPatched = true
+            isResumed = true
             total = range.total
         case 416:
             try await clear()
@@ -154,7 +154,7 @@ struct Download {
     private mutating func clear() async throws {
         validator = nil
         total = nil
-        isPatched = false
+        isResumed = false
         file = try await BlockingWork.run { [file] in
             var file = file
             try file.clear()
