@@ -105,7 +105,7 @@ struct Harness: Sendable {
 
     var contents: Simulator.Contents { simulator.with { $0 } }
 
-    func picture(_ scenario: Scenario) async throws -> EndState {
+    func endState(_ scenario: Scenario) async throws -> EndState {
         EndState(contents, try await store.readState(scenario.wanted.name), normalizesRanges: scenario.action == .roll)
     }
 
@@ -113,7 +113,7 @@ struct Harness: Sendable {
     func wrongs(_ scenario: Scenario, wanted: EndState) async throws -> [String] {
         let name = scenario.wanted.name
         let state = try await store.readState(name)
-        var wrongs = EndState.wrongs(contents, state) + (try await picture(scenario)).differences(from: wanted)
+        var wrongs = EndState.wrongs(contents, state) + (try await endState(scenario)).differences(from: wanted)
         do {
             let session = try await store.lock(name, as: .current(operation: "test", version: "0"), timeout: .zero, waiting: { _ in })
             await session.release()

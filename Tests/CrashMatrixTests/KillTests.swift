@@ -39,7 +39,7 @@ import Testing
         let all = Failpoints()
         let wanted = try await startingPoint.stage(failpoints: all) { stage in
             try await stage.perform(scenario, all)
-            return try await stage.next().picture(scenario)
+            return try await stage.next().endState(scenario)
         }
         let points = scenario.times(all.names.count, daily: daily ?? (scenario.isSmall ? 20 : 12), roll: daily ?? 8)
         let stride = max(1, all.names.count / points)

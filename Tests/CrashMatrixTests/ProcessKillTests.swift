@@ -19,7 +19,7 @@ import Testing
         let (wanted, count) = try await startingPoint.stage { stage in
             try await stage.run(scenario, ["SLIPWAY_SIMULATED_TRACE": "\(stage.folder)/trace"]).expect(0)
             let trace = try String(contentsOfFile: "\(stage.folder)/trace", encoding: .utf8)
-            return (try await stage.picture(scenario), trace.split(separator: "\n").count)
+            return (try await stage.endState(scenario), trace.split(separator: "\n").count)
         }
         // Spread the points evenly, including the first and the last.
         let sampleCount = scenario.action == .create ? 28 : scenario.times(15, roll: 8)
@@ -65,7 +65,7 @@ import Testing
         let isOver = scenario.action == .delete && again.status == 66
         if again.status != 0, !isOver { wrongs.append("the rerun: \(again)") }
         wrongs += EndState.wrongs(try stage.contents(), try await stage.store.readState("demo"))
-        wrongs += try await stage.picture(scenario).differences(from: wanted)
+        wrongs += try await stage.endState(scenario).differences(from: wanted)
         if scenario.action == .delete {
             let third = try await stage.run(scenario, [:])
             if third.status != 66 { wrongs.append("a second delete finds something: \(third)") }
@@ -172,7 +172,7 @@ struct ProcessHarness: Sendable {
         }
     }
 
-    func picture(_ scenario: Scenario) async throws -> EndState {
+    func endState(_ scenario: Scenario) async throws -> EndState {
         EndState(try contents(), try await store.readState("demo"), normalizesRanges: scenario.action == .roll)
     }
 }

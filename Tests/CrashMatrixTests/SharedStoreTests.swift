@@ -44,7 +44,7 @@ struct SharedStoreTests {
     private static let create = Scenario.all(controlPlane: 1)[0]
 
     /// Runs a create without interruption, and returns its end state and the failpoints that it passed.
-    private func wanted(_ kind: Kind, _ more: [String] = []) async throws -> (picture: EndState, trace: [String]) {
+    private func wanted(_ kind: Kind, _ more: [String] = []) async throws -> (endState: EndState, trace: [String]) {
         try await Harness.withFolder { folder in
             let stage = ProcessHarness(folder: folder)
             let prefix = UUID().uuidString.lowercased()
@@ -58,7 +58,7 @@ struct SharedStoreTests {
     }
 
     @Test func killedCreateOnS3Converges() async throws {
-        let (picture, trace) = try await wanted(.s3)
+        let (endState, trace) = try await wanted(.s3)
         let count = trace.count
         let points = (0..<10).map { 1 + $0 * (count - 1) / 9 }
         let failed = try await concurrently(points) { last in
@@ -77,7 +77,7 @@ struct SharedStoreTests {
                 if again.status != 0 { wrongs.append("the rerun: \(again)") }
                 let state = try await store.readState("demo")
                 wrongs += EndState.wrongs(try stage.contents(), state)
-                wrongs += EndState(try stage.contents(), state, normalizesRanges: false).differences(from: picture)
+                wrongs += EndState(try stage.contents(), state, normalizesRanges: false).differences(from: endState)
                 if let secrets, try await store.readSecrets("demo") != secrets { wrongs.append("the secrets were regenerated") }
                 let update = try await stage.slipway(["update", "cluster", "demo", "--yes"], environment)
                 if update.status != 0 || !update.errors.contains("no changes") { wrongs.append("the next update: \(update)") }
@@ -92,7 +92,7 @@ struct SharedStoreTests {
     @Test(arguments: [("machineIntended", "delete"), ("machineIntended", "create"), ("start of", "delete")])
     func processSuspendedPastItsLeaseChangesNothing(_ place: String, _ other: String) async throws {
         let alone = ["--parallelism", "1"]
-        let (picture, trace) = try await wanted(.s3, alone)
+        let (endState, trace) = try await wanted(.s3, alone)
         let index = try #require(
             trace.firstIndex { $0.hasPrefix(place) && $0.contains("machine") && $0.hasSuffix(": recorded") },
             "\(trace.prefix(40).joined(separator: "\n"))")
@@ -132,7 +132,7 @@ struct SharedStoreTests {
                 try await stage.slipway(["delete", "cluster", "demo", "--yes"], environment).expect(66)
             } else {
                 let state = try await store.readState("demo")
-                #expect(EndState(after, state, normalizesRanges: false).differences(from: picture) == [])
+                #expect(EndState(after, state, normalizesRanges: false).differences(from: endState) == [])
                 let update = try await stage.slipway(["update", "cluster", "demo", "--yes"], environment)
                 #expect(update.status == 0 && update.errors.contains("no changes"), "\(update)")
             }
@@ -168,7 +168,7 @@ struct SharedStoreTests {
 
     @Test(arguments: Kind.allCases)
     func fiftyConcurrentCreatesApplyOnlyOnce(_ kind: Kind) async throws {
-        let (picture, _) = try await wanted(kind)
+        let (endState, _) = try await wanted(kind)
         try await Harness.withFolder { folder in
             let stage = ProcessHarness(folder: folder)
             let prefix = UUID().uuidString.lowercased()
@@ -199,7 +199,7 @@ struct SharedStoreTests {
             #expect(try await store.runs("demo").count == 1, "only one process should have had work to do")
             let state = try await store.readState("demo")
             #expect(EndState.wrongs(try stage.contents(), state) == [])
-            #expect(EndState(try stage.contents(), state, normalizesRanges: false).differences(from: picture) == [])
+            #expect(EndState(try stage.contents(), state, normalizesRanges: false).differences(from: endState) == [])
             print("fifty at once on \(kind.rawValue): \(told) were told who holds the lock, \(50 - told) worked one after the other")
         }
     }

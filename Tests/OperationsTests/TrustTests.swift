@@ -40,7 +40,7 @@ import Testing
             return context
         }
 
-        var picture: AccountsSnapshot {
+        var snapshot: AccountsSnapshot {
             get async {
                 var known: [String?] = []
                 for store in stores { known.append(try? await store.readState("demo")?.uid) }
@@ -82,7 +82,7 @@ import Testing
             var history: [String] = []
             for _ in 0..<14 {
                 let (act, store, account) = (generator.pick(UserAction.allCases), generator.pick([0, 1]), generator.pick([0, 1]))
-                let before = await stage.picture
+                let before = await stage.snapshot
                 // The simulator identifies machines by name alone.
                 if act == .create, !before.machines[account].isEmpty, before.known[store] == nil { continue }
                 var outcome = "done"
@@ -95,7 +95,7 @@ import Testing
                     outcome = "failed"
                 }
                 history.append("\(act) from store \(store) in account \(account): \(outcome)")
-                let after = await stage.picture
+                let after = await stage.snapshot
                 for place in [0, 1] {
                     let gone = before.machines[place].subtracting(after.machines[place])
                     let wasAsked = act == .delete && place == account && gone.allSatisfy { $0.hasPrefix("\(before.known[store] ?? "-")/") }
