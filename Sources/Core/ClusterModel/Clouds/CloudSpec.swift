@@ -51,7 +51,7 @@ public struct CloudSpec: Codable, Sendable, Equatable {
 /// The provider-independent view of a cloud's settings.
 public protocol CloudSettings: Sendable {
     /// The region, or nil on clouds without regions.
-    var placeRegion: String? { get }
+    var cloudRegion: String? { get }
     /// The address range that the user chose for machines.
     var machineRange: IPv4CIDR? { get }
     /// Whether machines are unreachable from outside the network.
@@ -86,7 +86,7 @@ public protocol CloudSettings: Sendable {
 }
 
 extension CloudSettings {
-    public var placeRegion: String? { nil }
+    public var cloudRegion: String? { nil }
     public var isPrivate: Bool { false }
     public var bastionType: String? { nil }
     public var dnsName: String? { nil }
@@ -100,7 +100,7 @@ extension CloudSettings {
 }
 
 extension CloudSpec {
-    public var place: CloudLocation { CloudLocation(provider, region: settings.placeRegion) }
+    public var place: CloudLocation { CloudLocation(provider, region: settings.cloudRegion) }
 }
 
 extension ClusterSpec {

@@ -22,7 +22,7 @@ extension SpecRules {
             checkMachineRange(range, title, at: path)
         }
         for (index, one) in ranges.enumerated() {
-            checkPlace(of: one.range, at: one.path)
+            checkAddressSpace(of: one.range, at: one.path)
             for other in ranges[..<index] where one.range.overlaps(other.range) {
                 // Report the field that the user wrote, not a default.
                 let path = isWritten(one.path) || !isWritten(other.path) ? one.path : other.path
@@ -90,7 +90,7 @@ extension SpecRules {
         "203.0.113.0/24",
     ]
 
-    private mutating func checkPlace(of range: IPv4CIDR, at path: FieldPath) {
+    private mutating func checkAddressSpace(of range: IPv4CIDR, at path: FieldPath) {
         if let clash = Self.special.first(where: { IPv4CIDR($0.text)?.overlaps(range) == true }) {
             error(path, "\(range) overlaps \(clash.what), \(clash.text)", "a private range, for example within 10.0.0.0/8")
         } else if !Self.ownAddresses.contains(where: { IPv4CIDR($0)?.contains(range) == true }) {

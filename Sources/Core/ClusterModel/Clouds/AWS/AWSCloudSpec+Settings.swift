@@ -1,5 +1,5 @@
 extension AWSCloudSpec: CloudSettings {
-    public var placeRegion: String? { region }
+    public var cloudRegion: String? { region }
     public var machineRange: IPv4CIDR? { vpcCIDR }
     public var make: MachineTemplate? { MachineTemplate(image: image.map { "\($0)" }, volumeSize: volumeSize) }
 
