@@ -86,6 +86,6 @@ struct FrozenWorkerTests {
     }
 
     private func expectPod(on node: String, _ rough: TwoZoneCluster) async throws {
-        try await TwoZoneCluster.expectOnlyPod(on: node) { try await rough.kubectl("get", "pods", "-o", TwoZoneCluster.placesOfPods) }
+        try await TwoZoneCluster.expectOnlyPod(on: node) { try await rough.kubectl("get", "pods", "-o", TwoZoneCluster.podPlacementFormat) }
     }
 }

@@ -5,7 +5,7 @@ import Glibc
 struct TwoZoneCluster: Sendable {
     static let name = "rough"
     /// A format for `kubectl get pods -o` that prints each pod's node and phase on a line.
-    static let placesOfPods = #"jsonpath={range .items[*]}{.spec.nodeName} {.status.phase}{"\n"}{end}"#
+    static let podPlacementFormat = #"jsonpath={range .items[*]}{.spec.nodeName} {.status.phase}{"\n"}{end}"#
 
     let store: Store
     var harness: Harness { store.harness }
@@ -52,7 +52,7 @@ struct TwoZoneCluster: Sendable {
         """
     }
 
-    /// - Parameter places: Lists a cluster's pods in the format `placesOfPods`.
+    /// - Parameter places: Lists a cluster's pods in the format `podPlacementFormat`.
     static func expectOnlyPod(on node: String, places: () async throws -> String) async throws {
         var pods = ""
         _ = try await until(within: .seconds(240), "the only pod runs on \(node): \(pods)") { () async throws -> Bool? in
