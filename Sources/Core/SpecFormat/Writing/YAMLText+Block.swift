@@ -38,5 +38,5 @@ extension YAMLText {
     static func lineCount(_ text: String) -> String { TerminalText.counted(text.split(separator: "\n").count, "line") }
 
     /// Whether a block scalar, which has no escapes, can contain the character.
-    private static func isPrintable(_ scalar: Unicode.Scalar) -> Bool { scalar == "\n" || scalar == "\t" || isPlainlyPrinted(scalar) }
+    private static func isPrintable(_ scalar: Unicode.Scalar) -> Bool { scalar == "\n" || scalar == "\t" || isPrintableUnescaped(scalar) }
 }

@@ -30,7 +30,7 @@ enum YAMLText {
         for scalar in text.unicodeScalars {
             if let escape = escape(scalar) {
                 quoted += escape
-            } else if isPlainlyPrinted(scalar), scalar == " " || scalar.properties.generalCategory != .spaceSeparator {
+            } else if isPrintableUnescaped(scalar), scalar == " " || scalar.properties.generalCategory != .spaceSeparator {
                 quoted.unicodeScalars.append(scalar)
             } else {
                 let digits = String(scalar.value, radix: 16, uppercase: true)
@@ -43,7 +43,7 @@ enum YAMLText {
     }
 
     /// Whether YAML accepts the character unescaped, and every terminal and editor displays and preserves it.
-    static func isPlainlyPrinted(_ scalar: Unicode.Scalar) -> Bool {
+    static func isPrintableUnescaped(_ scalar: Unicode.Scalar) -> Bool {
         scalar.value < 0x7F ? scalar.value >= 0x20 : !TerminalText.isControlCharacter(scalar)
     }
 
