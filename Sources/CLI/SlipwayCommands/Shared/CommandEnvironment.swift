@@ -40,7 +40,7 @@ struct CommandEnvironment: Sendable {
     static let passphraseVariable = "SLIPWAY_PASSPHRASE"
 
     /// Removes the passphrase from a child process's environment. No child needs to open the store.
-    static func forPrograms(_ environment: [String: String]) -> [String: String] {
+    static func forChildProcesses(_ environment: [String: String]) -> [String: String] {
         environment.filter { $0.key != passphraseVariable }
     }
 

@@ -25,7 +25,7 @@ enum Foreground {
         if let input { posix_spawn_file_actions_adddup2(&actions, input, 3) }
         var words: [UnsafeMutablePointer<CChar>?] = ([program] + arguments).map { strdup($0) } + [nil]
         var variables: [UnsafeMutablePointer<CChar>?] =
-            CommandEnvironment.forPrograms(environment).map { strdup("\($0.key)=\($0.value)") } + [nil]
+            CommandEnvironment.forChildProcesses(environment).map { strdup("\($0.key)=\($0.value)") } + [nil]
         defer { for text in words + variables { free(text) } }
         // Leave Ctrl-C and Ctrl-\ to the program.
         let handlers = [SIGINT, SIGQUIT].map { ($0, signal($0, SIG_IGN)) }
