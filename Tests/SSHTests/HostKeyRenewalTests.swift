@@ -80,7 +80,7 @@ extension SSHTests {
                 let own = try #require(HostKeyRenewal.fingerprint(of: key))
                 #expect(own != machine.seed.fingerprint)
                 #expect(try await hosts.run(stage, on: seeded).text == staged.text, "staging again returns the same key")
-                let proof = HostKeyRenewal.proofScript(root: machine.root)
+                let proof = HostKeyRenewal.verifyScript(root: machine.root)
                 #expect(try await hosts.run(proof, on: seeded).exitStatus != 0, "the key is not active yet")
                 await hosts.close()
 

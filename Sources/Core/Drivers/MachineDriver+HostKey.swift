@@ -85,7 +85,7 @@ extension MachineDriver {
             every: .milliseconds(500), for: Self.reloadTimeout, ridingOut: { lines.say($0.cause) }
         ) { [endpoint] () -> HostResult? in
             do {
-                return try await login.hosts.run(HostKeyRenewal.proofScript(), on: endpoint, timeout: .seconds(20))
+                return try await login.hosts.run(HostKeyRenewal.verifyScript(), on: endpoint, timeout: .seconds(20))
             } catch let error as SlipwayError where error.code == .refused {
                 // sshd serves the old key until it has reloaded its configuration.
                 lines.say(error.cause)

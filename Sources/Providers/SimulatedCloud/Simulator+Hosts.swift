@@ -79,7 +79,7 @@ extension Simulator.Machine {
 /// Recognizes the drivers' scripts by their text and simulates their effects on a machine.
 enum MachineScript {
     private static let reads = [
-        ObservationScript.text, RecoveryBundle.readScript, RecoveryBundle.digestScript, HostKeyRenewal.proofScript(), HostKeyRenewal.readScript,
+        ObservationScript.text, RecoveryBundle.readScript, RecoveryBundle.digestScript, HostKeyRenewal.verifyScript(), HostKeyRenewal.readScript,
         APIReadiness.script, DeprecatedAPIMetrics.script, EtcdUser.script, NodeBinaries.diskCheckScript, "true",
     ]
     private static let readFragments =
@@ -141,7 +141,7 @@ enum MachineScript {
         if let key = HostKeyScript.key(script) {
             return HostResult(exitStatus: machine.activate(key) ? 0 : HostKeyRenewal.isMissing, output: [], errorOutput: [])
         }
-        if script == HostKeyRenewal.proofScript() || script == HostKeyRenewal.readScript {
+        if script == HostKeyRenewal.verifyScript() || script == HostKeyRenewal.readScript {
             return machine.ownHostKey.map { success($0 + "\n") } ?? status(false)
         }
         if script == DeprecatedAPIMetrics.script {

@@ -25,7 +25,7 @@ public enum HostKeyRenewal {
     public static let isMissing: Int32 = 3
 
     /// Returns a script that prints sshd's only public host key, and fails if there are others.
-    public static func proofScript(root: String = "") -> String { environment(root: root) + NodeTemplates.hostKeyProofScript }
+    public static func verifyScript(root: String = "") -> String { environment(root: root) + NodeTemplates.hostKeyProofScript }
 
     /// A script that prints the public host key in use.
     public static let readScript = "ssh-keygen -y -f /etc/ssh/ssh_host_ed25519_key | cut -d ' ' -f 1,2"
