@@ -10,7 +10,7 @@ final class StandardRetry: Sendable {
     private static let price = 5
     private static let timeoutPrice = 10
 
-    private let purse = Mutex(StandardRetry.maxQuota)
+    private let quota = Mutex(StandardRetry.maxQuota)
     private let random: @Sendable () -> Double
 
     /// - Parameter random: returns a value in 0..<1.
@@ -19,15 +19,15 @@ final class StandardRetry: Sendable {
     /// Deducts one retry from the quota and returns its cost, or nil if the quota is exhausted.
     func pay(timedOut: Bool) -> Int? {
         let price = timedOut ? Self.timeoutPrice : Self.price
-        return purse.withLock { purse in
-            guard purse >= price else { return nil }
-            purse -= price
+        return quota.withLock { quota in
+            guard quota >= price else { return nil }
+            quota -= price
             return price
         }
     }
 
     /// Refunds the cost of a successful request's last retry, or one token if it needed no retry.
-    func refund(_ paid: Int?) { purse.withLock { $0 = min(Self.maxQuota, $0 + (paid ?? 1)) } }
+    func refund(_ paid: Int?) { quota.withLock { $0 = min(Self.maxQuota, $0 + (paid ?? 1)) } }
 
     /// Returns the delay after `attempt`, which counts from 1.
     func pause(after attempt: Int, asked: Duration? = nil) -> Duration {
