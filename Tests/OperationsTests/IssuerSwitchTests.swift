@@ -71,7 +71,7 @@ import Testing
             try await harness.update(Self.cluster("https://one.example.com"))
             try await harness.update(Self.cluster("https://two.example.com"))
             let before: [[String]] = Self.issuers(in: harness.simulator)
-            try harness.putBack(copy)
+            try harness.restoreStore(copy)
             let error = try await expectError(.refused) { try await harness.update() }
             #expect(error.cause.contains("got the issuer https://two.example.com/"))
             var context = harness.context

@@ -67,7 +67,7 @@ import Testing
             let copy = try FolderCopy(of: harness.store.root)
             _ = try await harness.update(Fixtures.cluster(workers: 2))
             let (before, state) = (try await routes(harness), try await harness.state())
-            try harness.putBack(copy)
+            try harness.restoreStore(copy)
             try await expectRefusedThenRecovered(harness, "demo-nodes-a-2 was created after it")
             #expect(try await routes(harness) == before)
             let after = try await harness.state()
@@ -81,7 +81,7 @@ import Testing
             let copy = try FolderCopy(of: harness.store.root)
             _ = try await harness.update(Fixtures.cluster(workers: 2))
             let machines = try await harness.state().machines
-            try harness.putBack(copy)
+            try harness.restoreStore(copy)
             var file = Fixtures.cluster()
             file.spec.cloud.provider = .simulated
             let there = harness.context
@@ -101,7 +101,7 @@ import Testing
             larger.spec.pools[0].instanceType = "local.medium"
             larger.spec.pools[0].update.strategy = .inPlace
             _ = try await RollCluster(harness.context)("demo", spec: larger, yes: true) { _ in }
-            try harness.putBack(copy)
+            try harness.restoreStore(copy)
             try await harness.forgetAppliedSerial()
             if isStopped { harness.simulator.reboot() }
             let plan = try await harness.update().plan
@@ -118,7 +118,7 @@ import Testing
         try await Harness.withCluster { harness in
             let copy = try FolderCopy(of: harness.store.root)
             _ = try await harness.update(Fixtures.cluster(workers: 2))
-            try harness.putBack(copy)
+            try harness.restoreStore(copy)
             harness.simulator.fail { what, _ in what.hasPrefix("deleteMachine") ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil }
             let uid = try await harness.uid
             let refusal = try await expectError(.refused) { _ = try await harness.delete() }
@@ -143,7 +143,7 @@ import Testing
             _ = try await harness.update(Fixtures.cluster(workers: 1))
             _ = try await harness.update(Fixtures.cluster(workers: 2))
             #expect(try await routes(harness)["\(gone.podCIDR)"] == "demo-nodes-a-3")
-            try harness.putBack(copy)
+            try harness.restoreStore(copy)
             try await expectRefusedThenRecovered(harness, "demo-nodes-a-3 was created after it")
             #expect(try await routes(harness)["\(gone.podCIDR)"] == "demo-nodes-a-3")
             #expect(try await harness.state().machines["demo-nodes-a-2"] == nil)
@@ -156,7 +156,7 @@ import Testing
             let copy = try FolderCopy(of: harness.store.root)
             _ = try await RollCluster(harness.context)("demo", options: .init(selection: .all), yes: true) { _ in }
             let machines = try await harness.state().machines
-            try harness.putBack(copy)
+            try harness.restoreStore(copy)
             try await expectRefusedThenRecovered(harness, "were created after it")
             #expect(try await Set(harness.state().machines.keys) == Set(machines.keys))
             _ = try await harness.update(nil)
@@ -173,7 +173,7 @@ import Testing
             _ = try await RotateCluster(harness.context)("demo", [.encryptionKey], yes: true) { _ in }
             let latest = try await secrets(harness)
             if isWholeStore {
-                try harness.putBack(copy)
+                try harness.restoreStore(copy)
             } else {
                 try old.write(to: URL(filePath: "\(harness.store.root)/demo/secrets.enc"))
             }
@@ -190,7 +190,7 @@ import Testing
             let kinds = Set(KeyRotation.Kind.allCases).subtracting([.loginKey])
             _ = try await RotateCluster(harness.context)("demo", kinds, yes: true) { _ in }
             let latest = try await secrets(harness)
-            try harness.putBack(copy)
+            try harness.restoreStore(copy)
             try await expectRefusedThenRecovered(harness, "were created after it")
             #expect(try await secrets(harness).versionID == latest.versionID)
         }
@@ -202,7 +202,7 @@ import Testing
             let copy = try FolderCopy(of: harness.store.root)
             _ = try await RotateCluster(harness.context)("demo", [.loginKey], yes: true) { _ in }
             let latest = try await secrets(harness)
-            try harness.putBack(copy)
+            try harness.restoreStore(copy)
             harness.simulator.changes.clear()
             var context = harness.context
             for recovery in [nil, RecoveryRequest()] {
@@ -234,7 +234,7 @@ import Testing
             harness.simulator.fail(nil)
             let begun = try await secrets(harness)
             #expect(begun.rotation?.stage == .keysUsed)
-            try harness.putBack(copy)
+            try harness.restoreStore(copy)
             try await expectRefusedThenRecovered(harness, "they were rotated since")
             #expect(try await secrets(harness) == begun)
             _ = try await RotateCluster(harness.context)("demo", [], yes: true) { _ in }
@@ -249,7 +249,7 @@ import Testing
             let copy = try FolderCopy(of: harness.store.root)
             _ = try await RotateCluster(harness.context)("demo", [.encryptionKey], yes: true) { _ in }
             let bundles = harness.simulator.with { $0.machines.mapValues(\.recoveryKit) }
-            try harness.putBack(copy)
+            try harness.restoreStore(copy)
             // Earlier releases of Slipway don't set this tag.
             harness.simulator.network(try await harness.uid) { $0.tags[Tag.secrets] = nil }
             try await harness.forgetAppliedSerial()
@@ -272,7 +272,7 @@ import Testing
             let made = try await BackupCluster(harness.context)("demo")
             let copy = try FolderCopy(of: harness.store.root)
             _ = try await RotateCluster(harness.context)("demo", [.encryptionKey], yes: true) { _ in }
-            try harness.putBack(copy)
+            try harness.restoreStore(copy)
             for name in try await harness.state().machines.keys where name.contains("control-plane") {
                 harness.simulator.with { $0.machines[name] = nil }
             }

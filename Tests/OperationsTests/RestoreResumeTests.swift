@@ -36,7 +36,7 @@ import Testing
     }
 
     /// Counts the etcd data folders that restores have set aside, by machine.
-    private func putAside(_ harness: Harness) -> [String: Int] {
+    private func oldDataFolders(_ harness: Harness) -> [String: Int] {
         harness.simulator.with { contents in
             contents.machines.mapValues { $0.files.keys.count { $0.hasPrefix("/var/lib/etcd/before-") } }.filter { $0.value > 0 }
         }
@@ -71,7 +71,7 @@ import Testing
             harness.simulator.fail(nil)
             _ = try await restore(harness)
             #expect(try await harness.validate() == [:])
-            #expect(putAside(harness) == Dictionary(uniqueKeysWithValues: Self.controlPlane.map { ($0, 1) }))
+            #expect(oldDataFolders(harness) == Dictionary(uniqueKeysWithValues: Self.controlPlane.map { ($0, 1) }))
             let copies = harness.simulator.changes.all.count { $0.contains("copy etcd's data") }
             #expect(copies == 1, "the restore resumes with its original backup")
             #expect(try await harness.state().restoring == nil)
@@ -97,7 +97,7 @@ import Testing
             let before = try await revision(harness)
             #expect(taken(try await restore(harness, copy.id)) == copy.id)
             #expect(harness.simulator.with { $0.networks[uid]?.objects["ConfigMap/default/written-since"] } == nil)
-            #expect(putAside(harness)[Self.controlPlane[0]] == 2)
+            #expect(oldDataFolders(harness)[Self.controlPlane[0]] == 2)
             #expect(try await revision(harness) > before)
         }
     }

@@ -67,7 +67,7 @@ struct Harness: Sendable {
     func other(store name: String) -> Harness { Harness(folder: folder, simulator: simulator, store: name) }
 
     /// Replaces the store with an older copy.
-    func putBack(_ copy: FolderCopy) throws {
+    func restoreStore(_ copy: FolderCopy) throws {
         try FileManager.default.removeItem(atPath: store.root)
         try FileManager.default.createDirectory(atPath: store.root, withIntermediateDirectories: false)
         try copy.write(to: store.root)

@@ -158,7 +158,7 @@ import Testing
             let copy = try FolderCopy(of: harness.store.root)
             await upgrade(harness, failingAt: "run on demo-control-plane-a-2: systemctl stop")
             try await harness.simulator.stopMachine(try await harness.state().identity, name: Self.otherWorker)
-            try harness.putBack(copy)
+            try harness.restoreStore(copy)
             var context = harness.context
             context.recovery = RecoveryRequest()
             _ = try await UpdateCluster(context)("demo", yes: true) { _ in }
@@ -182,7 +182,7 @@ import Testing
             let copy = try FolderCopy(of: harness.store.root)
             try await upgrade(harness)
             _ = try await StopCluster(harness.context)("demo", yes: true) { _ in }
-            try harness.putBack(copy)
+            try harness.restoreStore(copy)
             try await harness.forgetAppliedSerial()
             harness.simulator.changes.clear()
             await #expect(throws: (any Error).self) { try await StartCluster(harness.context)("demo", yes: true) { _ in } }
@@ -198,7 +198,7 @@ import Testing
         try await Self.hosts.copy { harness in
             let copy = try FolderCopy(of: harness.store.root)
             try await upgrade(harness)
-            try harness.putBack(copy)
+            try harness.restoreStore(copy)
             let error = try await expectError(.refused) { try await harness.update() }
             #expect(error.cause.contains("was upgraded to Kubernetes 1.36.3 after it") && error.hint?.hasSuffix("--recover") == true)
             var context = harness.context
