@@ -94,7 +94,7 @@ public enum Manifests {
                 message: "\(reference.title) contains secret data, which does not belong in a spec",
                 suggestion: "remove it, and create it with kubectl apply instead")
         }
-        guard let owner = owners.updateValue(name, forKey: reference.identity) else { return quoteless(object, reference) }
+        guard let owner = owners.updateValue(name, forKey: reference.identity) else { return unquotedValueProblem(object, reference) }
         if owner == name { return Problem(message: "\(reference.title) is defined twice") }
         let isAddon = Addon.isOwn(owner)
         // Report only one conflict per add-on.
@@ -120,7 +120,7 @@ extension Manifests {
     }
 
     /// Reports a number or Boolean where Kubernetes requires a string, such as `version: 1.20` in labels.
-    private static func quoteless(_ object: JSONValue, _ reference: AddonRecord.Reference) -> Problem? {
+    private static func unquotedValueProblem(_ object: JSONValue, _ reference: AddonRecord.Reference) -> Problem? {
         let metadata = object["metadata"]
         var texts: [(String, [String: JSONValue])] = [("metadata", ["namespace": metadata?["namespace"] ?? .null])]
         for key in ["labels", "annotations"] { texts.append(("metadata.\(key)", metadata?[key]?.members ?? [:])) }
