@@ -52,7 +52,7 @@ import Testing
         hosts.on("for name in")
         hosts.on("images ls")
         let images = ImageImport(
-            login: MachineLogin(hosts: hosts, secretsCache: try Sample.secretsCache()), reachesOutside: false,
+            login: MachineLogin(hosts: hosts, secretsCache: try Sample.secretsCache()), hasInternetAccess: false,
             assets: { _, _ in throw UnexpectedCall("assets") })
         try await images.bring([#require(ContainerImage("web:2"))], to: Sample.worker, state: state)
         let release = try #require(hosts.calls.last?.script)

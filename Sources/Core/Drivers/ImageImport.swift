@@ -6,7 +6,7 @@ import ClusterModel
 public struct ImageImport: Sendable {
     let login: MachineLogin
     /// Whether machines can reach registries.
-    let reachesOutside: Bool
+    let hasInternetAccess: Bool
     /// Returns the asset source for a machine.
     let assets: @Sendable (String, ClusterState) async throws -> any AssetSource
 
@@ -47,7 +47,7 @@ public struct ImageImport: Sendable {
             // A user can load a different archive under the same image name.
             let archive = state.desired.spec.images?.first { $0.name == "\(image)" }?.sha256
             var isPublished = false
-            if reachesOutside, archive == nil { isPublished = try await assets(machine, state).isPublished(image) }
+            if hasInternetAccess, archive == nil { isPublished = try await assets(machine, state).isPublished(image) }
             try await bring("\(image)", of: archive, as: file, to: machine, state: state, isPublished: isPublished) {
                 try await $0.image(image)
             }

@@ -71,7 +71,7 @@ extension MachineDriver {
         var missing = binaries.all.map { Placement(binary: $0, path: staging ? $0.stagedPath : $0.path) }
         let staged = missing.filter { $0.path != $0.binary.path }.map(\.binary)
         let there = try await digests(missing.map(\.path), on: machine, state: state)
-        if reachesOutside { missing = try await fetch(missing, there: there, from: source, on: machine, state: state, context: context) }
+        if hasInternetAccess { missing = try await fetch(missing, there: there, from: source, on: machine, state: state, context: context) }
         let endpoint = try await login.endpoint(machine, state: state)
         for (index, placement) in missing.enumerated() {
             let file = try await RunContext.waiting { try await source.binary(placement.binary) }

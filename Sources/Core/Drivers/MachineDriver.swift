@@ -60,11 +60,11 @@ public struct MachineDriver: Driver {
 
     /// The image importer for this driver's machines.
     public var images: ImageImport {
-        ImageImport(login: login, reachesOutside: reachesOutside, assets: { try await assets(for: $0, state: $1) })
+        ImageImport(login: login, hasInternetAccess: hasInternetAccess, assets: { try await assets(for: $0, state: $1) })
     }
 
     /// Whether machines can download from the internet.
-    var reachesOutside: Bool { cloud?.provider.traits.alwaysHasEgress == true }
+    var hasInternetAccess: Bool { cloud?.provider.traits.alwaysHasEgress == true }
 
     var serviceStart: ServiceStart { ServiceStart(login: login, images: images, sharesAPIAddress: sharesAPIAddress, endpoint: endpoint) }
 

@@ -62,12 +62,12 @@ extension ClusterSession {
             roles[try await infrastructure.cloud.architecture(of: type), default: []].formUnion(machines.map(\.role))
         }
         // Don't download assets that the machines fetch themselves.
-        let reachesOutside = cloud.provider.traits.alwaysHasEgress
+        let hasInternetAccess = cloud.provider.traits.alwaysHasEgress
         try await context.interrupt.cancelling { [roles, images] in
             try await withThrowingTaskGroup(of: Void.self) { group in
                 for (architecture, images) in images {
                     let source = try infrastructure.assets(spec.assets.source, architecture)
-                    for image in images where !reachesOutside || !source.isPublished(image) {
+                    for image in images where !hasInternetAccess || !source.isPublished(image) {
                         group.addTask { _ = try await source.image(image) }
                     }
                     let roles = roles[architecture] ?? []
@@ -75,7 +75,7 @@ extension ClusterSession {
                     for version in Set(versions) {
                         for binary in try Set(roles.flatMap({ try NodeBinaries(for: $0, version, of: spec).all })) {
                             group.addTask {
-                                if reachesOutside, try await source.origin(of: binary) != nil { return }
+                                if hasInternetAccess, try await source.origin(of: binary) != nil { return }
                                 _ = try await source.binary(binary)
                             }
                         }
