@@ -42,7 +42,7 @@ import Testing
 
     @Test func unlockedReadsAreConsistentAndMonotonic() async throws {
         try await Fixture.with { fixture in
-            try await StoreContract.readersSeeWholeStatesThatNeverGoBack(fixture.store, try await fixture.lock(), rounds: 150)
+            try await StoreContract.checkReadsAreConsistent(fixture.store, try await fixture.lock(), rounds: 150)
         }
     }
 }

@@ -259,7 +259,7 @@ import Testing
     @Test(arguments: S3Fixture.Kind.available)
     func unlockedReadsAreConsistentAndMonotonic(_ kind: S3Fixture.Kind) async throws {
         try await S3Fixture.with(kind) { fixture in
-            try await StoreContract.readersSeeWholeStatesThatNeverGoBack(fixture.store, try await fixture.lock(), rounds: 60)
+            try await StoreContract.checkReadsAreConsistent(fixture.store, try await fixture.lock(), rounds: 60)
         }
     }
 

@@ -34,7 +34,7 @@ enum StoreContract {
 
     /// Reads while a writer records and checkpoints, until both have done enough rounds. Each machine's ordinal equals its change's serial,
     /// which exposes a state that mixes two points in time.
-    static func readersSeeWholeStatesThatNeverGoBack(
+    static func checkReadsAreConsistent(
         _ store: any StateStore, _ session: any StateSession, rounds: Int
     ) async throws {
         try await session.create(try Sample.state())
