@@ -162,7 +162,7 @@ struct FaultyTransport: AWSTransport {
 
     func send(_ message: HTTPMessage, within time: Duration) async throws -> AWSHTTPResponse {
         let operation = Self.operation(of: message)
-        guard let faults, !AWSCalls.isReading(operation), faults.strikes(operation) else {
+        guard let faults, !AWSCalls.isReadOnly(operation), faults.strikes(operation) else {
             return try await base.send(message, within: time)
         }
         switch faults.kind {
