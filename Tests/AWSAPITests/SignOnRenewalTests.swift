@@ -61,7 +61,7 @@ import Testing
         }
     }
 
-    private static func refusal(_ status: Int, _ code: String) -> Response {
+    private static func errorResponse(_ status: Int, _ code: String) -> Response {
         let body = Array(#"{"error":"\#(code)","message":"REFRESH is no good"}"#.utf8)
         return Response(head: "\(status) No\r\nContent-Length: \(body.count)", body: body)
     }
@@ -105,7 +105,7 @@ import Testing
     @Test(arguments: [("08:16:00", 0), ("08:14:00", 1)]) func unexpiredTokenIsUsedEvenIfRenewalFails(_ time: String, _ renewals: Int)
         async throws
     {
-        try await with("sso", Self.sso(until: time), renewal: Self.refusal(400, "invalid_grant")) { home in
+        try await with("sso", Self.sso(until: time), renewal: Self.errorResponse(400, "invalid_grant")) { home in
             let found = try await home.credentials()
             #expect(found.accessKeyID == "OLD")
             #expect(home.server.count("/token") == renewals)
@@ -119,7 +119,7 @@ import Testing
     ])
     func failedRenewalIsExplainedAndLeavesCacheUnchanged(_ status: Int, _ code: String, _ cause: String, _ hint: String) async throws {
         let old = Self.sso(until: "07:00:00")
-        try await with("sso", old, renewal: Self.refusal(status, code)) { home in
+        try await with("sso", old, renewal: Self.errorResponse(status, code)) { home in
             let thrown = await #expect(throws: SlipwayError.self) { try await home.credentials() }
             let error = try #require(thrown)
             #expect(error.cause.contains("expired at 2027-01-15T07:00:00Z") && error.cause.hasSuffix(cause))
@@ -202,7 +202,7 @@ import Testing
         ("INSUFFICIENT_PERMISSIONS", "the signed-in user needs the permission signin:CreateOAuth2Token"),
     ])
     func failedLoginRenewalGivesHint(_ code: String, _ hint: String) async throws {
-        try await with("login", Self.login(until: "07:00:00"), renewal: Self.refusal(403, code)) { home in
+        try await with("login", Self.login(until: "07:00:00"), renewal: Self.errorResponse(403, code)) { home in
             let error = await #expect(throws: SlipwayError.self) { try await home.credentials() }
             #expect(error?.hint == hint)
         }

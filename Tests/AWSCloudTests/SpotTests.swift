@@ -85,11 +85,11 @@ struct SpotRefusalTests {
     ])
     func `Spot-specific errors come with a hint`(code: String, cause: String, hint: String) throws {
         let error = try #require(
-            AWSError(status: 400, code: code, message: "words of AWS").spotRefusal(type: "t3.medium", zone: "us-east-1a"))
+            AWSError(status: 400, code: code, message: "words of AWS").spotError(type: "t3.medium", zone: "us-east-1a"))
         #expect(error.cause.contains(cause) && error.cause.contains("words of AWS") && error.hint?.contains(hint) == true)
     }
 
     @Test func `Other errors are not treated as spot errors`() {
-        #expect(AWSError(status: 400, code: "InvalidParameterValue", message: "").spotRefusal(type: "t3.medium", zone: "us-east-1a") == nil)
+        #expect(AWSError(status: 400, code: "InvalidParameterValue", message: "").spotError(type: "t3.medium", zone: "us-east-1a") == nil)
     }
 }

@@ -23,7 +23,7 @@ import Testing
         return try await body(account, server)
     }
 
-    private static func refusal(_ status: String, _ code: String, headers: String = "") -> LoopbackServer.Response {
+    private static func errorResponse(_ status: String, _ code: String, headers: String = "") -> LoopbackServer.Response {
         let body = Array("<Response><Errors><Error><Code>\(code)</Code><Message>no</Message></Error></Errors></Response>".utf8)
         return Response(head: "\(status)\r\nContent-Length: \(body.count)\(headers)", body: body)
     }
@@ -55,7 +55,7 @@ import Testing
                 case "500": return Response(head: "500 Oops\r\nContent-Length: 0")
                 case "503": return Response(head: "503 Busy\r\nContent-Type: text/html\r\nContent-Length: 6", body: Array("<html>".utf8))
                 case "garbage": return .ok("{}")
-                case "throttled": return Self.refusal("503 Slow", "RequestLimitExceeded")
+                case "throttled": return Self.errorResponse("503 Slow", "RequestLimitExceeded")
                 // A complete HTTP response with a truncated document.
                 default: return .ok(Array(Self.vpcs.utf8.prefix(40)))
                 }
@@ -127,7 +127,7 @@ import Testing
             clock: clock,
             { request in
                 request.headers["x-amz-date"]?.hasPrefix("20270115T0800") == true
-                    ? .ok(Self.vpcs) : Self.refusal("400 No", code, headers: "\r\nDate: Fri, 15 Jan 2027 08:00:00 GMT")
+                    ? .ok(Self.vpcs) : Self.errorResponse("400 No", code, headers: "\r\nDate: Fri, 15 Jan 2027 08:00:00 GMT")
             }
         ) { account, server in
             for _ in 0..<3 {
@@ -139,13 +139,13 @@ import Testing
     }
 
     @Test func wrongSignatureIsNotBlamedOnClockSkew() async throws {
-        try await with({ _ in Self.refusal("403 No", "SignatureDoesNotMatch", headers: "\r\nDate: Fri, 15 Jan 2027 08:01:00 GMT") }) {
+        try await with({ _ in Self.errorResponse("403 No", "SignatureDoesNotMatch", headers: "\r\nDate: Fri, 15 Jan 2027 08:01:00 GMT") }) {
             account, server in
             let error = await #expect(throws: AWSError.self) { try await account.send(EC2.DescribeVpcsRequest()) }
             #expect(error?.code == "SignatureDoesNotMatch" && server.requests.count == 1)
         }
         // If the skew error persists, the clock is corrected only once.
-        try await with({ _ in Self.refusal("403 No", "RequestTimeTooSkewed", headers: "\r\nDate: Fri, 15 Jan 2027 18:00:00 GMT") }) {
+        try await with({ _ in Self.errorResponse("403 No", "RequestTimeTooSkewed", headers: "\r\nDate: Fri, 15 Jan 2027 18:00:00 GMT") }) {
             account, server in
             let error = await #expect(throws: AWSError.self) { try await account.send(EC2.DescribeVpcsRequest()) }
             #expect(error?.code == "RequestTimeTooSkewed" && server.requests.count == 2)
@@ -158,7 +158,7 @@ import Testing
             if request.path == "/creds" {
                 return .ok(#"{"AccessKeyId":"K\#(request.count)","SecretAccessKey":"s","Token":"t","Expiration":"2028-01-01T00:00:00Z"}"#)
             }
-            return request.headers["authorization"]?.contains("Credential=K2/") == true ? .ok(Self.vpcs) : Self.refusal("400 No", code)
+            return request.headers["authorization"]?.contains("Credential=K2/") == true ? .ok(Self.vpcs) : Self.errorResponse("400 No", code)
         }
         defer { server.stop() }
         let environment = [
@@ -202,7 +202,7 @@ import Testing
         let start = clock.now
         try await with(
             clock: clock,
-            { _ in clock.now.timeIntervalSince(start) < 5 ? Self.refusal("400 No", "RequestLimitExceeded") : .ok(Self.vpcs) }
+            { _ in clock.now.timeIntervalSince(start) < 5 ? Self.errorResponse("400 No", "RequestLimitExceeded") : .ok(Self.vpcs) }
         ) { account, server in
             let vpcs = try await account.send(EC2.DescribeVpcsRequest()).vpcs
             #expect(vpcs.count == 1)

@@ -20,7 +20,7 @@ extension RemoteCommand {
     }
 
     /// - Parameter skipReasons: The reasons why other keys weren't offered.
-    func personalRefusal(offered: [String], skipReasons: [String]) -> SlipwayError {
+    func personalLoginError(offered: [String], skipReasons: [String]) -> SlipwayError {
         let keys = offered.joined(separator: ", ")
         let what = offered.isEmpty ? "there is no key to log in with as \(host.user)" : "it rejects the login as \(host.user) with \(keys)"
         let fields = isForJumpHost ? "; for a jump host, set `identity` and `user` on its line under `via`" : ""

@@ -38,7 +38,7 @@ extension SSHSession {
                 break
             }
         }
-        throw command.personalRefusal(offered: offered, skipReasons: skipReasons)
+        throw command.personalLoginError(offered: offered, skipReasons: skipReasons)
     }
 
     private func offerKey(_ source: KeyChoice.Source, _ waiter: Waiter, until deadline: Deadline) throws -> Int32 {

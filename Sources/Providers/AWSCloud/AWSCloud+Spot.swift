@@ -9,7 +9,7 @@ extension AWSCloud {
         do {
             return try await work()
         } catch let error as AWSError where request.market == .spot {
-            guard var refusal = error.spotRefusal(type: request.instanceType, zone: request.zone) else { throw error }
+            guard var refusal = error.spotError(type: request.instanceType, zone: request.zone) else { throw error }
             refusal.lacksCapacity = !error.code.contains("ServiceLinkedRole")
             throw refusal
         }
@@ -69,7 +69,7 @@ extension AWSCloud {
 
 extension AWSError {
     /// Returns an explanation of the error, or nil if it is unrelated to spot instances.
-    func spotRefusal(type: String, zone: String) -> SlipwayError? {
+    func spotError(type: String, zone: String) -> SlipwayError? {
         let doing = "requesting a spot instance"
         switch code {
         case "InsufficientInstanceCapacity", "UnfulfillableCapacity", "SpotMaxPriceTooLow", "CapacityNotAvailable":
