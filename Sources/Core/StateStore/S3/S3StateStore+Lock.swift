@@ -68,7 +68,7 @@ extension S3StateStore {
 
     /// Makes one attempt to take the lock.
     private func attempt(_ keys: ClusterKeys, cluster: String, as owner: LockInfo) async throws -> Attempt {
-        var refusals = ConditionFailures(cluster: cluster)
+        var conditionFailures = ConditionFailures(cluster: cluster)
         // After a lost race, the next read shows the winner.
         while true {
             try Task.checkCancellation()
@@ -81,7 +81,7 @@ extension S3StateStore {
             let mine = LockDocument(holder: owner, lease: lease).renewed(context)
             let sentAt = clock()
             guard let etag = try await objects.putUnique(keys.lock, mine.bytes(), if: .matches(etag: found.etag)) else {
-                try refusals.record(found.etag)
+                try conditionFailures.record(found.etag)
                 continue
             }
             return .taken(
@@ -126,7 +126,7 @@ extension S3StateStore {
         func failure(_ code: SlipwayError.Code, _ cause: String, _ hint: String? = nil) -> SlipwayError {
             SlipwayError(code, at: Address(.state, cluster), doing: "removing the lock", cause: cause, hint: hint)
         }
-        var refusals = ConditionFailures(cluster: cluster)
+        var conditionFailures = ConditionFailures(cluster: cluster)
         while true {
             guard let found = try await objects.get(keys.lock) else { throw failure(.notFound, "there is no lock") }
             let document = try LockDocument(found.bytes, cluster: cluster, key: url(keys.lock))
@@ -141,7 +141,7 @@ extension S3StateStore {
             let remover = LockInfo.current(operation: "unlock cluster \(cluster)", version: SlipwayVersion.text, context: context)
             free.removedBy = "'slipway unlock' of \(remover.who), process \(remover.pid)"
             guard try await objects.putUnique(keys.lock, free.bytes(), if: .matches(etag: found.etag)) != nil else {
-                try refusals.record(found.etag)
+                try conditionFailures.record(found.etag)
                 continue
             }
             return BrokenLock(holder: document.holder, mayActFor: left > .zero ? left : nil)
