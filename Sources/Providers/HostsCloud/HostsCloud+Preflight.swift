@@ -19,7 +19,7 @@ extension HostsCloud: HostChecking {
     public func preflight(_ spec: Cluster) async throws {
         guard inventory.cluster != nil else {
             let counts = [(MachineRole.controlPlanePool, spec.spec.controlPlane.count)] + spec.spec.pools.map { ($0.name, $0.count) }
-            return try await refuseFaults(of: counts.flatMap { (spec.spec.hosts(of: $0) ?? []).prefix($1) }, in: spec)
+            return try await requireUsable(of: counts.flatMap { (spec.spec.hosts(of: $0) ?? []).prefix($1) }, in: spec)
         }
         let claimed = members.values.filter { $0.address != nil }.sorted { $0.design.name < $1.design.name }
         try await survey(claimed.map(\.host))
@@ -46,7 +46,7 @@ extension HostsCloud: HostChecking {
 
     /// Checks the hosts of the given machines. Spare hosts aren't checked.
     public func preflight(_ machines: [DesiredMachine], of spec: Cluster) async throws {
-        try await refuseFaults(of: machines.compactMap(\.host), in: spec)
+        try await requireUsable(of: machines.compactMap(\.host), in: spec)
     }
 
     /// Checks hosts that change pool, zone or address. They are wiped before being claimed again, so spec errors must be caught first.
@@ -62,7 +62,7 @@ extension HostsCloud: HostChecking {
         }
     }
 
-    private func refuseFaults(of hosts: [HostSpec], in spec: Cluster) async throws {
+    private func requireUsable(of hosts: [HostSpec], in spec: Cluster) async throws {
         guard !hosts.isEmpty else { return }
         let needed = Set(hosts.map(\.address))
         let report = try await check(spec.spec) { needed.contains($0.address) }
