@@ -117,8 +117,8 @@ extension NodeRenderer {
             ],
             // A machine's swap belongs to its host or its owner; pods are limited by their cgroups.
             "failSwapOn": false,
-            "imageGCHighThresholdPercent": .int(disk.removesImagesFrom),
-            "imageGCLowThresholdPercent": .int(disk.removesImagesFrom - 5),
+            "imageGCHighThresholdPercent": .int(disk.imageGCThreshold),
+            "imageGCLowThresholdPercent": .int(disk.imageGCThreshold - 5),
             // This also covers the system. `systemReserved` holds the part of the host that lies outside the machine.
             "kubeReserved": ["cpu": .string(reserved.cpuQuantity), "memory": .string(reserved.memoryQuantity)],
             "makeIPTablesUtilChains": true,
