@@ -18,7 +18,7 @@ public final class NodeDigests: Sendable {
     }
 
     /// The number of full renders before switching to a pattern, which costs about as much to build.
-    static let renderedWhole = 3
+    static let fullRenderThreshold = 3
 
     private let known = Mutex<[NodeContentInput: PoolEntry]>([:])
     /// Rendered content. It is safe to cache, because it only refers to secrets and contains none.
@@ -42,7 +42,7 @@ public final class NodeDigests: Sendable {
         key.podCIDR = Pattern.range
         let entry = known.withLock { $0[key] } ?? PoolEntry()
         if let digest = entry.whole[input] { return digest }
-        if entry.whole.count >= Self.renderedWhole, Self.isPlain(input.machine), input.podCIDR.prefix == Pattern.prefix {
+        if entry.whole.count >= Self.fullRenderThreshold, Self.isPlain(input.machine), input.podCIDR.prefix == Pattern.prefix {
             let pattern = try entry.pattern ?? Pattern(key)
             known.withLock { $0[key, default: PoolEntry()].pattern = .some(pattern) }
             if let pattern { return pattern.digest(machine: input.machine, range: input.podCIDR) }
