@@ -56,7 +56,7 @@ extension CertificateAuthority {
             Critical(BasicConstraints.notCertificateAuthority)
             // A TLS peer with an elliptic curve key only ever signs with it.
             Critical(KeyUsage(digitalSignature: true))
-            try ExtendedKeyUsage(request.usages.withoutRepetition.map { $0 == .server ? .serverAuth : .clientAuth })
+            try ExtendedKeyUsage(request.usages.withoutDuplicates.map { $0 == .server ? .serverAuth : .clientAuth })
             SubjectKeyIdentifier(hash: publicKey)
             AuthorityKeyIdentifier(keyIdentifier: keyIdentifier)
             if !names.isEmpty { SubjectAlternativeNames(names) }
@@ -74,8 +74,8 @@ extension CertificateRequest {
     }
 
     fileprivate var alternativeNames: [GeneralName] {
-        dnsNames.withoutRepetition.map { .dnsName($0) }
-            + addresses.withoutRepetition.map { address in
+        dnsNames.withoutDuplicates.map { .dnsName($0) }
+            + addresses.withoutDuplicates.map { address in
                 .ipAddress(
                     ASN1OctetString(contentBytes: [24, 16, 8, 0].map { UInt8(truncatingIfNeeded: address.rawValue >> $0) }[...]))
             }
@@ -84,7 +84,7 @@ extension CertificateRequest {
 
 extension Array where Element: Equatable {
     /// The elements in their original order, without duplicates.
-    fileprivate var withoutRepetition: [Element] {
+    fileprivate var withoutDuplicates: [Element] {
         reduce(into: []) { if !$0.contains($1) { $0.append($1) } }
     }
 }
