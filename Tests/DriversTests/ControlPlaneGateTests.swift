@@ -66,8 +66,8 @@ import Testing
 
     @Test func nodeNeededForQuorumIsNotStopped() async throws {
         let scene = try Scenario(sick: [Self.names[1]: [.etcd]])
-        let error = try await expectError(.refused) { try await scene.turn.checkRest() }
+        let error = try await expectError(.refused) { try await scene.turn.checkRemainingQuorum() }
         #expect(error.cause.contains("etcd on \(Self.names[1]) is not healthy"))
-        try await Scenario(sick: [Self.names[1]: [.apiserver]]).turn.checkRest()
+        try await Scenario(sick: [Self.names[1]: [.apiserver]]).turn.checkRemainingQuorum()
     }
 }

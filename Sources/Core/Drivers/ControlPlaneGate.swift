@@ -37,7 +37,7 @@ struct ControlPlaneGate {
 
     /// Checks that the node can be taken out of service permanently.
     /// - Throws: `.refused` if the remaining members have no quorum of their own.
-    func checkRest() async throws {
+    func checkRemainingQuorum() async throws {
         guard let others = try await otherVoters() else { return }
         let problems = try await problems(of: others, lacking: [.etcd])
         guard others.count - problems.count < others.count / 2 + 1 else { return }

@@ -73,13 +73,13 @@ public struct MachineDriver: Driver {
         _ services: [NodeService], on machine: String, _ turn: ControlPlaneGate?, state: ClusterState, context: StepContext
     ) async throws -> StepOutcome {
         var services = services
-        try await turn?.checkRest()
+        try await turn?.checkRemainingQuorum()
         if !sharesAPIAddress, services.contains(.apiAddress) {
             services.removeAll { $0 == .apiAddress }
             // Deregister first, so that no traffic reaches a stopped service.
             if let endpoint { try await leave(endpoint, machine: machine, state: state, context: context) }
             // Check again, because deregistering can take minutes.
-            if !services.isEmpty { try await turn?.checkRest() }
+            if !services.isEmpty { try await turn?.checkRemainingQuorum() }
         }
         guard !services.isEmpty else { return .changed }
         let units = services.map(\.unit).joined(separator: " ")

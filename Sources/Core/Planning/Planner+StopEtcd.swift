@@ -22,7 +22,7 @@ extension Planner {
 
     /// Plans the first phase for a cluster whose etcd members reject each other's certificates, as when those from earlier releases expire
     /// after a year. Returns nil for any other cluster.
-    static func restForCertificates(_ input: PlanningInput, intent: Plan.Intent) throws -> Plan? {
+    static func stopForCertificateRenewal(_ input: PlanningInput, intent: Plan.Intent) throws -> Plan? {
         let members = input.state.machines.values.filter { $0.role == .controlPlane && $0.providerID != nil }
         let hasEnded = members.contains { machine in
             let facts = input.observation.hosts[machine.name]?.facts
@@ -31,7 +31,7 @@ extension Planner {
         guard hasEnded, members.count > 1, ControlPlaneRules.mark(input).isInitialised, ControlPlaneMembers.known(input.observation) == nil
         else { return nil }
         var converge = try Converge(input, fleet: Fleet(input, scope: .start))
-        try converge.buildRest()
+        try converge.buildOfflineRenewal()
         return Plan(
             intent: intent, cluster: input.state.identity, steps: converge.builder.steps,
             tokens: [TokenGrant(.unavailable(pool: MachineRole.controlPlanePool), count: 1)],

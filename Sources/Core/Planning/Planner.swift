@@ -51,7 +51,7 @@ public enum Planner {
         try checkUnchangeable(input.state, desired: input.desired)
         try checkMarks(input)
         try EtcdUpgradeRules.check(input)
-        if let rest = try restForCertificates(input, intent: intent) { return rest }
+        if let rest = try stopForCertificateRenewal(input, intent: intent) { return rest }
         if let resize = resizeWithoutAPI(input, scope: scope) { return resize }
         let stoppedEtcdMachines = ControlPlaneRules.stoppedEtcdMachines(input)
         var fleet = try Fleet(input, scope: stoppedEtcdMachines.isEmpty ? scope : .start)

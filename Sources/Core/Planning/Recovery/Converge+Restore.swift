@@ -65,7 +65,7 @@ extension Converge {
     }
 
     /// Stops the etcd members and delivers what they need to accept each other's certificates. Unreachable members are left for later.
-    mutating func buildRest() throws {
+    mutating func buildOfflineRenewal() throws {
         for machine in controlPlane where machine.facts != nil { try planContentWhileStopped(machine) }
         builder.sort()
     }
