@@ -55,7 +55,7 @@ extension ClusterDriver {
         let grace = try await RetryingAccess(access: cluster, run: context.run).pods(of: workload).map(\.gracePeriod.value).max()
         guard let grace else { return }
         let timeout = Self.deletionTimeout + .seconds(grace)
-        let areGone = try await context.run.poll(every: .milliseconds(500), for: timeout, acts: true, ridingOut: { lines.say($0.cause) }) {
+        let areGone = try await context.run.poll(every: .milliseconds(500), for: timeout, acts: true, onTransientError: { lines.say($0.cause) }) {
             () async throws -> Bool? in
             let pods = try await cluster.pods(of: workload)
             guard let pod = pods.first else { return true }

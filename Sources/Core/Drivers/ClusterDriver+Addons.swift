@@ -166,7 +166,7 @@ extension ClusterDriver {
         let reference = AddonRecord.Reference(object)
         let title = reference.title
         let lines = ProgressOnChange(context.progress)
-        let isGone = try await context.run.poll(every: .milliseconds(500), for: Self.deletionTimeout, ridingOut: { lines.say($0.cause) }) {
+        let isGone = try await context.run.poll(every: .milliseconds(500), for: Self.deletionTimeout, onTransientError: { lines.say($0.cause) }) {
             () async throws -> Bool? in
             guard try await cluster.get(object)?["metadata"]?["deletionTimestamp"] != nil else { return true }
             lines.say("the old \(title) is still being deleted")
@@ -187,7 +187,7 @@ extension ClusterDriver {
         let versions = spec?["versions"]?.elements.filter { $0["served"] != false }.compactMap { $0["name"]?.text } ?? []
         guard let group = spec?["group"]?.text, let kind = spec?["names"]?["kind"]?.text, let version = versions.first else { return }
         let path = "/apis/\(group)/\(version)"
-        let isServed = try await context.run.poll(every: .milliseconds(250), for: .seconds(60), ridingOut: { _ in }) {
+        let isServed = try await context.run.poll(every: .milliseconds(250), for: .seconds(60), onTransientError: { _ in }) {
             () async throws -> Bool? in
             try await cluster.get(path: path)?["resources"]?.elements.contains { $0["kind"]?.text == kind } == true ? true : nil
         }

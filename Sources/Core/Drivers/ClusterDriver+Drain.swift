@@ -51,7 +51,7 @@ extension ClusterDriver {
     ) async throws {
         let lines = ProgressOnChange(context.progress)
         let enough = try await context.run.poll(
-            every: .seconds(1), for: Self.availabilityTimeout, ridingOut: { lines.say($0.cause) }
+            every: .seconds(1), for: Self.availabilityTimeout, onTransientError: { lines.say($0.cause) }
         ) { () -> Bool? in
             try await watch.refresh(from: cluster, state: state)
             guard let ready = await watch.availableNodes(in: pool, besides: name), ready < least else { return true }

@@ -49,7 +49,7 @@ extension ClusterDriver {
         var standstill: Duration = .zero
         var isProgressing = true
         repeat {
-            let ended = try await context.run.poll(every: .milliseconds(500), for: Self.hookTimeout, ridingOut: { _ in }) {
+            let ended = try await context.run.poll(every: .milliseconds(500), for: Self.hookTimeout, onTransientError: { _ in }) {
                 () async throws -> HookProgress? in
                 let progress = try await cluster.get(hook).map(HookProgress.init)
                 return progress == .runs ? nil : progress ?? (hasTTL ? .succeeded : .failed)

@@ -31,7 +31,7 @@ extension ClusterDriver {
         var fewestPulling = Int.max
         repeat {
             let round = min(Self.podTimeout, mayStand - standstill)
-            let isDone = try await context.run.poll(every: .milliseconds(500), for: round, ridingOut: { lines.say($0.cause) }) {
+            let isDone = try await context.run.poll(every: .milliseconds(500), for: round, onTransientError: { lines.say($0.cause) }) {
                 () async throws -> Bool? in
                 guard let there = try await cluster.get(object) else { return nil }
                 let rollout = Rollout(there)

@@ -145,7 +145,7 @@ public struct ClusterDriver: Driver {
     /// Waits briefly for the CSINode object, which kubelet needs to be ready. Kubelet reports its status when it gets its pod range and
     /// then only every ten seconds, so assigning the range earlier costs ten seconds. A timeout is not an error.
     private func waitForStorage(_ name: String, cluster: any ClusterAccess, context: StepContext) async throws {
-        _ = try await context.run.poll(every: .milliseconds(200), for: .seconds(5), ridingOut: { _ in }) {
+        _ = try await context.run.poll(every: .milliseconds(200), for: .seconds(5), onTransientError: { _ in }) {
             try await cluster.get(path: "/apis/storage.k8s.io/v1/csinodes/\(name)") == nil ? nil : true
         }
     }
@@ -171,7 +171,7 @@ public struct ClusterDriver: Driver {
             "date +%s --date \"$(systemctl show --value --property=ActiveEnterTimestamp kubelet)\"", on: name, state: state,
             doing: "reading kubelet's start time")
         guard let start = Double(answer.text.trimmingCharacters(in: .whitespacesAndNewlines)) else { return }
-        _ = try await context.run.poll(every: .milliseconds(500), for: .seconds(30), ridingOut: { _ in }) {
+        _ = try await context.run.poll(every: .milliseconds(500), for: .seconds(30), onTransientError: { _ in }) {
             try await lastHeartbeat().map { $0.timeIntervalSince1970 >= start } == true ? true : nil
         }
     }
@@ -179,7 +179,7 @@ public struct ClusterDriver: Driver {
     /// Waits for Kubernetes to remove its not-ready taint, which in a new cluster happens once the controllers run. Before 1.26 it writes
     /// back a stale taint list, restoring a taint that was removed concurrently. No pod could be scheduled earlier anyway.
     private func waitForOwnTaint(_ name: String, cluster: any ClusterAccess, context: StepContext) async throws {
-        _ = try await context.run.poll(every: .milliseconds(250), for: .seconds(60), ridingOut: { _ in }) {
+        _ = try await context.run.poll(every: .milliseconds(250), for: .seconds(60), onTransientError: { _ in }) {
             let taints = try await find(name, cluster)?.taints ?? []
             return taints.contains { $0.key == "node.kubernetes.io/not-ready" && $0.effect == .noSchedule } ? nil : true
         }
@@ -199,7 +199,7 @@ public struct ClusterDriver: Driver {
     ) async throws {
         let lines = ProgressOnChange(context.progress)
         let done = try await context.run.poll(
-            every: .milliseconds(200), for: .seconds(30), acts: true, ridingOut: { lines.say($0.cause) }
+            every: .milliseconds(200), for: .seconds(30), acts: true, onTransientError: { lines.say($0.cause) }
         ) {
             guard let node = try await find(name, cluster), let patch = patch(node) else { return true }
             try await cluster.patchNode(name, patch)
@@ -231,7 +231,7 @@ public struct ClusterDriver: Driver {
         until condition: @Sendable (NodeObservation) -> Bool
     ) async throws -> NodeObservation? {
         let lines = ProgressOnChange(context.progress)
-        return try await context.run.poll(every: .milliseconds(500), for: timeout, ridingOut: { lines.say($0.cause) }) {
+        return try await context.run.poll(every: .milliseconds(500), for: timeout, onTransientError: { lines.say($0.cause) }) {
             () async throws -> NodeObservation? in
             guard let node = try await find(name, cluster) else {
                 lines.say("waiting for the node to register")

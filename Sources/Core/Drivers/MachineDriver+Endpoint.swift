@@ -63,7 +63,7 @@ extension MachineDriver {
     private func waitForReadiness(of machine: String, state: ClusterState, context: StepContext) async throws {
         let host = try await login.endpoint(machine, state: state)
         let lines = ProgressOnChange(context.progress)
-        _ = try await context.run.poll(every: .seconds(1), for: ServiceStart.timeout, ridingOut: { lines.say($0.cause) }) {
+        _ = try await context.run.poll(every: .seconds(1), for: ServiceStart.timeout, onTransientError: { lines.say($0.cause) }) {
             () async throws -> Bool? in
             let answer = try await login.hosts.run(APIReadiness.script, on: host, timeout: .seconds(30))
             if APIReadiness.health(from: answer.text, errors: answer.errorText).status == .ready { return true }

@@ -82,7 +82,7 @@ extension MachineDriver {
         endpoint.acceptedFingerprints = [fingerprint]
         let lines = ProgressOnChange(context.progress)
         let result = try await context.run.poll(
-            every: .milliseconds(500), for: Self.reloadTimeout, ridingOut: { lines.say($0.cause) }
+            every: .milliseconds(500), for: Self.reloadTimeout, onTransientError: { lines.say($0.cause) }
         ) { [endpoint] () -> HostResult? in
             do {
                 return try await login.hosts.run(HostKeyRenewal.verifyScript(), on: endpoint, timeout: .seconds(20))

@@ -123,7 +123,7 @@ public struct MachineDriver: Driver {
         _ = try await RunContext.waiting { await hasEnded(machine, state: state, context: context) }
         let result = try await context.run.poll(
             every: .milliseconds(200), for: timeout,
-            ridingOut: { error in
+            onTransientError: { error in
                 lines.say(error.cause)
                 guard await hasEnded(machine, state: state, context: context) else { return }
                 throw SlipwayError(

@@ -26,7 +26,7 @@ struct PodRestart {
 
     private func restart(_ pod: PodObservation) async throws {
         let before = try await serving(beside: pod).count
-        let isGoing = try await run.poll(every: .seconds(1), for: Self.podTimeout, acts: true, ridingOut: { _ in }) { () -> Bool? in
+        let isGoing = try await run.poll(every: .seconds(1), for: Self.podTimeout, acts: true, onTransientError: { _ in }) { () -> Bool? in
             switch try await api.evict(pod) {
             case .accepted, .gone: true
             case .impossible: false
@@ -37,7 +37,7 @@ struct PodRestart {
         // it would soon lose access to the API.
         if isGoing != true { try await api.delete(pod.reference) }
         // Continue with the other pods even if this one doesn't come back.
-        _ = try await run.poll(every: .milliseconds(500), for: Self.podTimeout, ridingOut: { _ in }) { () -> Bool? in
+        _ = try await run.poll(every: .milliseconds(500), for: Self.podTimeout, onTransientError: { _ in }) { () -> Bool? in
             try await serving(beside: pod).count { $0.uid != pod.uid } >= before ? true : nil
         }
     }

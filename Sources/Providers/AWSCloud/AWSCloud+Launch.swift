@@ -28,7 +28,7 @@ extension AWSCloud {
                 guard !hasWaited else { continue }
                 // The token was used with other parameters, and that instance may not be listed yet. Waiting once covers all tokens.
                 hasWaited = true
-                let there = try await context.poll(every: .seconds(2), for: Self.consistencyTimeout, ridingOut: { _ in }) {
+                let there = try await context.poll(every: .seconds(2), for: Self.consistencyTimeout, onTransientError: { _ in }) {
                     try await self.living(request)
                 }
                 if let there { return there }

@@ -157,7 +157,7 @@ extension AWSCloud {
     ) async throws -> EC2.Instance {
         let id = instance.instanceId ?? ""
         let stateTimeout = Self.stateTimeout(for: instance.instanceType)
-        let reached = try await context.poll(every: .seconds(2), for: stateTimeout, ridingOut: { _ in }) {
+        let reached = try await context.poll(every: .seconds(2), for: stateTimeout, onTransientError: { _ in }) {
             () async throws -> EC2.Instance? in
             let seen = try await AWSInventory.missing("InvalidInstanceID.NotFound") {
                 try await self.aws.pages(EC2.DescribeInstancesRequest(instanceIds: [id])).flatMap(\.reservations).flatMap(\.instances).first

@@ -90,7 +90,7 @@ public final class AWSCloud: CloudWithDefaults, LoadBalancerService, VolumeServi
         _ what: String, of cluster: ClusterIdentity, _ choose: @escaping @Sendable (NetworkIDs) -> Value?
     ) async throws -> Value {
         if let known = choose(try await ids(cluster)) { return known }
-        let found = try await context.poll(every: .seconds(2), for: Self.consistencyTimeout, ridingOut: { _ in }) {
+        let found = try await context.poll(every: .seconds(2), for: Self.consistencyTimeout, onTransientError: { _ in }) {
             choose(NetworkIDs(try await self.inventory(cluster)))
         }
         guard let found else { throw Self.missing(what, cluster) }

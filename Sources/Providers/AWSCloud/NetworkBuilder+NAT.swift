@@ -65,7 +65,7 @@ extension NetworkBuilder {
     }
 
     private func available(_ id: String, _ zone: String) async throws -> String {
-        let there = try await cloud.context.poll(every: .seconds(3), for: AWSCloud.stateTimeout, ridingOut: { _ in }) {
+        let there = try await cloud.context.poll(every: .seconds(3), for: AWSCloud.stateTimeout, onTransientError: { _ in }) {
             () async throws -> Bool? in
             let seen = try await AWSInventory.missing("NatGatewayNotFound") {
                 try await aws.pages(EC2.DescribeNatGatewaysRequest(natGatewayIds: [id])).flatMap(\.natGateways).first
@@ -96,7 +96,7 @@ extension AWSCloud {
                 _ = try await self.aws.send(EC2.DeleteNatGatewayRequest(natGatewayId: id))
             }
         }
-        let gone = try await context.poll(every: .seconds(3), for: Self.stateTimeout, ridingOut: { _ in }) { () async throws -> Bool? in
+        let gone = try await context.poll(every: .seconds(3), for: Self.stateTimeout, onTransientError: { _ in }) { () async throws -> Bool? in
             let left = try await AWSInventory.missing("NatGatewayNotFound") {
                 try await self.aws.pages(EC2.DescribeNatGatewaysRequest(natGatewayIds: ids)).flatMap(\.natGateways)
             }

@@ -44,7 +44,7 @@ struct NetworkBuilder: Sendable {
     /// Returns the inventory once AWS lists every desired part, or once the consistency timeout has passed.
     private func shown() async throws -> AWSInventory {
         let wanted = desired.parts.filter { !AWSNetworkPart.isRecord($0.key) }
-        let whole = try await cloud.context.poll(every: .seconds(2), for: AWSCloud.consistencyTimeout, ridingOut: { _ in }) {
+        let whole = try await cloud.context.poll(every: .seconds(2), for: AWSCloud.consistencyTimeout, onTransientError: { _ in }) {
             () async throws -> AWSInventory? in
             let inventory = try await cloud.inventory(request.cluster)
             let seen = inventory.parts

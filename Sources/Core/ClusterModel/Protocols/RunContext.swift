@@ -39,27 +39,27 @@ public struct RunContext: Sendable {
     /// Polls until `condition` returns a value. Returns nil after `timeout`, following one last check. An interrupt throws
     /// `CancellationError` immediately.
     /// - Parameter acts: whether the condition changes something. If so, an interrupt lets the current attempt finish, but starts no other.
-    /// - Parameter ridingOut: receives each transient error, which then only means "not yet"; frequent polling hits one eventually. If it
+    /// - Parameter onTransientError: receives each transient error, which then only means "not yet"; frequent polling hits one eventually. If it
     ///   throws, polling stops. Without it, every error stops polling.
     public func poll<Value: Sendable>(
         every interval: Duration, for timeout: Duration, acts: Bool = false,
-        ridingOut: (@Sendable (SlipwayError) async throws -> Void)? = nil, _ condition: @Sendable () async throws -> Value?
+        onTransientError: (@Sendable (SlipwayError) async throws -> Void)? = nil, _ condition: @Sendable () async throws -> Value?
     ) async throws -> Value? {
-        guard !acts else { return try await poll(for: timeout, pause: { try await pause(interval) }, ridingOut, condition) }
-        return try await RunContext.waiting { try await poll(for: timeout, pause: { try await sleep(interval) }, ridingOut, condition) }
+        guard !acts else { return try await poll(for: timeout, pause: { try await pause(interval) }, onTransientError, condition) }
+        return try await RunContext.waiting { try await poll(for: timeout, pause: { try await sleep(interval) }, onTransientError, condition) }
     }
 
     private func poll<Value: Sendable>(
         for timeout: Duration, pause: @Sendable () async throws -> Void,
-        _ ridingOut: (@Sendable (SlipwayError) async throws -> Void)?, _ condition: @Sendable () async throws -> Value?
+        _ onTransientError: (@Sendable (SlipwayError) async throws -> Void)?, _ condition: @Sendable () async throws -> Value?
     ) async throws -> Value? {
         let deadline = now().addingTimeInterval(timeout / .seconds(1))
         while true {
             do {
                 if let value = try await condition() { return value }
             } catch let error as SlipwayError where error.retry == .transient {
-                guard let ridingOut else { throw error }
-                try await ridingOut(error)
+                guard let onTransientError else { throw error }
+                try await onTransientError(error)
             }
             // Check this before the deadline, so that an interrupt isn't reported as a timeout.
             if Interrupt.current?.isRequested == true { throw CancellationError() }

@@ -101,7 +101,7 @@ struct DeepCheck: Sendable {
     }
 
     private func waitUntilRunning(_ pod: JSONValue) async throws -> (node: String, address: IPv4Address)? {
-        try await run.poll(every: .milliseconds(300), for: Self.startTimeout, ridingOut: { _ in }) {
+        try await run.poll(every: .milliseconds(300), for: Self.startTimeout, onTransientError: { _ in }) {
             guard let found = try await access.get(pod), found["status"]?["phase"] == "Running",
                 let node = found["spec"]?["nodeName"]?.text,
                 let address = found["status"]?["podIP"]?.text.flatMap({ IPv4Address($0) })
