@@ -225,7 +225,7 @@ final class KeptCluster: Sendable {
             detail = "could not \(repair.title): \(Self.text(failure))"
         }
         scaler.follow(await session.state)
-        if outcome == .done, !scaler.scaleRequests.isEmpty { scaler.ring() }
+        if outcome == .done, !scaler.scaleRequests.isEmpty { scaler.wakeKeeper() }
         keeper.board.count(repair.kind, outcome, of: name)
         // A keeper that lost the lock must not overwrite the next holder's history.
         try await session.ensureHeld(for: .zero)

@@ -73,7 +73,7 @@ public final class PoolScaler: Sendable {
             memory.unseen.insert(name)
             memory.pools[name] = pool
         }
-        ring()
+        wakeKeeper()
     }
 
     /// - Throws: `.notFound`; `.tryAgain` until the cloud has described the instance type.
@@ -103,7 +103,7 @@ public final class PoolScaler: Sendable {
 
     func beginRound() { memory.withLock { $0.unseen = [] } }
 
-    func ring() { memory.withLock { $0.wakeSignal }.request() }
+    func wakeKeeper() { memory.withLock { $0.wakeSignal }.request() }
 
     func note(_ state: ClusterState, history: KeeperHistory) { memory.withLock { $0.note(state, history: history) } }
 
