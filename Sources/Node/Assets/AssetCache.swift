@@ -23,7 +23,7 @@ public struct AssetCache: Sendable {
         return "\(home)/.cache/slipway"
     }
 
-    static let roomHint = "free up space or fix the permissions there, or choose another folder with SLIPWAY_CACHE"
+    static let diskSpaceHint = "free up space or fix the permissions there, or choose another folder with SLIPWAY_CACHE"
 
     func download(_ digest: String) -> String { "\(root)/downloads/\(digest)" }
 
@@ -89,7 +89,7 @@ public struct AssetCache: Sendable {
         } catch let error as SystemError {
             throw SlipwayError(
                 .failed, doing: "storing a file in the cache \(root)", cause: SystemErrorText.of(error),
-                hint: Self.roomHint)
+                hint: Self.diskSpaceHint)
         }
     }
 

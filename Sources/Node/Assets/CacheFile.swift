@@ -89,7 +89,7 @@ struct CacheFile: Sendable {
         throw SlipwayError(
             .failed, doing: "storing a file in the cache",
             cause: "\(path) needs \(Self.size(more)) more, but only \(Self.size(Int(free))) are free",
-            hint: AssetCache.roomHint)
+            hint: AssetCache.diskSpaceHint)
     }
 
     private static func size(_ bytes: Int) -> String { bytes < 10_000_000 ? "\(bytes / 1000) kB" : "\(bytes / 1_000_000) MB" }

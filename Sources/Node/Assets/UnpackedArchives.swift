@@ -55,7 +55,7 @@ public final class UnpackedArchives: Sendable {
         } catch let error as SlipwayError {
             throw error
         } catch {
-            throw SlipwayError(.failed, doing: doing, cause: SystemErrorText.of(error), hint: AssetCache.roomHint)
+            throw SlipwayError(.failed, doing: doing, cause: SystemErrorText.of(error), hint: AssetCache.diskSpaceHint)
         }
     }
 
