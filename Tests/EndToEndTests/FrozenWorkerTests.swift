@@ -14,26 +14,26 @@ struct FrozenWorkerTests {
     func frozenWorkerIsReplacedAfterTenMinutes() async throws {
         try await withHarness { harness in
             let store = harness.store("state")
-            let rough = TwoZoneCluster(store: store)
+            let cluster = TwoZoneCluster(store: store)
             // A single failure never puts the keeper on hold, even if it is the only worker.
-            try await rough.create(workers: 1)
-            try await rough.deploySteady(replicas: 1)
-            let frozen = try unwrap(try await rough.workers().first, "there is no worker")
-            try await expectPod(on: frozen, rough)
+            try await cluster.create(workers: 1)
+            try await cluster.deploySteady(replicas: 1)
+            let frozen = try unwrap(try await cluster.workers().first, "there is no worker")
+            try await expectPod(on: frozen, cluster)
             let host = try await HostMachines(TwoZoneCluster.name, of: store)
 
             try await harness.withKeeper(store: store.path) { keeper in
                 try await expectLogged("watching", by: keeper)
-                try await host.withFrozen(frozen) { try await expectReplaced(frozen, by: keeper, rough, host) }
+                try await host.withFrozen(frozen) { try await expectReplaced(frozen, by: keeper, cluster, host) }
             }
-            try await rough.expectSettled()
+            try await cluster.expectSettled()
             try await store.slipway("delete", "cluster", TwoZoneCluster.name, "--yes").expect(0)
             try await EndToEndTests.expectNothing(host, harness)
         }
     }
 
-    private func expectReplaced(_ frozen: String, by keeper: RunningProgram, _ rough: TwoZoneCluster, _ host: HostMachines) async throws {
-        let harness = rough.harness
+    private func expectReplaced(_ frozen: String, by keeper: RunningProgram, _ cluster: TwoZoneCluster, _ host: HostMachines) async throws {
+        let harness = cluster.harness
         let start = Date()
         let leaders = host.leaders()
         let (hung, repairing, done) = ("waiting: \(frozen) is hung", "repairing: replace \(frozen)", "watching: done: replace \(frozen)")
@@ -42,7 +42,7 @@ struct FrozenWorkerTests {
         }
 
         try await expectLogged(hung, by: keeper)
-        let notReady = try await notReadySince(frozen, rough)
+        let notReady = try await notReadySince(frozen, cluster)
         let seen = try time(of: hung)
         harness.say("from the freeze to a node that is not ready: \(text(notReady.timeIntervalSince(start)))")
         harness.say("from the freeze to a keeper that sees a hung machine: \(text(seen.timeIntervalSince(start)))")
@@ -65,9 +65,9 @@ struct FrozenWorkerTests {
 
         try await expectLogged(done, by: keeper)
         harness.say("the repair: \(text(try time(of: done).timeIntervalSince(first.time)))")
-        let workers = try await rough.workers()
+        let workers = try await cluster.workers()
         try check(workers.count == 1 && workers != [frozen], "the workers are \(workers)")
-        try await expectPod(on: workers[0], rough)
+        try await expectPod(on: workers[0], cluster)
         harness.say("from the freeze to a pod that runs elsewhere: \(text(Date().timeIntervalSince(start)))")
 
         let processes: [String] = host.members().filter { $0.machine == frozen }.map { "process \($0.pid) (\($0.command))" }
@@ -78,14 +78,14 @@ struct FrozenWorkerTests {
     }
 
     /// Returns when the node stopped being ready, according to its Ready condition.
-    private func notReadySince(_ node: String, _ rough: TwoZoneCluster) async throws -> Date {
+    private func notReadySince(_ node: String, _ cluster: TwoZoneCluster) async throws -> Date {
         let path = #"jsonpath={range .status.conditions[?(@.type=="Ready")]}{.status} {.lastTransitionTime}{end}"#
-        let words = try await rough.kubectl("get", "node", node, "-o", path).split(separator: " ")
+        let words = try await cluster.kubectl("get", "node", node, "-o", path).split(separator: " ")
         try check(words.count == 2 && words[0] == "Unknown", "the condition Ready of \(node) is \(words)")
         return try Date(String(words[1]), strategy: .iso8601)
     }
 
-    private func expectPod(on node: String, _ rough: TwoZoneCluster) async throws {
-        try await TwoZoneCluster.expectOnlyPod(on: node) { try await rough.kubectl("get", "pods", "-o", TwoZoneCluster.podPlacementFormat) }
+    private func expectPod(on node: String, _ cluster: TwoZoneCluster) async throws {
+        try await TwoZoneCluster.expectOnlyPod(on: node) { try await cluster.kubectl("get", "pods", "-o", TwoZoneCluster.podPlacementFormat) }
     }
 }
