@@ -58,7 +58,7 @@ import Testing
     @Test func memberThatLosesQuorumRespondsButListsNoMembers() async throws {
         let simulator = try await formed()
         for name in ["b", "c"] { try await stop(name, in: simulator) }
-        #expect(try await works(Etcdctl.runsScript, on: "a", in: simulator))
+        #expect(try await works(Etcdctl.isRunningScript, on: "a", in: simulator))
         #expect(try await works(EtcdBackup.snapshotScript(keep: 2), on: "a", in: simulator), "a snapshot can still be taken")
         for script in [Etcdctl.healthScript, Etcdctl.membersScript, Etcdctl.addLearner("d", peerURL: "https://10.0.0.9:2380")] {
             #expect(try await !works(script, on: "a", in: simulator), "\(script)")
@@ -71,7 +71,7 @@ import Testing
         let simulator = try await formed()
         for name in Self.names { try await stop(name, in: simulator) }
         try await start("a", in: simulator)
-        for script in [Etcdctl.runsScript, Etcdctl.healthScript, EtcdBackup.snapshotScript(keep: 2)] {
+        for script in [Etcdctl.isRunningScript, Etcdctl.healthScript, EtcdBackup.snapshotScript(keep: 2)] {
             #expect(try await !works(script, on: "a", in: simulator), "\(script)")
         }
         #expect(try await works(EtcdBackup.snapshotScript(keep: 2, atRest: true), on: "a", in: simulator))

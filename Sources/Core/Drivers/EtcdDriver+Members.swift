@@ -38,7 +38,7 @@ extension EtcdDriver {
     private func start(
         _ name: String, token: String, url: String, voter: String, state: ClusterState, context: StepContext
     ) async throws {
-        guard try await !succeeds(Etcdctl.runsScript, on: name, state: state) else { return }
+        guard try await !succeeds(Etcdctl.isRunningScript, on: name, state: state) else { return }
         let listed = try await members(on: voter, state: state)
         let own = listed.first { $0.peerURLs == [url] }
         if own?.name.isEmpty == true {
@@ -59,7 +59,7 @@ extension EtcdDriver {
         try await login.run(
             Self.startScript, on: name, state: state, doing: "starting etcd",
             input: archive(of: EtcdFormation.joining(token: token, members: formation)))
-        try await wait("running", name, state: state, context: context) { try await succeeds(Etcdctl.runsScript, on: name, state: state) }
+        try await wait("running", name, state: state, context: context) { try await succeeds(Etcdctl.isRunningScript, on: name, state: state) }
     }
 
     private func promote(_ url: String, voter: String, state: ClusterState, context: StepContext) async throws {

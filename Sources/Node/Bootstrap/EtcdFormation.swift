@@ -89,7 +89,7 @@ public enum Etcdctl {
     /// Returns a script that transfers leadership. It must run on the current leader.
     public static func moveLeader(to id: UInt64) -> String { "\(command) --command-timeout=10s move-leader \(hex(id))\n" }
     /// A script that exits with 0 if the local member responds, whether or not it is a voter.
-    public static let runsScript = "\(command) --command-timeout=5s endpoint status >/dev/null\n"
+    public static let isRunningScript = "\(command) --command-timeout=5s endpoint status >/dev/null\n"
 
     private static func hex(_ id: UInt64) -> String { String(id, radix: 16) }
 
