@@ -540,7 +540,7 @@ import Testing
     @Test func repeatedLinesAreReportedOnce() {
         let said = Mutex<[String]>([])
         let progress = ProgressOnChange { line in said.withLock { $0.append(line) } }
-        for line in ["a", "a", "b", "a", "a"] { progress.say(line) }
+        for line in ["a", "a", "b", "a", "a"] { progress.report(line) }
         #expect(said.withLock { $0 } == ["a", "b", "a"])
     }
 }

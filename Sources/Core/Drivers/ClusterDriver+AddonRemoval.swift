@@ -55,11 +55,11 @@ extension ClusterDriver {
         let grace = try await RetryingAccess(access: cluster, run: context.run).pods(of: workload).map(\.gracePeriod.value).max()
         guard let grace else { return }
         let timeout = Self.deletionTimeout + .seconds(grace)
-        let areGone = try await context.run.poll(every: .milliseconds(500), for: timeout, acts: true, onTransientError: { lines.say($0.cause) }) {
+        let areGone = try await context.run.poll(every: .milliseconds(500), for: timeout, acts: true, onTransientError: { lines.report($0.cause) }) {
             () async throws -> Bool? in
             let pods = try await cluster.pods(of: workload)
             guard let pod = pods.first else { return true }
-            lines.say("waiting for \(pod.title) to terminate")
+            lines.report("waiting for \(pod.title) to terminate")
             let waited = context.run.now().timeIntervalSince(start)
             try await forceDelete(pods.filter { $0.isStuck(terminatingFor: waited) }, cluster: cluster, context: context)
             return nil

@@ -51,11 +51,11 @@ extension ClusterDriver {
     ) async throws {
         let lines = ProgressOnChange(context.progress)
         let enough = try await context.run.poll(
-            every: .seconds(1), for: Self.availabilityTimeout, onTransientError: { lines.say($0.cause) }
+            every: .seconds(1), for: Self.availabilityTimeout, onTransientError: { lines.report($0.cause) }
         ) { () -> Bool? in
             try await watch.refresh(from: cluster, state: state)
             guard let ready = await watch.availableNodes(in: pool, besides: name), ready < least else { return true }
-            lines.say("waiting: \(ready) other nodes of pool \(pool) are ready, \(least) required")
+            lines.report("waiting: \(ready) other nodes of pool \(pool) are ready, \(least) required")
             return nil
         }
         guard enough == nil else { return }
@@ -105,7 +105,7 @@ extension ClusterDriver {
                     .refused, doing: "checking that the node's pods can move", cause: "\(blocker.address): \(blocker.cause)",
                     hint: "\(blocker.remedy); then run the same command again; --force-drain skips this check")
             }
-            lines.say("waiting: \(blocker.address): \(blocker.cause)")
+            lines.report("waiting: \(blocker.address): \(blocker.cause)")
             try await context.run.pause(.seconds(2))
         }
     }
@@ -162,11 +162,11 @@ extension ClusterDriver {
                         cause: refused.map { "the pod \($0.pod.title): \($0.why)" }.joined(separator: "; "),
                         hint: "move them, or allow it: " + Set(refused.map(\.flag)).sorted().joined(separator: " "))
                 }
-                lines.say(drain.progress(snapshot.pods))
+                lines.report(drain.progress(snapshot.pods))
             } catch let error as SlipwayError where error.retry == .transient {
                 // Tolerate an API server restart.
                 guard context.run.now().timeIntervalSince(lastAnswer) < Self.apiOutageTimeout else { throw error }
-                lines.say(error.cause)
+                lines.report(error.cause)
             }
             try await context.run.pause(Self.drainPause)
         }
@@ -256,7 +256,7 @@ extension ClusterDriver {
                 if state.machines[name]?.isUpgrading == true { try await finishUpgrade(of: name, state: state, context: context) }
                 return .changed
             }
-            if let first = found.first { lines.say(first) }
+            if let first = found.first { lines.report(first) }
             guard context.run.now() < deadline else {
                 throw SlipwayError(
                     .failed, doing: "waiting for the machine to be healthy", cause: found.joined(separator: "; "),

@@ -31,7 +31,7 @@ extension ClusterDriver {
         var fewestPulling = Int.max
         repeat {
             let round = min(Self.podTimeout, mayStand - standstill)
-            let isDone = try await context.run.poll(every: .milliseconds(500), for: round, onTransientError: { lines.say($0.cause) }) {
+            let isDone = try await context.run.poll(every: .milliseconds(500), for: round, onTransientError: { lines.report($0.cause) }) {
                 () async throws -> Bool? in
                 guard let there = try await cluster.get(object) else { return nil }
                 let rollout = Rollout(there)
@@ -41,7 +41,7 @@ extension ClusterDriver {
                     return polls
                 }
                 if isSet, pollCount % Self.pollsPerListing == 0, try await passSilentNodes(there, in: namespace, cluster, lines) { return true }
-                lines.say(rollout.progress)
+                lines.report(rollout.progress)
                 return record.withLock { $0.note(rollout) } ? false : nil
             }
             if isDone == true { return }
@@ -54,7 +54,7 @@ extension ClusterDriver {
             }
             guard pods.contains(where: \.isStarting) else { break }
             let pulling = pods.count { $0.isStarting && $0.phase == "Pending" }
-            if pulling > 0 { lines.say("its images are still being pulled") }
+            if pulling > 0 { lines.report("its images are still being pulled") }
             // Recreated pods pull again, so only a new minimum counts as progress.
             if pulling < fewestPulling, fewestPulling < Int.max { standstill = .zero }
             fewestPulling = min(fewestPulling, pulling)
@@ -86,7 +86,7 @@ extension ClusterDriver {
             _ = try await cluster.evict(pod)
             return false
         case .nothing:
-            lines.say("not waiting for unresponsive nodes: \(silent.sorted().joined(separator: ", "))")
+            lines.report("not waiting for unresponsive nodes: \(silent.sorted().joined(separator: ", "))")
             return true
         }
     }

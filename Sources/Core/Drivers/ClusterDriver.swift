@@ -82,7 +82,7 @@ public struct ClusterDriver: Driver {
         let ready = try await context.run.poll(every: .milliseconds(250), for: ClusterDriver.readyTimeout) {
             let health = await cluster.health()
             if health.status == .ready { return true }
-            lines.say(health.details.first ?? health.status.rawValue)
+            lines.report(health.details.first ?? health.status.rawValue)
             return nil
         }
         guard ready == nil else { return .changed }
@@ -199,7 +199,7 @@ public struct ClusterDriver: Driver {
     ) async throws {
         let lines = ProgressOnChange(context.progress)
         let done = try await context.run.poll(
-            every: .milliseconds(200), for: .seconds(30), acts: true, onTransientError: { lines.say($0.cause) }
+            every: .milliseconds(200), for: .seconds(30), acts: true, onTransientError: { lines.report($0.cause) }
         ) {
             guard let node = try await find(name, cluster), let patch = patch(node) else { return true }
             try await cluster.patchNode(name, patch)
@@ -231,15 +231,15 @@ public struct ClusterDriver: Driver {
         until condition: @Sendable (NodeObservation) -> Bool
     ) async throws -> NodeObservation? {
         let lines = ProgressOnChange(context.progress)
-        return try await context.run.poll(every: .milliseconds(500), for: timeout, onTransientError: { lines.say($0.cause) }) {
+        return try await context.run.poll(every: .milliseconds(500), for: timeout, onTransientError: { lines.report($0.cause) }) {
             () async throws -> NodeObservation? in
             guard let node = try await find(name, cluster) else {
-                lines.say("waiting for the node to register")
+                lines.report("waiting for the node to register")
                 return nil
             }
             if condition(node) { return node }
             let message = node.conditions.first { $0.type == "Ready" }?.message ?? ""
-            lines.say("not \(what) yet" + (message.isEmpty ? "" : ": \(message)"))
+            lines.report("not \(what) yet" + (message.isEmpty ? "" : ": \(message)"))
             return nil
         }
     }

@@ -21,10 +21,10 @@ struct ControlPlaneGate {
         let own = try await sick([.etcd, .apiserver], on: machine)
         guard !own.contains(.etcd) else { return }
         let lines = ProgressOnChange(context.progress)
-        let isReady = try await context.run.poll(every: .seconds(1), for: Self.timeout, onTransientError: { lines.say($0.cause) }) {
+        let isReady = try await context.run.poll(every: .seconds(1), for: Self.timeout, onTransientError: { lines.report($0.cause) }) {
             () async throws -> Bool? in
             guard let problem = try await problem(isBroken: !own.isEmpty) else { return true }
-            lines.say("waiting: \(problem)")
+            lines.report("waiting: \(problem)")
             return nil
         }
         guard isReady == nil else { return }

@@ -186,13 +186,13 @@ extension EtcdDriver {
         let lines = ProgressOnChange(context.progress)
         let endpoint = try await login.endpoint(voter, state: state)
         let done = try await context.run.poll(
-            every: .milliseconds(500), for: Self.timeout, acts: true, onTransientError: { lines.say($0.cause) }
+            every: .milliseconds(500), for: Self.timeout, acts: true, onTransientError: { lines.report($0.cause) }
         ) { () async throws -> Bool? in
             let result = try await login.hosts.run(script, on: endpoint, timeout: .seconds(30))
             if result.exitStatus == 0 { return true }
             // The change may have succeeded despite the error.
             if try await isDone() { return true }
-            if let reason = EtcdDriver.reason(result.errorText) { lines.say(reason) }
+            if let reason = EtcdDriver.reason(result.errorText) { lines.report(reason) }
             return nil
         }
         guard done == nil else { return }
@@ -215,7 +215,7 @@ extension EtcdDriver {
     ) async throws {
         let lines = ProgressOnChange(context.progress)
         let done = try await context.run.poll(
-            every: .milliseconds(200), for: Self.timeout, onTransientError: { lines.say($0.cause) }
+            every: .milliseconds(200), for: Self.timeout, onTransientError: { lines.report($0.cause) }
         ) { try await condition() ? true : nil }
         guard done == nil else { return }
         throw SlipwayError(

@@ -107,7 +107,7 @@ extension EtcdDriver {
         try await login.run(ServiceStart.startScript(NodeService.etcd.unit), on: seat, state: state, doing: "starting etcd")
         let lines = ProgressOnChange(context.progress)
         let healthy = try await context.run.poll(
-            every: .milliseconds(200), for: ServiceStart.timeout, onTransientError: { lines.say($0.cause) }
+            every: .milliseconds(200), for: ServiceStart.timeout, onTransientError: { lines.report($0.cause) }
         ) { try await allHealthy([seat], state: state) ? true : nil }
         guard healthy == nil else { return }
         throw SlipwayError(

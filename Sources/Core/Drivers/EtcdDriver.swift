@@ -61,12 +61,12 @@ public struct EtcdDriver: Driver {
         guard state.etcd == expected else { throw refusal(state.etcd, tag: try await tag(of: state)) }
         let lines = ProgressOnChange(context.progress)
         let seen = try await context.run.poll(
-            every: .milliseconds(500), for: Self.tagTimeout, onTransientError: { lines.say($0.cause) }
+            every: .milliseconds(500), for: Self.tagTimeout, onTransientError: { lines.report($0.cause) }
         ) { () -> EtcdMark? in
             let tag = try await tag(of: state)
             if tag == expected { return tag }
             if case .initialised = tag { return tag }
-            lines.say("waiting for the network's tag to allow forming etcd")
+            lines.report("waiting for the network's tag to allow forming etcd")
             return nil
         }
         guard seen == expected else { throw refusal(state.etcd, tag: try await tag(of: state)) }
@@ -93,7 +93,7 @@ public struct EtcdDriver: Driver {
         let lines = ProgressOnChange(context.progress)
         let first = OneShotScript(ServiceStart.joinScript(NodeService.etcd.unit))
         let healthy = try await context.run.poll(
-            every: .milliseconds(100), for: ServiceStart.timeout, onTransientError: { lines.say($0.cause) }
+            every: .milliseconds(100), for: ServiceStart.timeout, onTransientError: { lines.report($0.cause) }
         ) {
             try await allHealthy(names, joining: first.take(), state: state) ? true : nil
         }

@@ -63,11 +63,11 @@ extension MachineDriver {
     private func waitForReadiness(of machine: String, state: ClusterState, context: StepContext) async throws {
         let host = try await login.endpoint(machine, state: state)
         let lines = ProgressOnChange(context.progress)
-        _ = try await context.run.poll(every: .seconds(1), for: ServiceStart.timeout, onTransientError: { lines.say($0.cause) }) {
+        _ = try await context.run.poll(every: .seconds(1), for: ServiceStart.timeout, onTransientError: { lines.report($0.cause) }) {
             () async throws -> Bool? in
             let answer = try await login.hosts.run(APIReadiness.script, on: host, timeout: .seconds(30))
             if APIReadiness.health(from: answer.text, errors: answer.errorText).status == .ready { return true }
-            lines.say("waiting until its API server is ready")
+            lines.report("waiting until its API server is ready")
             return nil
         }
     }

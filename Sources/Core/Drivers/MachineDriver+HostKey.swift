@@ -82,13 +82,13 @@ extension MachineDriver {
         endpoint.acceptedFingerprints = [fingerprint]
         let lines = ProgressOnChange(context.progress)
         let result = try await context.run.poll(
-            every: .milliseconds(500), for: Self.reloadTimeout, onTransientError: { lines.say($0.cause) }
+            every: .milliseconds(500), for: Self.reloadTimeout, onTransientError: { lines.report($0.cause) }
         ) { [endpoint] () -> HostResult? in
             do {
                 return try await login.hosts.run(HostKeyRenewal.verifyScript(), on: endpoint, timeout: .seconds(20))
             } catch let error as SlipwayError where error.code == .refused {
                 // sshd serves the old key until it has reloaded its configuration.
-                lines.say(error.cause)
+                lines.report(error.cause)
                 return nil
             }
         }

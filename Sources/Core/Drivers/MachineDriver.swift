@@ -124,7 +124,7 @@ public struct MachineDriver: Driver {
         let result = try await context.run.poll(
             every: .milliseconds(200), for: timeout,
             onTransientError: { error in
-                lines.say(error.cause)
+                lines.report(error.cause)
                 guard await hasEnded(machine, state: state, context: context) else { return }
                 throw SlipwayError(
                     .failed, doing: "logging in", cause: "the machine stopped before Slipway could log in",

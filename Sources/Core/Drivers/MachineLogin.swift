@@ -82,7 +82,7 @@ public struct MachineLogin: Sendable {
                     if try await hosts.run(ping, on: endpoint(observer, state: state), timeout: .seconds(20)).exitStatus == 0 {
                         return true
                     }
-                    lines.say("\(observer) does not reach its pods yet")
+                    lines.report("\(observer) does not reach its pods yet")
                     return nil
                 } catch {
                     failure = error

@@ -10,7 +10,7 @@ final class ProgressOnChange: Sendable {
 
     init(_ sink: @escaping @Sendable (String) -> Void) { self.sink = sink }
 
-    func say(_ line: String) {
+    func report(_ line: String) {
         let isNew = self.line.withLock { last in
             defer { last = line }
             return last != line

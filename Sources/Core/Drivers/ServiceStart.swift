@@ -35,9 +35,9 @@ struct ServiceStart {
         try await endpoint.joinEndpoint(state.identity, machine: machine)
         try await startUnits(services, on: machine, state: state, context: context)
         let lines = ProgressOnChange(context.progress)
-        let isRouted = try await context.run.poll(every: .seconds(3), for: Self.endpointTimeout, onTransientError: { lines.say($0.cause) }) {
+        let isRouted = try await context.run.poll(every: .seconds(3), for: Self.endpointTimeout, onTransientError: { lines.report($0.cause) }) {
             if try await endpoint.endpointRoutes(state.identity, to: machine) { return true }
-            lines.say("waiting for the API endpoint to route to the machine")
+            lines.report("waiting for the API endpoint to route to the machine")
             return nil
         }
         guard isRouted == nil else { return }
@@ -94,12 +94,12 @@ struct ServiceStart {
         let lines = ProgressOnChange(context.progress)
         let first = OneShotScript(joining)
         let healthy = try await context.run.poll(
-            every: .milliseconds(50), for: ServiceStart.timeout, onTransientError: { lines.say($0.cause) }
+            every: .milliseconds(50), for: ServiceStart.timeout, onTransientError: { lines.report($0.cause) }
         ) { () async throws -> Bool? in
             let sick = try await login.hosts.run(first.take() + script, on: endpoint, timeout: .seconds(60)).text.split(
                 whereSeparator: \.isWhitespace)
             if sick.isEmpty { return true }
-            lines.say("waiting for \(sick.joined(separator: ", "))")
+            lines.report("waiting for \(sick.joined(separator: ", "))")
             return nil
         }
         guard healthy == nil else { return }
@@ -124,7 +124,7 @@ struct ServiceStart {
             "systemctl reset-failed \(unit) 2>/dev/null; \(Self.startScript(unit))", on: machine, state: state, doing: "starting etcd")
         let controlPlane = state.machines.controlPlane.filter { $0.address != nil }.map(\.name)
         let lines = ProgressOnChange(context.progress)
-        let hasQuorum = try await context.run.poll(every: .seconds(1), for: Self.timeout, onTransientError: { lines.say($0.cause) }) {
+        let hasQuorum = try await context.run.poll(every: .seconds(1), for: Self.timeout, onTransientError: { lines.report($0.cause) }) {
             () async throws -> Bool? in
             var without: [String] = []
             for name in controlPlane {
@@ -133,7 +133,7 @@ struct ServiceStart {
                 if answer?.exitStatus == 0 { return true }
                 if answer == nil { without.append(name) }
             }
-            lines.say("no quorum yet" + (without.isEmpty ? "" : "; no answer from \(without.joined(separator: ", "))"))
+            lines.report("no quorum yet" + (without.isEmpty ? "" : "; no answer from \(without.joined(separator: ", "))"))
             return nil
         }
         guard hasQuorum == nil else { return .changed }

@@ -21,7 +21,7 @@ struct TargetWait {
     {
         guard let balancers else { return }
         let lines = ProgressOnChange(context.progress)
-        _ = try await context.run.poll(every: Self.interval, for: Self.arrival, onTransientError: { lines.say($0.cause) }) { () -> Bool? in
+        _ = try await context.run.poll(every: Self.interval, for: Self.arrival, onTransientError: { lines.report($0.cause) }) { () -> Bool? in
             let targets = try await balancers.targets(state.identity)
             guard let own = targets[machine] else { return true }
             var new = targets.filter { $0.key != machine && $0.value == .initial }.keys.sorted()
@@ -30,7 +30,7 @@ struct TargetWait {
                 if !peers.contains(where: { targets[$0] == .registered }) { new = peers }
             }
             guard !new.isEmpty else { return true }
-            lines.say("waiting until load balancers route to \(new.joined(separator: ", "))")
+            lines.report("waiting until load balancers route to \(new.joined(separator: ", "))")
             return nil
         }
     }
@@ -40,22 +40,22 @@ struct TargetWait {
     func untilDraining(_ machine: String, state: ClusterState, context: StepContext) async throws {
         guard let balancers else { return }
         let lines = ProgressOnChange(context.progress)
-        let isDraining = try await context.run.poll(every: Self.interval, for: Self.removal, onTransientError: { lines.say($0.cause) }) {
+        let isDraining = try await context.run.poll(every: Self.interval, for: Self.removal, onTransientError: { lines.report($0.cause) }) {
             () -> Bool? in
             guard let target = try await balancers.targets(state.identity)[machine], target != .draining else { return true }
-            lines.say("waiting until it is taken out of its load balancers")
+            lines.report("waiting until it is taken out of its load balancers")
             return nil
         }
-        if isDraining == nil { lines.say("nothing deregisters it from its load balancers: continuing") }
+        if isDraining == nil { lines.report("nothing deregisters it from its load balancers: continuing") }
     }
 
     /// Waits for deregistration to finish. A draining target still gets new connections for minutes, and existing ones continue.
     func untilDeregistered(_ machine: String, state: ClusterState, context: StepContext) async throws {
         guard let balancers else { return }
         let lines = ProgressOnChange(context.progress)
-        _ = try await context.run.poll(every: Self.interval, for: Self.departure, onTransientError: { lines.say($0.cause) }) { () -> Bool? in
+        _ = try await context.run.poll(every: Self.interval, for: Self.departure, onTransientError: { lines.report($0.cause) }) { () -> Bool? in
             guard try await balancers.targets(state.identity)[machine] == .draining else { return true }
-            lines.say("waiting until load balancers have deregistered it")
+            lines.report("waiting until load balancers have deregistered it")
             return nil
         }
     }

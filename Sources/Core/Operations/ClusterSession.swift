@@ -61,7 +61,7 @@ struct ClusterSession: Sendable {
             infrastructure,
             secretsCache: SecretsCache(
                 load: { try await session.secrets() },
-                save: { context.sayIfCreated(try await session.saveSecrets($0)) }), run: context.run)
+                save: { context.reportIfCreated(try await session.saveSecrets($0)) }), run: context.run)
     }
 
     func observe() async throws -> Observation { try await addingWorkload(to: try await observeWithoutWorkload()) }

@@ -70,7 +70,7 @@ public struct OperationContext: Sendable {
     }
 
     /// Tells the user to back up a newly created key, which exists nowhere else yet.
-    func sayIfCreated(_ key: KeyInfo) {
+    func reportIfCreated(_ key: KeyInfo) {
         guard key.created else { return }
         say("created the key \(key.path), which encrypts all secrets: back it up; without it no cluster can be changed")
     }

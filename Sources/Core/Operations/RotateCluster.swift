@@ -35,11 +35,11 @@ public struct RotateCluster: Sendable {
             while secrets.rotation != nil {
                 try await refuseSilentWorkers(in: session)
                 // Save the keys before any machine gets them. A key that only a machine has can be lost, with everything it encrypted.
-                context.sayIfCreated(try await session.saveSecrets(secrets.encoded()))
+                context.reportIfCreated(try await session.saveSecrets(secrets.encoded()))
                 results += try await execute(secrets, in: session, drain: drain, preview: preview)
                 secrets = secrets.advanced(now: context.run.now())
             }
-            context.sayIfCreated(try await session.saveSecrets(secrets.encoded()))
+            context.reportIfCreated(try await session.saveSecrets(secrets.encoded()))
             return results
         }
     }

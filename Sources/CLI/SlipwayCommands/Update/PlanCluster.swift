@@ -62,7 +62,7 @@ struct PlanClusterCommand: AsyncParsableCommand {
             out.map { "slipway apply \($0.shellWord) --yes" }
             ?? "slipway update cluster \(name)\(file.map { " -f \($0.shellWord)" } ?? "") --yes"
         try await CommandContext.with(store) { context in
-            await StoredSpec.sayChanges(by: spec, context: context, console: console)
+            await StoredSpec.printChanges(by: spec, context: context, console: console)
             let created = try await ApplyPlan(context).plan(name, spec: spec, drain: drain.overrides)
             if graph { console.print(PlanGraph.dot(created.plan)) } else { preview.show(created.plan) }
             if let out { try write(created, to: out, console: console) }

@@ -27,7 +27,7 @@ struct Replace: AsyncParsableCommand {
 /// Prints changes to the stored spec.
 enum StoredSpec {
     /// Prints how a file differs from the stored spec. The plan shows only the effects on machines and in the cluster.
-    static func sayChanges(by file: Cluster?, context: OperationContext, console: Console) async {
+    static func printChanges(by file: Cluster?, context: OperationContext, console: Console) async {
         // With --recover, there is no state to compare with yet.
         guard context.recovery == nil, let file, let state = try? await context.store.readState(file.name) else { return }
         let differences = SpecDiff.differences(old: state.desired, new: file.resolved(as: state.desired).keepingHostKeys(of: state))

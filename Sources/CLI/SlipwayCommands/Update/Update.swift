@@ -37,7 +37,7 @@ struct UpdateClusterCommand: AsyncParsableCommand {
         let (name, spec) = try await SpecFile.target(name: self.name, file: file, console: console)
         let preview = Preview(console: console, options: run)
         try await CommandContext.building(name, store, run: run, interactive: interactive) { context in
-            await StoredSpec.sayChanges(by: spec, context: context, console: console)
+            await StoredSpec.printChanges(by: spec, context: context, console: console)
             let result = try await UpdateCluster(context)(
                 name, spec: spec, opensToWorld: openToWorld, yes: run.yes, drain: drain.overrides
             ) { preview.show($0) }

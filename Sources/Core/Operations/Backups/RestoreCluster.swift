@@ -239,7 +239,7 @@ public struct RestoreCluster: Sendable {
         }
         try await context.locked(state.name, "restore") { [state] session in
             guard await session.state == nil else { return }
-            context.sayIfCreated(try await session.rebuild(state, secrets: secrets))
+            context.reportIfCreated(try await session.rebuild(state, secrets: secrets))
         }
     }
 

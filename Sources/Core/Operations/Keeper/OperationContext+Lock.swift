@@ -17,7 +17,7 @@ extension OperationContext {
             if await files.status(uid: nil) != nil { return try await lock(cluster, as: owner, beforeKeeperOf: files) }
             guard lockTimeout > .zero else { throw error }
         }
-        return try await store.lock(cluster, as: owner, timeout: lockTimeout, waiting: { sayWaiting(for: $0) })
+        return try await store.lock(cluster, as: owner, timeout: lockTimeout, waiting: { reportWaiting(for: $0) })
     }
 
     private func lock(_ cluster: String, as owner: LockInfo, beforeKeeperOf files: KeeperFiles) async throws -> any StateSession {
@@ -38,11 +38,11 @@ extension OperationContext {
                     forOthers += Self.turn
                     guard forOthers < lockTimeout else { throw error }
                 }
-                if holder != reportedHolder { sayWaiting(for: holder) }
+                if holder != reportedHolder { reportWaiting(for: holder) }
                 reportedHolder = holder
             }
         }
     }
 
-    private func sayWaiting(for holder: LockInfo?) { say("waiting for the lock" + (holder.map { ", held by \($0)" } ?? "")) }
+    private func reportWaiting(for holder: LockInfo?) { say("waiting for the lock" + (holder.map { ", held by \($0)" } ?? "")) }
 }

@@ -144,7 +144,7 @@ public struct RecoverCluster: Sendable {
         }
         // The cluster's tags were found in this account.
         state.account = try await infrastructure.cloud.account()
-        context.sayIfCreated(try await session.rebuild(state, secrets: secrets.encoded()))
+        context.reportIfCreated(try await session.rebuild(state, secrets: secrets.encoded()))
         try await ClusterMetadata.update(for: state, in: context.store) { $0.appliedSerial = survey.seen.appliedSerial ?? 0 }
         var text = "rebuilt the state of cluster \(name): \(rebuilt.state.machines.count) machines by their tags"
         let taken = [isBundleNewer ? "the spec" : nil, stored?.versionID == secrets.versionID ? nil : "the secrets"].compactMap(\.self).joined(
@@ -260,7 +260,7 @@ public struct RecoverCluster: Sendable {
                 cause: "the state's lineage differs from the one in its machines' recovery bundles",
                 hint: "move state.json and journal.jsonl away and run the same command again: the state is rebuilt, too")
         }
-        context.sayIfCreated(try await session.saveSecrets(secrets.encoded()))
+        context.reportIfCreated(try await session.saveSecrets(secrets.encoded()))
         await say(["recovered the secrets of cluster \(state.name) from its control plane"], log: session)
     }
 
