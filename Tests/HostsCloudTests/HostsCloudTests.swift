@@ -10,7 +10,7 @@ import Testing
 private final class HostsHarness: Sendable {
     let hosts = MockHosts()
     private let state: Mutex<ClusterState>
-    private let sayings = Mutex<[String]>([])
+    private let messageLog = Mutex<[String]>([])
 
     init(_ cluster: Cluster) { state = Mutex(ClusterState(lineage: "lineage", uid: Sample.identity.uid, desired: cluster)) }
 
@@ -23,7 +23,7 @@ private final class HostsHarness: Sendable {
         return site
     }
 
-    var messages: [String] { sayings.withLock { $0 } }
+    var messages: [String] { messageLog.withLock { $0 } }
 
     /// Returns a new cloud, as a new command would have.
     func cloud(towards desired: Cluster? = nil, forgetting: Bool = false) throws -> HostsCloud {
@@ -32,7 +32,7 @@ private final class HostsHarness: Sendable {
         var inventory = try #require(found)
         inventory.forgetsUnreachableHosts = forgetting
         return HostsCloud(inventory, logins: HostLogins(ssh: hosts, localUser: Sample.localUser())) { text in
-            self.sayings.withLock { $0.append(text) }
+            self.messageLog.withLock { $0.append(text) }
         }
     }
 
