@@ -15,7 +15,7 @@ import Testing
         var testDescription: String
         var action: Action.Name
         /// The progress message of the waiting step.
-        var says: String
+        var progressMessage: String
         var provider = CloudProvider.local
         var addons: [AddonSpec]?
         /// Called after each change, to cause the wait.
@@ -28,19 +28,19 @@ import Testing
 
     private static let waits = [
         Wait(
-            testDescription: "a machine that boots", action: .connect, says: "no answer from",
+            testDescription: "a machine that boots", action: .connect, progressMessage: "no answer from",
             damage: { simulator, change in
                 if change == "createMachine \(Harness.worker)" { simulator.machine(Harness.worker) { $0.hangs = true } }
             }, fix: { $0.machine(Harness.worker) { $0.hangs = false } }),
         Wait(
-            testDescription: "a service that is not healthy", action: .startServices, says: "waiting for kube-apiserver",
+            testDescription: "a service that is not healthy", action: .startServices, progressMessage: "waiting for kube-apiserver",
             damage: { simulator, change in
                 if change.contains("start --no-block"), change.contains("kube-apiserver") {
                     simulator.machine(node) { $0.healthyAt[.apiserver] = .distantFuture }
                 }
             }, fix: { $0.machine(node) { $0.healthyAt = [:] } }),
         Wait(
-            testDescription: "a route", action: .admitNode, says: "does not reach its pods yet",
+            testDescription: "a route", action: .admitNode, progressMessage: "does not reach its pods yet",
             damage: { simulator, change in
                 guard change == "setRoute \(Harness.worker)" else { return }
                 simulator.with { contents in
@@ -48,7 +48,7 @@ import Testing
                 }
             }),
         Wait(
-            testDescription: "a load balancer", action: .startServices, says: "waiting for the API endpoint to route to the machine",
+            testDescription: "a load balancer", action: .startServices, progressMessage: "waiting for the API endpoint to route to the machine",
             provider: .aws,
             damage: { simulator, change in
                 guard change == "joinEndpoint \(node)" else { return }
@@ -57,7 +57,7 @@ import Testing
                 }
             }),
         Wait(
-            testDescription: "the pods of an add-on", action: .applyAddon, says: "0 of 2 pods are ready",
+            testDescription: "the pods of an add-on", action: .applyAddon, progressMessage: "0 of 2 pods are ready",
             addons: [AddonSpec(name: AddonSpec.dns)],
             damage: { simulator, change in
                 guard change == "api apply Deployment/coredns" else { return }
@@ -81,7 +81,7 @@ import Testing
                 return nil
             }
             harness.events.watch { [interrupt = harness.interrupt] event in
-                if event.kind == .stepProgress, event.action == wait.action, event.message.contains(wait.says) { interrupt.request() }
+                if event.kind == .stepProgress, event.action == wait.action, event.message.contains(wait.progressMessage) { interrupt.request() }
             }
             let error = try await expectError(.tryAgain) { try await harness.create(cluster) }
             #expect(error.hint?.contains("run the same command again") == true)
