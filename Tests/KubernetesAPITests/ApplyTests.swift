@@ -19,7 +19,7 @@ import Testing
         let role: JSONValue = [
             "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRoleBinding", "metadata": ["name": "slipway:admin"],
         ]
-        try await scenario([
+        try await withMockServer([
             (Self.core, [.json(Recorded.coreResources)]),
             ("GET /apis/rbac.authorization.k8s.io/v1", [.json(Recorded.rbacResources)]),
             (target("/api/v1/namespaces/kube-system/configmaps/one"), [Self.done, .json("{}", status: 201)]),
@@ -46,7 +46,7 @@ import Testing
     @Test func objectIsReadAndDeleted() async throws {
         let place = "/api/v1/namespaces/kube-system/configmaps/one"
         let absent = #"{"kind":"Status","status":"Failure","reason":"NotFound","code":404}"#
-        try await scenario([
+        try await withMockServer([
             (Self.core, [.json(Recorded.coreResources)]), ("GET \(place)", [.json(#"{"data":{"a":"1"}}"#), .json(absent, status: 404)]),
             ("DELETE \(place)", [Self.done, .json(absent, status: 404)]),
             ("GET /apis/example.com/v1", Array(repeating: .text("404 page not found\n", status: 404), count: 2)),
@@ -75,7 +75,7 @@ import Testing
         let value = "Invalid value: core.PodTemplateSpec{ObjectMeta:" + String(repeating: "x", count: 300) + "}: field is immutable"
         let fixed = MockResponse.status(
             422, "Invalid", "is invalid", details: #"{"causes":[{"message":"\#(value)","field":"spec.template"}]}"#)
-        try await scenario([
+        try await withMockServer([
             (Self.core, [.json(Recorded.coreResources)]), ("PATCH \(place)", [Self.done, taken, taken, fixed]),
             ("PATCH \(place)&force=true", [Self.done, fixed]),
         ]) { client, _ in
@@ -98,7 +98,7 @@ import Testing
         let cause = "failed to create typed patch object (/web; apps/v1, Kind=Deployment): .spec.replcas: field not declared in schema"
         let place = "PATCH /api/v1/namespaces/kube-system/configmaps/one?fieldManager=slipway"
         let answer = MockResponse.status(500, "", cause)
-        try await scenario([
+        try await withMockServer([
             (Self.core, [.json(Recorded.coreResources)]), ("\(place)&force=true", [answer]), ("\(place)&dryRun=All", [answer]),
         ]) { client, _ in
             let error = await #expect(throws: SlipwayError.self) { try await client.apply(configMap("one")) }
@@ -121,7 +121,7 @@ import Testing
             return .json(#"{"metadata":{"resourceVersion":"\#(version)","managedFields":[\#(entries.joined(separator: ","))]}}"#)
         }
         let place = "/api/v1/namespaces/kube-system/configmaps/one"
-        try await scenario([
+        try await withMockServer([
             (Self.core, [.json(Recorded.coreResources)]), (target(place), [answer(version: 7), Self.done]),
             ("PATCH \(place)?fieldManager=slipway", [.status(409, "Conflict", "the object has been modified"), Self.done]),
             ("GET \(place)", [answer(version: 8)]),
@@ -147,7 +147,7 @@ import Testing
             ]
         ]
         let answer = MockResponse.json(String(decoding: try JSONEncoder().encode(there), as: UTF8.self))
-        try await scenario([
+        try await withMockServer([
             (Self.core, [.json(Recorded.coreResources)]),
             ("PATCH /api/v1/namespaces/kube-system/configmaps/one?fieldManager=slipway&dryRun=All", [answer]),
         ]) { client, _ in
@@ -161,7 +161,7 @@ import Testing
 
     @Test func concurrentAppliesShareOneDiscovery() async throws {
         let names = (1...6).map { "map-\($0)" }
-        try await scenario(
+        try await withMockServer(
             [(Self.core, [.json(Recorded.coreResources)])]
                 + names.map { (target("/api/v1/namespaces/kube-system/configmaps/\($0)"), [Self.done]) }
         ) { client, _ in
@@ -175,7 +175,7 @@ import Testing
     @Test func kindsAddedLaterAreDiscovered() async throws {
         let resources = { (kinds: String) in #"{"kind":"APIResourceList","groupVersion":"example.com/v1","resources":[\#(kinds)]}"# }
         let boat: JSONValue = ["apiVersion": "example.com/v1", "kind": "Boat", "metadata": ["name": "b"]]
-        try await scenario([
+        try await withMockServer([
             (
                 "GET /apis/example.com/v1",
                 [
@@ -195,7 +195,7 @@ import Testing
 
     @Test func failedDiscoveryIsNotCached() async throws {
         let trouble = MockResponse.text("no", status: 503)
-        try await scenario([
+        try await withMockServer([
             (Self.core, [trouble, trouble, trouble, .json(Recorded.coreResources)]),
             (target("/api/v1/namespaces/kube-system/configmaps/one"), [Self.done]),
         ]) { client, _ in
@@ -209,7 +209,7 @@ import Testing
     /// Old servers quote what they could not decode.
     @Test func messagesAboutSecretsAreWithheld() async throws {
         let message = "illegal base64 data, error found in #10 byte of ...|hunter2|..."
-        try await scenario([
+        try await withMockServer([
             (Self.core, [.json(Recorded.coreResources)]),
             (target("/api/v1/namespaces/default/secrets/s"), [.status(400, "BadRequest", message)]),
             (target("/api/v1/namespaces/kube-system/configmaps/one"), [.status(400, "BadRequest", message)]),
@@ -229,7 +229,7 @@ import Testing
             ["apiVersion": "", "kind": "Pod", "metadata": ["name": "x"]],
         ] as [JSONValue])
     func objectWithoutIdentityIsRejected(object: JSONValue) async throws {
-        try await scenario { client, _ in
+        try await withMockServer { client, _ in
             let error = await #expect(throws: SlipwayError.self) { try await client.apply(object) }
             #expect(error?.code == .bug)
         }

@@ -21,7 +21,7 @@ import Testing
 
     @Test(arguments: [MockResponse.silence, .stall(#"{"kind":"NodeList","#)])
     func slowResponsesTimeOut(answer: MockResponse) async throws {
-        try await scenario([(Self.nodes, [answer])], limits: .shortTimeouts) { client, _ in
+        try await withMockServer([(Self.nodes, [answer])], limits: .shortTimeouts) { client, _ in
             let began = ContinuousClock.now
             let error = await #expect(throws: SlipwayError.self) { try await client.nodes() }
             expectUnreachable(error, "timed out after 10 s", retry: .transient)
@@ -31,7 +31,7 @@ import Testing
 
     /// The connection of a timed-out request must not be reused.
     @Test func worksAgainAfterATimeout() async throws {
-        try await scenario([(Self.nodes, [.silence, Self.none])], limits: .shortTimeouts) { client, _ in
+        try await withMockServer([(Self.nodes, [.silence, Self.none])], limits: .shortTimeouts) { client, _ in
             await #expect(throws: SlipwayError.self) { try await client.nodes() }
             let nodes = try await client.nodes()
             #expect(nodes.isEmpty)
@@ -40,11 +40,11 @@ import Testing
 
     @Test(arguments: [MockResponse.cut(#"{"kind":"NodeList","#), .cut(""), .raw("SSH-2.0-OpenSSH_9.2\r\n"), .raw("")])
     func brokenResponsesAreRetried(answer: MockResponse) async throws {
-        try await scenario([(Self.nodes, [answer, answer, Self.none])]) { client, _ in
+        try await withMockServer([(Self.nodes, [answer, answer, Self.none])]) { client, _ in
             let nodes = try await client.nodes()
             #expect(nodes.isEmpty)
         }
-        try await scenario([(Self.nodes, [answer, answer, answer])]) { client, _ in
+        try await withMockServer([(Self.nodes, [answer, answer, answer])]) { client, _ in
             let error = await #expect(throws: SlipwayError.self) { try await client.nodes() }
             #expect(error?.code == .unreachable)
             #expect(error?.retry == .transient)
@@ -53,7 +53,7 @@ import Testing
 
     /// The certificate covers an unresolvable name but not the address. The server at that address must still match the name.
     @Test func hostNameIsVerifiedWhenAddressIsOverridden() async throws {
-        try await scenario([(Self.nodes, [Self.none])], serverIdentity: \.otherAddressServer) { _, server in
+        try await withMockServer([(Self.nodes, [Self.none])], serverIdentity: \.otherAddressServer) { _, server in
             var endpoint = try await TestCertificates.shared.endpoint(port: server.port, host: "demo-control-plane-a-1")
             endpoint.connectsTo = IPv4Address(rawValue: 0x7F00_0001)
             let client = try KubernetesClient(endpoint: endpoint, limits: .longTimeouts)
@@ -68,7 +68,7 @@ import Testing
     }
 
     @Test func serverCertificateFromOtherCAIsRejected() async throws {
-        try await scenario(serverIdentity: \.strangeServer) { client, server in
+        try await withMockServer(serverIdentity: \.strangeServer) { client, server in
             let error = await #expect(throws: SlipwayError.self) { try await client.nodes() }
             expectUnreachable(error, "not signed by the cluster's certificate authority", retry: .permanent)
             #expect(server.script.received.isEmpty)
@@ -76,7 +76,7 @@ import Testing
     }
 
     @Test func serverCertificateForOtherAddressIsRejected() async throws {
-        try await scenario(serverIdentity: \.otherAddressServer) { client, server in
+        try await withMockServer(serverIdentity: \.otherAddressServer) { client, server in
             let error = await #expect(throws: SlipwayError.self) { try await client.nodes() }
             expectUnreachable(error, "certificate is not for this address", retry: .permanent)
             #expect(server.script.received.isEmpty)
@@ -84,7 +84,7 @@ import Testing
     }
 
     @Test func clientCertificateFromOtherCAIsRejected() async throws {
-        try await scenario(clientIdentity: \.strangeClient) { client, server in
+        try await withMockServer(clientIdentity: \.strangeClient) { client, server in
             let error = await #expect(throws: SlipwayError.self) { try await client.nodes() }
             expectUnreachable(error, "does not accept the client certificate", retry: .permanent)
             #expect(server.script.received.isEmpty)
@@ -107,7 +107,7 @@ import Testing
     }
 
     @Test func connectsByHostName() async throws {
-        try await scenario([("GET /version", [.json(Recorded.version)])]) { _, server in
+        try await withMockServer([("GET /version", [.json(Recorded.version)])]) { _, server in
             let client = try KubernetesClient(
                 endpoint: try await TestCertificates.shared.endpoint(port: server.port, host: "localhost"), limits: .longTimeouts)
             let version = try? await client.version()
@@ -154,7 +154,7 @@ import Testing
     }
 
     @Test func cancellationThrowsCancellationError() async throws {
-        try await scenario([(Self.nodes, [.silence])]) { client, server in
+        try await withMockServer([(Self.nodes, [.silence])]) { client, server in
             let call = Task { try await client.nodes() }
             while server.script.received.isEmpty { try await Task.sleep(for: .milliseconds(5)) }
             call.cancel()
@@ -163,7 +163,7 @@ import Testing
     }
 
     @Test func closeIsIdempotentAndLaterCallsFail() async throws {
-        try await scenario { client, _ in
+        try await withMockServer { client, _ in
             await client.close()
             await client.close()
             let error = await #expect(throws: SlipwayError.self) { try await client.nodes() }

@@ -18,7 +18,7 @@ import Testing
     }
 
     @Test(arguments: ["v1", "v1beta1"]) func evictionUsesDiscoveredVersion(version: String) async throws {
-        try await scenario([core(version: version), (post, [.json("{}", status: 201)])]) { client, server in
+        try await withMockServer([core(version: version), (post, [.json("{}", status: 201)])]) { client, server in
             #expect(try await client.evict(pod) == .accepted)
             let body = try #require(server.script.received.last?.body)
             let expected =
@@ -41,7 +41,7 @@ import Testing
             (.status(409, "Conflict", "the UID in the precondition"), .gone),
         ]
         for (answer, expected) in answers {
-            try await scenario([core(version: "v1"), (post, [answer])]) { client, _ in
+            try await withMockServer([core(version: "v1"), (post, [answer])]) { client, _ in
                 let answer = try await client.evict(pod)
                 #expect(answer == expected)
             }
@@ -50,7 +50,7 @@ import Testing
             (403, "no", SlipwayError.Retry.permanent), (500, "etcdserver: leader changed", .transient),
             (503, "apiserver is shutting down", .transient),
         ] {
-            try await scenario([core(version: "v1"), (post, [.status(status, "", message)])]) { client, _ in
+            try await withMockServer([core(version: "v1"), (post, [.status(status, "", message)])]) { client, _ in
                 let error = await #expect(throws: SlipwayError.self) { try await client.evict(pod) }
                 #expect(error?.retry == retry, "\(message)")
             }
@@ -68,7 +68,7 @@ import Testing
         if version == "v1" { plans = [] }
         plans.append(("GET /apis/policy/\(version)", [.json(resources)]))
         plans.append(("GET /apis/policy/\(version)/poddisruptionbudgets?limit=500", [.json(list)]))
-        try await scenario(plans) { client, _ in
+        try await withMockServer(plans) { client, _ in
             let budget = try #require(try await client.disruptionBudgets().first)
             #expect(budget.disruptionsAllowed == 1)
             var pod = pod
@@ -86,7 +86,7 @@ import Testing
             "ownerReferences":[{"apiVersion":"apps/v1","kind":"ReplicaSet","name":"web","uid":"r","controller":true}]},
             "spec":{"nodeName":"n","volumes":[{"name":"a","emptyDir":{}},{"name":"b","configMap":{}}]},"status":{"phase":"Running"}}]}
             """
-        try await scenario([("GET /api/v1/pods?fieldSelector=spec.nodeName%3Dn&limit=500", [.json(list)])]) { client, _ in
+        try await withMockServer([("GET /api/v1/pods?fieldSelector=spec.nodeName%3Dn&limit=500", [.json(list)])]) { client, _ in
             let pod = try #require(try await client.pods(onNode: "n").first)
             #expect(pod.controller == .init(kind: "ReplicaSet", name: "web"))
             #expect(pod.isMirror && pod.usesEmptyDir && pod.isEnding && pod.gracePeriod == Seconds(40))
@@ -94,7 +94,7 @@ import Testing
     }
 
     @Test func podIsForceDeletedByUID() async throws {
-        try await scenario([("DELETE /api/v1/namespaces/shop/pods/web-1", [.json("{}")])]) { client, server in
+        try await withMockServer([("DELETE /api/v1/namespaces/shop/pods/web-1", [.json("{}")])]) { client, server in
             try await client.deletePod(pod)
             let body = server.script.received[0].body
             #expect(
@@ -109,7 +109,7 @@ import Testing
             {"name":"app","state":{"waiting":{"reason":"CrashLoopBackOff"}},"lastState":{"terminated":{"exitCode":255}}}]}}]}
             """
         let log = "GET /api/v1/namespaces/shop/pods/web-1/log?container=app&tailLines=15&limitBytes=16384"
-        try await scenario([("GET /api/v1/pods?limit=500", [.json(list)]), (log, [.json("one\ntwo\n")])]) { client, _ in
+        try await withMockServer([("GET /api/v1/pods?limit=500", [.json(list)]), (log, [.json("one\ntwo\n")])]) { client, _ in
             let pod = try #require(try await client.pods(namespace: nil).first)
             #expect(pod.crash == .init(container: "app", exitCode: 255))
             #expect(try await client.log(of: pod, container: "app", lines: 15) == ["one", "two"])

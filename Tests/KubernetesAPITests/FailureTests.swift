@@ -11,7 +11,7 @@ import Testing
         _ answers: [MockResponse], limits: KubernetesClient.Limits = .longTimeouts, sleeps: SleepRecorder = SleepRecorder()
     ) async throws -> SlipwayError {
         var failure: SlipwayError?
-        try await scenario([(Self.nodes, answers)], limits: limits, sleeps: sleeps) { client, _ in
+        try await withMockServer([(Self.nodes, answers)], limits: limits, sleeps: sleeps) { client, _ in
             failure = await #expect(throws: SlipwayError.self) { try await client.nodes() }
         }
         return try #require(failure)
@@ -37,7 +37,7 @@ import Testing
 
     /// Repeating the request can't succeed, so the client doesn't. A caller that reads the object again can retry.
     @Test func conflictIsTransientButNotRetried() async throws {
-        try await scenario([
+        try await withMockServer([
             ("PATCH /api/v1/nodes/n?fieldManager=slipway", [.status(409, "Conflict", "the object has been modified")])
         ]) { client, _ in
             let error = await #expect(throws: SlipwayError.self) { try await client.patchNode("n", [:]) }
@@ -49,7 +49,7 @@ import Testing
 
     @Test func retryAfterIsHonored() async throws {
         let sleeps = SleepRecorder()
-        try await scenario(
+        try await withMockServer(
             [
                 (
                     Self.nodes,
@@ -89,7 +89,7 @@ import Testing
     }
 
     @Test func recoversFromTransientError() async throws {
-        try await scenario([(Self.nodes, [.text("starting", status: 503), Self.none])]) { client, _ in
+        try await withMockServer([(Self.nodes, [.text("starting", status: 503), Self.none])]) { client, _ in
             let nodes = try await client.nodes()
             #expect(nodes.isEmpty)
         }
@@ -119,7 +119,7 @@ import Testing
     }
 
     @Test func version() async throws {
-        try await scenario([("GET /version", [.json(Recorded.version)])]) { client, _ in
+        try await withMockServer([("GET /version", [.json(Recorded.version)])]) { client, _ in
             let version = try await client.version()
             #expect(version == "v1.20.2")
         }

@@ -7,13 +7,13 @@ import Testing
     private static let readyz = "GET /readyz?verbose"
 
     @Test func healthyServerIsReady() async throws {
-        try await scenario([(Self.readyz, [.text(Recorded.ready)])]) { client, _ in
+        try await withMockServer([(Self.readyz, [.text(Recorded.ready)])]) { client, _ in
             #expect(await client.health() == APIHealth(status: .ready))
         }
     }
 
     @Test func reportsFailingChecks() async throws {
-        try await scenario([(Self.readyz, [.text(Recorded.notReady, status: 500)])]) { client, _ in
+        try await withMockServer([(Self.readyz, [.text(Recorded.notReady, status: 500)])]) { client, _ in
             #expect(
                 await client.health()
                     == APIHealth(
@@ -23,7 +23,7 @@ import Testing
     }
 
     @Test func errorStatusIsNotReady() async throws {
-        try await scenario([(Self.readyz, [.status(401, "Unauthorized", "Unauthorized"), .text("", status: 503)])]) { client, _ in
+        try await withMockServer([(Self.readyz, [.status(401, "Unauthorized", "Unauthorized"), .text("", status: 503)])]) { client, _ in
             #expect(
                 await client.health() == APIHealth(status: .notReady, details: ["the API server answered 401 (Unauthorized): Unauthorized"])
             )
@@ -32,7 +32,7 @@ import Testing
     }
 
     @Test func timeoutIsUnreachable() async throws {
-        try await scenario([(Self.readyz, [.silence])], limits: .shortTimeouts) { client, server in
+        try await withMockServer([(Self.readyz, [.silence])], limits: .shortTimeouts) { client, server in
             #expect(
                 await client.health()
                     == APIHealth(status: .unreachable, details: ["https://127.0.0.1:\(server.port): timed out after 10 s"]))
@@ -57,7 +57,7 @@ import Testing
     }
 
     @Test func untrustedCertificateIsUnreachable() async throws {
-        try await scenario(serverIdentity: \.strangeServer) { client, _ in
+        try await withMockServer(serverIdentity: \.strangeServer) { client, _ in
             let health = await client.health()
             #expect(health.status == .unreachable)
             #expect(health.details.first?.contains("its certificate is not signed by the cluster's certificate authority") == true)
@@ -65,10 +65,10 @@ import Testing
     }
 
     @Test func brokenConnectionIsRetriedOnce() async throws {
-        try await scenario([(Self.readyz, [.cut(""), .text(Recorded.ready)])]) { client, _ in
+        try await withMockServer([(Self.readyz, [.cut(""), .text(Recorded.ready)])]) { client, _ in
             #expect(await client.health().status == .ready)
         }
-        try await scenario([(Self.readyz, [.cut(""), .cut("")])]) { client, _ in
+        try await withMockServer([(Self.readyz, [.cut(""), .cut("")])]) { client, _ in
             #expect(await client.health().status == .unreachable)
         }
     }

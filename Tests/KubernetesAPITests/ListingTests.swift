@@ -6,7 +6,7 @@ import Testing
     /// A list of a thousand nodes is many megabytes, and single nodes are read often.
     @Test func singleNodeIsReadWithoutListing() async throws {
         let missing = MockResponse.status(404, "NotFound", #"nodes \"m\" not found"#, details: #"{"name":"m","kind":"nodes"}"#)
-        try await scenario([("GET /api/v1/nodes/n", [.json(Recorded.node)]), ("GET /api/v1/nodes/m", [missing])]) { client, _ in
+        try await withMockServer([("GET /api/v1/nodes/n", [.json(Recorded.node)]), ("GET /api/v1/nodes/m", [missing])]) { client, _ in
             let access: any ClusterAccess = client
             let (there, none) = (try await access.node("n"), try await access.node("m"))
             #expect(there?.podCIDR != nil && none == nil)
@@ -20,7 +20,7 @@ import Testing
         let events = [("MODIFIED", node("a", 8)), ("DELETED", node("b", 9)), ("MODIFIED", node("a", 11, cordoned: true))]
         let expired = #"{"type":"ERROR","object":{"kind":"Status","metadata":{},"reason":"Expired","code":410}}"#
         func watch(_ version: Int) -> String { "GET /api/v1/nodes?watch=true&resourceVersion=\(version)&timeoutSeconds=1" }
-        try await scenario([
+        try await withMockServer([
             ("GET /api/v1/nodes?limit=500", [.json(#"{"metadata":{"resourceVersion":"7"},"items":[\#(node("a", 3)),\#(node("b", 4))]}"#)]),
             (watch(7), [.json(events.map { #"{"type":"\#($0)","object":\#($1)}"# + "\n" }.joined())]),
             (watch(11), [.json("")]), (watch(1), [.json(expired + "\n")]), (watch(2), [.status(410, "Expired", "too old")]),
@@ -39,7 +39,7 @@ import Testing
     }
 
     @Test func readsAllPages() async throws {
-        try await scenario([
+        try await withMockServer([
             ("GET /api/v1/nodes?limit=500", [.json(Recorded.list([Recorded.node], next: "eyJ2IjoiYSt/In0="))]),
             (
                 "GET /api/v1/nodes?limit=500&continue=eyJ2IjoiYSt%2FIn0%3D",
@@ -54,7 +54,7 @@ import Testing
     }
 
     @Test func listRestartsWhenContinueTokenExpires() async throws {
-        try await scenario([
+        try await withMockServer([
             ("GET /api/v1/nodes?limit=500", [.json(Recorded.list([Recorded.bareNode("a")], next: "old"))]),
             (
                 "GET /api/v1/nodes?limit=500&continue=old",
@@ -68,7 +68,7 @@ import Testing
     }
 
     @Test func repeatedContinueTokenIsRejected() async throws {
-        try await scenario([
+        try await withMockServer([
             ("GET /api/v1/nodes?limit=500", [.json(Recorded.list([Recorded.bareNode("a")], next: "x"))]),
             ("GET /api/v1/nodes?limit=500&continue=x", [.json(Recorded.list([Recorded.bareNode("a")], next: "x"))]),
         ]) { client, _ in
@@ -78,7 +78,7 @@ import Testing
     }
 
     @Test func emptyList() async throws {
-        try await scenario([("GET /api/v1/nodes?limit=500", [.json(#"{"kind":"NodeList","metadata":{},"items":null}"#)])]) { client, _ in
+        try await withMockServer([("GET /api/v1/nodes?limit=500", [.json(#"{"kind":"NodeList","metadata":{},"items":null}"#)])]) { client, _ in
             let nodes = try await client.nodes()
             #expect(nodes.isEmpty)
         }
@@ -90,7 +90,7 @@ import Testing
                 #"{"metadata":{"name":"one","namespace":"shop"}}"#,
                 #"{"metadata":{"name":"going","namespace":"shop","deletionTimestamp":"2026-12-01T00:00:00Z"}}"#,
             ], kind: "PartialObjectMetadataList")
-        try await scenario([
+        try await withMockServer([
             ("GET /api/v1/configmaps?labelSelector=owner&limit=500", [.json(maps)]),
             ("GET /apis/example.com/v1", [.text("404 page not found\n", status: 404)]),
         ]) { client, _ in
@@ -102,7 +102,7 @@ import Testing
 
     @Test func customKindsAreDiscoveredAndRemovedVersionIsNil() async throws {
         let boats = Recorded.list([#"{"metadata":{"name":"one"}}"#], kind: "PartialObjectMetadataList")
-        try await scenario([
+        try await withMockServer([
             ("GET /apis/example.com/v1", [.json(#"{"resources":[{"name":"fleet","namespaced":false,"kind":"Boat"}]}"#)]),
             ("GET /apis/example.com/v1/fleet?labelSelector=owner&limit=500", [.json(boats)]),
             ("GET /apis/policy/v1beta1/poddisruptionbudgets?labelSelector=owner&limit=500", [.text("404 page not found\n", status: 404)]),
@@ -129,7 +129,7 @@ import Testing
         let nodes = [("a1", "a"), ("a2", "a"), ("b", "b")].map { name, zone in
             NodeObservation(name: name, labels: ["zone": zone, "kubernetes.io/hostname": name])
         }
-        try await scenario([("GET /api/v1/persistentvolumes?limit=500", [.json(volumes)])]) { client, _ in
+        try await withMockServer([("GET /api/v1/persistentvolumes?limit=500", [.json(volumes)])]) { client, _ in
             let found = try await client.boundVolumes(among: nodes)
             #expect(
                 found.map { "\($0.claim): \($0.nodes.joined(separator: " ")) \($0.isOfMachine)" } == [
@@ -140,7 +140,7 @@ import Testing
 
     @Test func listsPodsInAllOrOneNamespace() async throws {
         let pods = Recorded.list([Recorded.runningPod, Recorded.pendingPod], kind: "PodList")
-        try await scenario([
+        try await withMockServer([
             ("GET /api/v1/pods?limit=500", [.json(pods)]),
             ("GET /api/v1/namespaces/shop/pods?limit=500", [.json(Recorded.list([Recorded.runningPod], kind: "PodList", next: "p"))]),
             ("GET /api/v1/namespaces/shop/pods?limit=500&continue=p", [.json(Recorded.list([Recorded.pendingPod], kind: "PodList"))]),
@@ -154,7 +154,7 @@ import Testing
 
     @Test func eventsOldestFirst() async throws {
         let target = "GET /api/v1/events?fieldSelector=involvedObject.kind%3DNode%2CinvolvedObject.name%3Dn&limit=500"
-        try await scenario([(target, [.json(Recorded.events)])]) { client, _ in
+        try await withMockServer([(target, [.json(Recorded.events)])]) { client, _ in
             let events = try await client.events(kind: "Node", name: "n")
             #expect(
                 events == [
@@ -170,7 +170,7 @@ import Testing
         let items = (10...59).reversed().map {
             #"{"metadata":{"name":"e\#($0)"},"lastTimestamp":"2024-05-02T10:00:\#($0)Z","type":"Normal","reason":"R","message":"\#($0)"}"#
         }
-        try await scenario([(target, [.json(Recorded.list(items, kind: "EventList"))])]) { client, _ in
+        try await withMockServer([(target, [.json(Recorded.list(items, kind: "EventList"))])]) { client, _ in
             let events = try await client.events(kind: "Pod", name: "p")
             #expect(events.count == 20)
             #expect(events.first == "Normal R: 40")

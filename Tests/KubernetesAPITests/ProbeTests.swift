@@ -5,7 +5,7 @@ import Testing
 @Suite struct ProbeTests {
     @Test func podProbeIsDryRunAndNotRetried() async throws {
         let refusal = MockResponse.status(500, "InternalError", "failed calling webhook")
-        try await scenario([("POST /api/v1/namespaces/shop/pods?dryRun=All", [refusal, .json("{}", status: 201)])]) { client, _ in
+        try await withMockServer([("POST /api/v1/namespaces/shop/pods?dryRun=All", [refusal, .json("{}", status: 201)])]) { client, _ in
             let request = APIProbeRequest.createPod(["metadata": ["namespace": "shop"]])
             let answers = [try await client.probe(request), try await client.probe(request)]
             #expect(answers == ["failed calling webhook", nil])
@@ -14,7 +14,7 @@ import Testing
 
     @Test func kubeletIsProbedThroughAPIProxy() async throws {
         let answers = [MockResponse.json("ok"), .status(503, "ServiceUnavailable", "connection refused")]
-        try await scenario([("GET /api/v1/nodes/a/proxy/healthz", answers)]) { client, _ in
+        try await withMockServer([("GET /api/v1/nodes/a/proxy/healthz", answers)]) { client, _ in
             let answers = [try await client.probe(.kubelet(node: "a")), try await client.probe(.kubelet(node: "a"))]
             #expect(answers == [nil, "connection refused"])
         }
@@ -22,7 +22,7 @@ import Testing
 
     @Test func accessReviewReportsADenial() async throws {
         let answers = [true, false].map { MockResponse.json(#"{"status":{"allowed":\#($0)}}"#, status: 201) }
-        try await scenario([("POST /apis/authorization.k8s.io/v1/subjectaccessreviews", answers)]) { client, _ in
+        try await withMockServer([("POST /apis/authorization.k8s.io/v1/subjectaccessreviews", answers)]) { client, _ in
             let request = APIProbeRequest.authorize(user: "ana", verb: "watch", resource: "pods")
             let answers = [try await client.probe(request), try await client.probe(request)]
             #expect(answers == [nil, "ana may not watch pods"])
@@ -37,7 +37,7 @@ import Testing
                "status":{"conditions":[{"type":"PodScheduled","status":"False","message":"Insufficient memory"}]}},
               {"metadata":{"name":"helper"},"spec":{"priorityClassName":"system-node-critical","restartPolicy":"Never"}}]}
             """
-        try await scenario([("GET /api/v1/pods?limit=500", [.json(pods)])]) { client, _ in
+        try await withMockServer([("GET /api/v1/pods?limit=500", [.json(pods)])]) { client, _ in
             let details = try await client.pods(namespace: nil).map(\.details)
             #expect(details == [.init(isCritical: true, targetNode: "a", unschedulable: "Insufficient memory"), nil])
         }

@@ -10,7 +10,7 @@ import Testing
 
     @Test func patchesANode() async throws {
         let target = "PATCH /api/v1/nodes/n?fieldManager=slipway"
-        try await scenario([(target, [.json(Recorded.node)])]) { client, server in
+        try await withMockServer([(target, [.json(Recorded.node)])]) { client, server in
             let patch: JSONValue = [
                 "spec": ["unschedulable": true], "metadata": ["annotations": ["slipway.dev/digest": "a/b", "gone": .null]],
             ]
@@ -24,7 +24,7 @@ import Testing
     }
 
     @Test func patchAndDeleteTolerateMissingNode() async throws {
-        try await scenario([
+        try await withMockServer([
             ("PATCH /api/v1/nodes/n?fieldManager=slipway", [Self.missing]), ("DELETE /api/v1/nodes/n", [Self.missing]),
         ]) { client, _ in
             #expect(try await client.patchNode("n", [:]) == nil)
@@ -34,7 +34,7 @@ import Testing
 
     /// A plain 404 means that the server doesn't serve nodes yet, not that this node is missing.
     @Test func plain404IsAnError() async throws {
-        try await scenario([("DELETE /api/v1/nodes/n", [.text("404 page not found\n", status: 404)])]) { client, _ in
+        try await withMockServer([("DELETE /api/v1/nodes/n", [.text("404 page not found\n", status: 404)])]) { client, _ in
             let error = await #expect(throws: SlipwayError.self) { try await client.deleteNode("n") }
             #expect(error?.cause.hasSuffix("answered 404: 404 page not found") == true)
         }
@@ -42,7 +42,7 @@ import Testing
 
     @Test func deletesANode() async throws {
         let status = #"{"kind":"Status","apiVersion":"v1","metadata":{},"status":"Success","details":{"name":"n","kind":"nodes"}}"#
-        try await scenario([("DELETE /api/v1/nodes/n", [.json(status)])]) { client, server in
+        try await withMockServer([("DELETE /api/v1/nodes/n", [.json(status)])]) { client, server in
             try await client.deleteNode("n")
             #expect(server.script.received.map(\.body) == [""])
         }
@@ -50,7 +50,7 @@ import Testing
 
     /// The first response is lost after the node is deleted. The retry finds nothing, which counts as success.
     @Test func deleteSucceedsAfterLostResponse() async throws {
-        try await scenario([("DELETE /api/v1/nodes/n", [.cut(""), Self.missing])]) { client, _ in
+        try await withMockServer([("DELETE /api/v1/nodes/n", [.cut(""), Self.missing])]) { client, _ in
             try await client.deleteNode("n")
         }
     }
@@ -58,7 +58,7 @@ import Testing
     /// An empty name would delete all nodes.
     @Test(arguments: ["", ".", "..", "a/b", "../pods", "%2e%2e"])
     func invalidNamesAreRejected(name: String) async throws {
-        try await scenario { client, server in
+        try await withMockServer { client, server in
             let error = await #expect(throws: SlipwayError.self) { try await client.deleteNode(name) }
             #expect(error?.code == .bug)
             #expect(server.script.received.isEmpty)
@@ -66,7 +66,7 @@ import Testing
     }
 
     @Test func readsAnyObject() async throws {
-        try await scenario([
+        try await withMockServer([
             ("GET /api/v1/namespaces/kube-system", [.json(#"{"kind":"Namespace","metadata":{"name":"kube-system","n":1.5}}"#)]),
             ("GET /apis/apps/v1/namespaces/x/deployments?limit=1", [.json(#"{"items":[]}"#)]),
             ("GET /api/v1/namespaces/none", [.status(404, "NotFound", "namespaces not found")]),
@@ -82,7 +82,7 @@ import Testing
 
     @Test(arguments: ["", "api", "/a b", "/a\r\nHost: x", "/ü", "/a#b"])
     func invalidPathsAreRejected(path: String) async throws {
-        try await scenario { client, _ in
+        try await withMockServer { client, _ in
             let error = await #expect(throws: SlipwayError.self) { try await client.get(path: path) }
             #expect(error?.code == .bug)
         }

@@ -6,7 +6,7 @@ import Testing
 
 /// Runs `body` with a scripted server and a client for it, and always shuts both down. The test fails if a request is unexpected or a
 /// planned response is unused.
-func scenario(
+func withMockServer(
     _ plans: [(String, [MockResponse])] = [], limits: KubernetesClient.Limits = .longTimeouts, sleeps: SleepRecorder = SleepRecorder(),
     serverIdentity: any KeyPath<TestCertificates, TestCertificates.Leaf> & Sendable = \.server,
     clientIdentity: any KeyPath<TestCertificates, TestCertificates.Leaf> & Sendable = \.client,
