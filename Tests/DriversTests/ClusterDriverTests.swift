@@ -73,42 +73,42 @@ import Testing
     /// A heartbeat from the second in which the kubelet started counts as fresh, because the next one is minutes away.
     @Test(arguments: [(1_767_225_610, true), (1_767_225_611, false)])
     func heartbeatFromKubeletStartSecondCounts(start: Int, isFresh: Bool) async throws {
-        let scene = Scenario([ClusterDriverTests.registered()])
-        scene.hosts.on("ActiveEnterTimestamp", says: "\(start)\n")
-        scene.hosts.on("ping -c 1 -W 2 10.244.21.1 ")
+        let scenario = Scenario([ClusterDriverTests.registered()])
+        scenario.hosts.on("ActiveEnterTimestamp", says: "\(start)\n")
+        scenario.hosts.on("ping -c 1 -W 2 10.244.21.1 ")
         let queries = Mutex(0)
-        let driver = try scene.driver { stubs in
+        let driver = try scenario.driver { stubs in
             stubs.get = { path in
                 guard path.hasPrefix("/api/v1/nodes/") else { return .object([:]) }
                 queries.withLock { $0 += 1 }
                 return ["status": ["conditions": [["type": "Ready", "lastHeartbeatTime": "2026-01-01T00:00:10Z"]]]]
             }
         }
-        #expect(try await driver.perform(step, in: scene.harness.context) == .changed)
+        #expect(try await driver.perform(step, in: scenario.harness.context) == .changed)
         #expect(queries.withLock { $0 } == 0, "a new node has no stale heartbeat")
-        #expect(try await driver.perform(step, in: scene.harness.context) == .unchanged)
+        #expect(try await driver.perform(step, in: scenario.harness.context) == .unchanged)
         #expect((queries.withLock { $0 } == 2) == isFresh)
     }
 
     @Test func startupTaintIsRemovedLast() async throws {
-        let scene = Scenario([ClusterDriverTests.registered()])
-        scene.hosts.on("ping -c 1 -W 2 10.244.21.1 ")
+        let scenario = Scenario([ClusterDriverTests.registered()])
+        scenario.hosts.on("ping -c 1 -W 2 10.244.21.1 ")
         let states = Mutex<[NodeObservation]>([])
-        let nodes = scene.nodes
-        let driver = try scene.driver { stubs in
+        let nodes = scenario.nodes
+        let driver = try scenario.driver { stubs in
             stubs.patchNode = { name, patch in
                 let node = try nodes.patch(name, patch)
                 states.withLock { $0 += [node].compactMap { $0 } }
                 return node
             }
         }
-        #expect(try await driver.perform(step, in: scene.harness.context) == .changed)
+        #expect(try await driver.perform(step, in: scenario.harness.context) == .changed)
         let seen = states.withLock { $0 }
         #expect(seen.count == 2)
         #expect(seen[0].podCIDR == "10.244.21.0/24" && seen[0].labels == ["slipway.dev/pool": "nodes"])
         #expect(Set(seen[0].taints) == [DesiredNode.startupTaint, ClusterDriverTests.design.taints[0]])
         #expect(seen[1].taints == ClusterDriverTests.design.taints)
-        let calls = scene.harness.log.all.filter { $0 != "api.nodes" }
+        let calls = scenario.harness.log.all.filter { $0 != "api.nodes" }
         #expect(
             calls == [
                 "api.get /apis/storage.k8s.io/v1/csinodes/demo-nodes-a-1", "api.patchNode demo-nodes-a-1",
@@ -121,36 +121,36 @@ import Testing
     @Test(arguments: [Int32(0), Int32(124)]) func podRangeIsSetAfterKubeletHasStarted(status: Int32) async throws {
         var node = ClusterDriverTests.registered()
         node.conditions[0].message = "[PLEG is not healthy: pleg has yet to be successful, CSINode is not yet initialized]"
-        let scene = Scenario([node])
-        scene.hosts.on("kubelet main sync loop", status: status)
-        scene.hosts.on("ping -c 1 -W 2 10.244.21.1 ")
-        #expect(try await scene.driver().perform(step, in: scene.harness.context) == .changed)
-        let calls = scene.harness.log.all.filter { $0 != "api.nodes" }
+        let scenario = Scenario([node])
+        scenario.hosts.on("kubelet main sync loop", status: status)
+        scenario.hosts.on("ping -c 1 -W 2 10.244.21.1 ")
+        #expect(try await scenario.driver().perform(step, in: scenario.harness.context) == .changed)
+        let calls = scenario.harness.log.all.filter { $0 != "api.nodes" }
         #expect(Array(calls.dropFirst().prefix(2)) == ["demo-nodes-a-1: kubelet main sync loop", "api.patchNode demo-nodes-a-1"])
     }
 
     /// A cloud's route may appear late, and a node must get no pods while they would be unreachable.
     @Test(arguments: [(20, true), (1000, false)])
     func nodeIsAdmittedOnceItsPodRangeIsReachable(unansweredPings: Int, isOpened: Bool) async throws {
-        let scene = Scenario([ClusterDriverTests.registered()])
-        scene.hosts.on("ping -c 1", times: unansweredPings, status: 1)
-        if isOpened { scene.hosts.on("ping -c 1") }
-        let driver = try scene.driver()
+        let scenario = Scenario([ClusterDriverTests.registered()])
+        scenario.hosts.on("ping -c 1", times: unansweredPings, status: 1)
+        if isOpened { scenario.hosts.on("ping -c 1") }
+        let driver = try scenario.driver()
         do {
-            _ = try await driver.perform(step, in: scene.harness.context)
+            _ = try await driver.perform(step, in: scenario.harness.context)
         } catch let error as SlipwayError {
             #expect(error.cause == "nothing at 10.244.21.1 answered within 60.0 seconds")
         }
-        #expect(scene.nodes.all.withLock { $0[0].taints.contains(DesiredNode.startupTaint) } == !isOpened)
+        #expect(scenario.nodes.all.withLock { $0[0].taints.contains(DesiredNode.startupTaint) } == !isOpened)
     }
 
     @Test func startupTaintIsRemovedAfterNotReadyTaint() async throws {
-        let scene = Scenario([ClusterDriverTests.registered()])
-        scene.hosts.on("ping -c 1")
+        let scenario = Scenario([ClusterDriverTests.registered()])
+        scenario.hosts.on("ping -c 1")
         let own = Taint(key: "node.kubernetes.io/not-ready", effect: .noSchedule)
-        scene.nodes.all.withLock { $0[0].taints.append(own) }
-        let (start, nodes, clock) = (scene.harness.clock.now, scene.nodes, scene.harness.clock)
-        let driver = try scene.driver { stubs in
+        scenario.nodes.all.withLock { $0[0].taints.append(own) }
+        let (start, nodes, clock) = (scenario.harness.clock.now, scenario.nodes, scenario.harness.clock)
+        let driver = try scenario.driver { stubs in
             stubs.nodes = {
                 nodes.all.withLock { nodes in
                     // The controllers of a new cluster are slow to start.
@@ -159,58 +159,58 @@ import Testing
                 }
             }
         }
-        _ = try await driver.perform(step, in: scene.harness.context)
-        #expect(scene.nodes.worker?.taints == ClusterDriverTests.design.taints)
-        #expect((20...25).contains(scene.harness.clock.now.timeIntervalSince(start)))
+        _ = try await driver.perform(step, in: scenario.harness.context)
+        #expect(scenario.nodes.worker?.taints == ClusterDriverTests.design.taints)
+        #expect((20...25).contains(scenario.harness.clock.now.timeIntervalSince(start)))
     }
 
     @Test func reappearedStartupTaintIsRemovedAgain() async throws {
-        let scene = Scenario([ClusterDriverTests.registered()])
-        let nodes = scene.nodes
-        let driver = try scene.driver(problems: { _ in
+        let scenario = Scenario([ClusterDriverTests.registered()])
+        let nodes = scenario.nodes
+        let driver = try scenario.driver(problems: { _ in
             nodes.worker?.taints.contains(DesiredNode.startupTaint) == true ? ["the startup taint is there"] : []
         })
-        _ = try await driver.perform(Sample.step(.node, Sample.worker, .cluster(.validateNode)), in: scene.harness.context)
-        #expect(scene.nodes.worker?.taints == [])
+        _ = try await driver.perform(Sample.step(.node, Sample.worker, .cluster(.validateNode)), in: scenario.harness.context)
+        #expect(scenario.nodes.worker?.taints == [])
     }
 
     @Test(arguments: [Int32(0), 1]) func upgradeFinishesEvenIfBinaryCleanupFails(status: Int32) async throws {
-        let scene = Scenario([ClusterDriverTests.registered()])
-        scene.hosts.on(NodeBinaries.cleanupScript, status: status)
-        try await scene.harness.context.record(.machineUpgrading(name: Sample.worker))
-        _ = try await scene.driver().perform(Sample.step(.node, Sample.worker, .cluster(.validateNode)), in: scene.harness.context)
-        let isReported = scene.harness.progress.contains { $0.hasPrefix("keeping the old binaries") }
-        #expect(scene.hosts.unused.isEmpty)
+        let scenario = Scenario([ClusterDriverTests.registered()])
+        scenario.hosts.on(NodeBinaries.cleanupScript, status: status)
+        try await scenario.harness.context.record(.machineUpgrading(name: Sample.worker))
+        _ = try await scenario.driver().perform(Sample.step(.node, Sample.worker, .cluster(.validateNode)), in: scenario.harness.context)
+        let isReported = scenario.harness.progress.contains { $0.hasPrefix("keeping the old binaries") }
+        #expect(scenario.hosts.unused.isEmpty)
         #expect(isReported == (status != 0))
-        #expect(scene.harness.state.machines[Sample.worker]?.isUpgrading == nil)
+        #expect(scenario.harness.state.machines[Sample.worker]?.isUpgrading == nil)
     }
 
     @Test func missingCSINodeDelaysAdmissionOnlyBriefly() async throws {
-        let scene = Scenario([ClusterDriverTests.registered()])
-        scene.hosts.on("ping -c 1")
-        let start = scene.harness.clock.now
-        let driver = try scene.driver { $0.get = { _ in nil } }
-        #expect(try await driver.perform(step, in: scene.harness.context) == .changed)
-        #expect((5...6).contains(scene.harness.clock.now.timeIntervalSince(start)))
+        let scenario = Scenario([ClusterDriverTests.registered()])
+        scenario.hosts.on("ping -c 1")
+        let start = scenario.harness.clock.now
+        let driver = try scenario.driver { $0.get = { _ in nil } }
+        #expect(try await driver.perform(step, in: scenario.harness.context) == .changed)
+        #expect((5...6).contains(scenario.harness.clock.now.timeIntervalSince(start)))
     }
 
     @Test func admittedNodeIsVerifiedButNotPatched() async throws {
-        let scene = Scenario([ClusterDriverTests.registered()])
-        scene.hosts.on("ping -c 1")
-        let driver = try scene.driver()
-        _ = try await driver.perform(step, in: scene.harness.context)
-        scene.harness.log.clear()
-        #expect(try await driver.perform(step, in: scene.harness.context) == .unchanged)
-        #expect(scene.harness.log.all.contains { $0.contains("ping -c 1") }, "the pod range is checked again")
-        #expect(!scene.harness.log.all.contains { $0.contains("patch") })
+        let scenario = Scenario([ClusterDriverTests.registered()])
+        scenario.hosts.on("ping -c 1")
+        let driver = try scenario.driver()
+        _ = try await driver.perform(step, in: scenario.harness.context)
+        scenario.harness.log.clear()
+        #expect(try await driver.perform(step, in: scenario.harness.context) == .unchanged)
+        #expect(scenario.harness.log.all.contains { $0.contains("ping -c 1") }, "the pod range is checked again")
+        #expect(!scenario.harness.log.all.contains { $0.contains("patch") })
     }
 
     @Test func admissionWaitsForRegistrationAndReadiness() async throws {
-        let scene = Scenario([])
-        scene.hosts.on("ping -c 1")
+        let scenario = Scenario([])
+        scenario.hosts.on("ping -c 1")
         let queries = Mutex(0)
-        let nodes = scene.nodes
-        let driver = try scene.driver { stubs in
+        let nodes = scenario.nodes
+        let driver = try scenario.driver { stubs in
             stubs.nodes = {
                 let count = queries.withLock { count in
                     count += 1
@@ -226,20 +226,20 @@ import Testing
                 return nodes.all.withLock { $0 }
             }
         }
-        _ = try await driver.perform(step, in: scene.harness.context)
+        _ = try await driver.perform(step, in: scenario.harness.context)
         #expect(
-            scene.harness.progress == [
+            scenario.harness.progress == [
                 "waiting for the node to register", "connection reset", "not ready yet: container runtime network not ready",
             ])
-        #expect(scene.nodes.worker?.taints == ClusterDriverTests.design.taints)
+        #expect(scenario.nodes.worker?.taints == ClusterDriverTests.design.taints)
     }
 
     @Test func patchIsRetriedAfterAConflict() async throws {
-        let scene = Scenario([ClusterDriverTests.registered()])
-        scene.hosts.on("ping -c 1")
+        let scenario = Scenario([ClusterDriverTests.registered()])
+        scenario.hosts.on("ping -c 1")
         let conflicts = Mutex(3)
-        let nodes = scene.nodes
-        let driver = try scene.driver { stubs in
+        let nodes = scenario.nodes
+        let driver = try scenario.driver { stubs in
             stubs.patchNode = { name, patch in
                 let isConflict = conflicts.withLock { left in
                     left -= 1
@@ -255,35 +255,35 @@ import Testing
                 return try nodes.patch(name, patch)
             }
         }
-        _ = try await driver.perform(step, in: scene.harness.context)
+        _ = try await driver.perform(step, in: scenario.harness.context)
         #expect(
-            Set(scene.nodes.worker?.taints ?? []) == [
+            Set(scenario.nodes.worker?.taints ?? []) == [
                 ClusterDriverTests.design.taints[0], Taint(key: "node.kubernetes.io/not-ready", effect: .noExecute),
             ], "the foreign taint is kept, ours is added, and the startup taint is removed")
     }
 
     @Test func nodeWithForeignProviderIDIsRefused() async throws {
         for foreign in ["aws:///i-123", nil] {
-            let scene = Scenario([ClusterDriverTests.registered(providerID: foreign)])
-            let error = try await expectError(.refused) { _ = try await scene.driver().perform(step, in: scene.harness.context) }
+            let scenario = Scenario([ClusterDriverTests.registered(providerID: foreign)])
+            let error = try await expectError(.refused) { _ = try await scenario.driver().perform(step, in: scenario.harness.context) }
             #expect(error.cause.contains(foreign ?? "absent"))
-            #expect(scene.harness.log.all("api.patchNode").isEmpty)
+            #expect(scenario.harness.log.all("api.patchNode").isEmpty)
         }
     }
 
     @Test func unreachableNodeKeepsItsStartupTaint() async throws {
-        let scene = Scenario([ClusterDriverTests.registered()])
-        scene.hosts.on("ping -c 1", status: 1)
-        try await expectError(.failed) { _ = try await scene.driver().perform(step, in: scene.harness.context) }
-        #expect(scene.nodes.worker?.taints.contains(DesiredNode.startupTaint) == true)
+        let scenario = Scenario([ClusterDriverTests.registered()])
+        scenario.hosts.on("ping -c 1", status: 1)
+        try await expectError(.failed) { _ = try await scenario.driver().perform(step, in: scenario.harness.context) }
+        #expect(scenario.nodes.worker?.taints.contains(DesiredNode.startupTaint) == true)
     }
 
     @Test func notReadyErrorIncludesKubeletLog() async throws {
-        let scene = Scenario([ClusterDriverTests.registered(ready: "False")])
-        scene.hosts.on("journalctl", says: "cni plugin not initialized\n")
-        let error = try await expectError(.failed) { _ = try await scene.driver().perform(step, in: scene.harness.context) }
+        let scenario = Scenario([ClusterDriverTests.registered(ready: "False")])
+        scenario.hosts.on("journalctl", says: "cni plugin not initialized\n")
+        let error = try await expectError(.failed) { _ = try await scenario.driver().perform(step, in: scenario.harness.context) }
         #expect(error.log == ["cni plugin not initialized"] && error.doing.contains("ready"))
-        #expect(scene.nodes.worker?.taints.contains(DesiredNode.startupTaint) == true)
+        #expect(scenario.nodes.worker?.taints.contains(DesiredNode.startupTaint) == true)
     }
 
     @Test func customLabelsAndTaintsCarryOverWithoutBecomingManaged() throws {
@@ -303,22 +303,22 @@ import Testing
 
     /// The kubelet only registers when it starts.
     @Test func deletedNodeIsRestoredByRestartingKubelet() async throws {
-        let scene = Scenario([])
-        scene.hosts.on("ping -c 1")
-        scene.hosts.on("systemctl restart kubelet") { [nodes = scene.nodes] _ in
+        let scenario = Scenario([])
+        scenario.hosts.on("ping -c 1")
+        scenario.hosts.on("systemctl restart kubelet") { [nodes = scenario.nodes] _ in
             nodes.all.withLock { $0.append(ClusterDriverTests.registered()) }
             return HostResult(exitStatus: 0, output: [], errorOutput: [])
         }
-        _ = try await scene.driver().perform(step, in: scene.harness.context)
-        #expect(scene.harness.progress.contains("the node is not registered: restarting kubelet"))
+        _ = try await scenario.driver().perform(step, in: scenario.harness.context)
+        #expect(scenario.harness.progress.contains("the node is not registered: restarting kubelet"))
     }
 
     // MARK: Other steps
 
     @Test func waitForAPIReportsFailingChecks() async throws {
-        let scene = Scenario([])
+        let scenario = Scenario([])
         let queries = Mutex(0)
-        let driver = try scene.driver { stubs in
+        let driver = try scenario.driver { stubs in
             stubs.health = {
                 let count = queries.withLock { count in
                     count += 1
@@ -328,50 +328,50 @@ import Testing
                 return count < 5 ? APIHealth(status: .notReady, details: ["poststarthook/rbac/bootstrap-roles"]) : APIHealth(status: .ready)
             }
         }
-        #expect(try await driver.perform(Sample.step(.cluster, "demo", .cluster(.waitForAPI)), in: scene.harness.context) == .changed)
-        #expect(scene.harness.progress == ["connection refused", "poststarthook/rbac/bootstrap-roles"])
+        #expect(try await driver.perform(Sample.step(.cluster, "demo", .cluster(.waitForAPI)), in: scenario.harness.context) == .changed)
+        #expect(scenario.harness.progress == ["connection refused", "poststarthook/rbac/bootstrap-roles"])
     }
 
     @Test func apiTimeoutErrorIncludesServerLog() async throws {
-        let scene = Scenario([])
-        scene.hosts.on("journalctl", says: "bind: address already in use\n")
-        let driver = try scene.driver { $0.health = { APIHealth(status: .unreachable, details: ["connection refused", "more"]) } }
+        let scenario = Scenario([])
+        scenario.hosts.on("journalctl", says: "bind: address already in use\n")
+        let driver = try scenario.driver { $0.health = { APIHealth(status: .unreachable, details: ["connection refused", "more"]) } }
         let error = try await expectError(.failed) {
-            _ = try await driver.perform(Sample.step(.cluster, "demo", .cluster(.waitForAPI)), in: scene.harness.context)
+            _ = try await driver.perform(Sample.step(.cluster, "demo", .cluster(.waitForAPI)), in: scenario.harness.context)
         }
         #expect(error.cause == "connection refused; more" && error.log == ["bind: address already in use"])
-        #expect(scene.hosts.calls.map(\.machine) == [Sample.controlPlaneNode])
+        #expect(scenario.hosts.calls.map(\.machine) == [Sample.controlPlaneNode])
     }
 
     @Test func manifestsAreAppliedWithTheRecordLast() async throws {
-        let scene = Scenario([])
-        let driver = try scene.driver { $0.apply = { _ in } }
-        _ = try await driver.perform(Sample.step(.manifests, "demo", .cluster(.applyManifests(digest: "d"))), in: scene.harness.context)
-        let applied = scene.harness.log.all("api.apply")
+        let scenario = Scenario([])
+        let driver = try scenario.driver { $0.apply = { _ in } }
+        _ = try await driver.perform(Sample.step(.manifests, "demo", .cluster(.applyManifests(digest: "d"))), in: scenario.harness.context)
+        let applied = scenario.harness.log.all("api.apply")
         #expect(applied.last == "api.apply ConfigMap/slipway" && applied.count >= 3)
     }
 
     @Test func recordIsNotWrittenAfterAFailedApply() async throws {
-        let scene = Scenario([])
-        let driver = try scene.driver { $0.apply = { _ in throw Sample.transient("no answer") } }
+        let scenario = Scenario([])
+        let driver = try scenario.driver { $0.apply = { _ in throw Sample.transient("no answer") } }
         try await expectError(.unreachable) {
-            _ = try await driver.perform(Sample.step(.manifests, "demo", .cluster(.applyManifests(digest: "d"))), in: scene.harness.context)
+            _ = try await driver.perform(Sample.step(.manifests, "demo", .cluster(.applyManifests(digest: "d"))), in: scenario.harness.context)
         }
-        #expect(scene.harness.log.all("api.apply").count == 1)
+        #expect(scenario.harness.log.all("api.apply").count == 1)
     }
 
     /// Otherwise Services would route to the pods until Kubernetes notices that the node is gone.
     @Test func nodeIsDeletedWithItsPods() async throws {
-        let scene = Scenario([])
+        let scenario = Scenario([])
         let pod = PodObservation(
             namespace: "shop", name: "web-1", uid: "u", node: "demo-nodes-a-9", phase: "Running", isReady: true, podIP: nil, labels: [:])
-        let driver = try scene.driver {
+        let driver = try scenario.driver {
             $0.deleteNode = { _ in }
             $0.podsOnNode = { _ in [pod] }
             $0.deletePod = { _ in }
         }
-        _ = try await driver.perform(Sample.step(.node, "demo-nodes-a-9", .cluster(.deleteNode)), in: scene.harness.context)
-        #expect(scene.harness.log.all == ["api.deleteNode demo-nodes-a-9", "api.pods on demo-nodes-a-9", "api.deletePod web-1"])
+        _ = try await driver.perform(Sample.step(.node, "demo-nodes-a-9", .cluster(.deleteNode)), in: scenario.harness.context)
+        #expect(scenario.harness.log.all == ["api.deleteNode demo-nodes-a-9", "api.pods on demo-nodes-a-9", "api.deletePod web-1"])
     }
 }
 

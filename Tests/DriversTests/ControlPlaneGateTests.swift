@@ -32,14 +32,14 @@ import Testing
     }
 
     @Test func changeIsAllowedWhenOtherNodesAreHealthy() async throws {
-        let scene = try Scenario()
-        try await scene.turn.begin(scene.harness.context)
-        #expect(Set(scene.hosts.calls.map(\.machine)) == Set(Self.names))
+        let scenario = try Scenario()
+        try await scenario.turn.begin(scenario.harness.context)
+        #expect(Set(scenario.hosts.calls.map(\.machine)) == Set(Self.names))
     }
 
     @Test func changeIsRefusedWhileAnotherNodeIsUnhealthy() async throws {
-        let scene = try Scenario(sick: [Self.names[2]: [.apiserver]])
-        let error = try await expectError(.refused) { try await scene.turn.begin(scene.harness.context) }
+        let scenario = try Scenario(sick: [Self.names[2]: [.apiserver]])
+        let error = try await expectError(.refused) { try await scenario.turn.begin(scenario.harness.context) }
         #expect(error.cause.contains("kube-apiserver on \(Self.names[2]) is not healthy"), "\(error)")
     }
 
@@ -55,18 +55,18 @@ import Testing
 
     /// Happens after a kill between joining etcd and starting the API servers.
     @Test func nodesThatNeverStartedDoNotBlockEachOther() async throws {
-        let scene = try Scenario(stopped: [Self.names[0]: [.apiserver], Self.names[1]: [.apiserver]])
-        try await scene.turn.begin(scene.harness.context)
+        let scenario = try Scenario(stopped: [Self.names[0]: [.apiserver], Self.names[1]: [.apiserver]])
+        try await scenario.turn.begin(scenario.harness.context)
     }
 
     @Test func changeIsAllowedWhenQuorumIsAlreadyLost() async throws {
-        let scene = try Scenario(sick: [Self.names[1]: [.apiserver]], hasQuorum: false)
-        try await scene.turn.begin(scene.harness.context)
+        let scenario = try Scenario(sick: [Self.names[1]: [.apiserver]], hasQuorum: false)
+        try await scenario.turn.begin(scenario.harness.context)
     }
 
     @Test func nodeNeededForQuorumIsNotStopped() async throws {
-        let scene = try Scenario(sick: [Self.names[1]: [.etcd]])
-        let error = try await expectError(.refused) { try await scene.turn.checkRemainingQuorum() }
+        let scenario = try Scenario(sick: [Self.names[1]: [.etcd]])
+        let error = try await expectError(.refused) { try await scenario.turn.checkRemainingQuorum() }
         #expect(error.cause.contains("etcd on \(Self.names[1]) is not healthy"))
         try await Scenario(sick: [Self.names[1]: [.apiserver]]).turn.checkRemainingQuorum()
     }

@@ -58,105 +58,105 @@ import Testing
     private func all() throws -> [Scenario.Member] { try (1...3).map { try Scenario.member($0) } }
 
     @Test func leavingMemberIsRemovedByAPeerAndWiped() async throws {
-        let scene = Scenario(members: try all(), healthy: Self.names)
-        scene.hosts.on("move-leader", status: 1)
-        scene.hosts.on("member remove 1") { [scene] call in
+        let scenario = Scenario(members: try all(), healthy: Self.names)
+        scenario.hosts.on("move-leader", status: 1)
+        scenario.hosts.on("member remove 1") { [scenario] call in
             #expect(call.machine == Self.names[1], "a member never removes itself")
-            scene.members.withLock { $0.removeAll { $0.ID == 1 } }
+            scenario.members.withLock { $0.removeAll { $0.ID == 1 } }
             return HostResult(exitStatus: 0, output: [], errorOutput: [])
         }
-        scene.hosts.on(EtcdFormation.wipeScript)
-        #expect(try await scene.perform(.etcd(.leaveEtcd), on: Self.names[0]) == .changed)
-        #expect(scene.hosts.calls.last?.machine == Self.names[0] && scene.ran("systemctl disable"))
+        scenario.hosts.on(EtcdFormation.wipeScript)
+        #expect(try await scenario.perform(.etcd(.leaveEtcd), on: Self.names[0]) == .changed)
+        #expect(scenario.hosts.calls.last?.machine == Self.names[0] && scenario.ran("systemctl disable"))
     }
 
     @Test func unlistedMemberIsNotRemovedAgain() async throws {
-        let scene = Scenario(members: Array(try all().dropFirst()), healthy: Self.names)
-        scene.hosts.on(EtcdFormation.wipeScript)
-        #expect(try await scene.perform(.etcd(.leaveEtcd), on: Self.names[0]) == .unchanged)
-        #expect(!scene.ran("member remove"))
+        let scenario = Scenario(members: Array(try all().dropFirst()), healthy: Self.names)
+        scenario.hosts.on(EtcdFormation.wipeScript)
+        #expect(try await scenario.perform(.etcd(.leaveEtcd), on: Self.names[0]) == .unchanged)
+        #expect(!scenario.ran("member remove"))
     }
 
     /// Only one of the two remaining members is healthy, which is not a quorum.
     @Test func removalIsRefusedIfQuorumWouldBeLost() async throws {
-        let scene = Scenario(members: try all(), healthy: [Self.names[0], Self.names[1]])
-        let error = try await expectError(.refused) { _ = try await scene.perform(.etcd(.leaveEtcd), on: Self.names[0]) }
+        let scenario = Scenario(members: try all(), healthy: [Self.names[0], Self.names[1]])
+        let error = try await expectError(.refused) { _ = try await scenario.perform(.etcd(.leaveEtcd), on: Self.names[0]) }
         #expect(error.cause.contains("1 are healthy"))
-        #expect(!scene.ran("member remove") && !scene.ran("rm -rf"))
+        #expect(!scenario.ran("member remove") && !scenario.ran("rm -rf"))
     }
 
     // MARK: Pausing
 
     @Test func leadershipMovesBeforeAMemberPauses() async throws {
-        let scene = Scenario(members: try all(), healthy: Self.names)
-        scene.hosts.on("move-leader 2")
-        #expect(try await scene.perform(.etcd(.handOverEtcd), on: Self.names[0]) == .changed)
-        #expect(scene.hosts.calls.last?.machine == Self.names[0])
-        #expect(!scene.ran("member remove") && !scene.ran(EtcdFormation.wipeScript))
+        let scenario = Scenario(members: try all(), healthy: Self.names)
+        scenario.hosts.on("move-leader 2")
+        #expect(try await scenario.perform(.etcd(.handOverEtcd), on: Self.names[0]) == .changed)
+        #expect(scenario.hosts.calls.last?.machine == Self.names[0])
+        #expect(!scenario.ran("member remove") && !scenario.ran(EtcdFormation.wipeScript))
     }
 
     /// A paused member still counts toward the quorum, so both other members must be healthy.
     @Test func pauseIsRefusedIfQuorumWouldBeLost() async throws {
-        let scene = Scenario(members: try all(), healthy: Array(Self.names.prefix(2)))
-        let error = await #expect(throws: SlipwayError.self) { try await scene.perform(.etcd(.handOverEtcd), on: Self.names[0]) }
+        let scenario = Scenario(members: try all(), healthy: Array(Self.names.prefix(2)))
+        let error = await #expect(throws: SlipwayError.self) { try await scenario.perform(.etcd(.handOverEtcd), on: Self.names[0]) }
         #expect(error?.code == .refused && error?.cause.contains("1 are healthy") == true)
-        #expect(!scene.ran("move-leader"))
+        #expect(!scenario.ran("move-leader"))
     }
 
     @Test func lastMemberIsNeverRemoved() async throws {
-        let scene = Scenario(members: [try Scenario.member(1)], healthy: [Self.names[0]])
-        _ = try await expectError(.refused) { _ = try await scene.perform(.etcd(.leaveEtcd), on: Self.names[0]) }
-        #expect(!scene.ran("member remove"))
+        let scenario = Scenario(members: [try Scenario.member(1)], healthy: [Self.names[0]])
+        _ = try await expectError(.refused) { _ = try await scenario.perform(.etcd(.leaveEtcd), on: Self.names[0]) }
+        #expect(!scenario.ran("member remove"))
     }
 
     @Test func votingMemberIsNotAddedAgain() async throws {
-        let scene = Scenario(members: try all(), healthy: Self.names)
-        scene.hosts.on(EtcdFormation.finishScript)
-        #expect(try await scene.perform(.etcd(.joinEtcd), on: Self.names[2]) == .unchanged)
-        #expect(!scene.ran("member add"))
+        let scenario = Scenario(members: try all(), healthy: Self.names)
+        scenario.hosts.on(EtcdFormation.finishScript)
+        #expect(try await scenario.perform(.etcd(.joinEtcd), on: Self.names[2]) == .unchanged)
+        #expect(!scenario.ran("member add"))
     }
 
     /// An earlier attempt was interrupted after the learner had started.
     @Test func runningLearnerIsPromotedWithoutBeingAddedAgain() async throws {
-        let scene = Scenario(members: try all().prefix(2) + [try Scenario.member(3, isLearner: true)], healthy: Array(Self.names.prefix(2)))
-        scene.hosts.on("endpoint status")
-        scene.hosts.on(EtcdFormation.finishScript)
-        scene.hosts.on(
+        let scenario = Scenario(members: try all().prefix(2) + [try Scenario.member(3, isLearner: true)], healthy: Array(Self.names.prefix(2)))
+        scenario.hosts.on("endpoint status")
+        scenario.hosts.on(EtcdFormation.finishScript)
+        scenario.hosts.on(
             "member promote 3", times: 2, status: 1, error: "Error: etcdserver: can only promote a learner member which is in sync")
-        scene.hosts.on("member promote 3") { [scene] _ in
-            scene.members.withLock { $0[2].isLearner = false }
-            scene.healthy.withLock { _ = $0.insert(Self.names[2]) }
+        scenario.hosts.on("member promote 3") { [scenario] _ in
+            scenario.members.withLock { $0[2].isLearner = false }
+            scenario.healthy.withLock { _ = $0.insert(Self.names[2]) }
             return HostResult(exitStatus: 0, output: [], errorOutput: [])
         }
-        #expect(try await scene.perform(.etcd(.joinEtcd), on: Self.names[2]) == .changed)
-        #expect(!scene.ran("member add"))
-        #expect(scene.harness.progress.contains { $0.contains("in sync") }, "the reason for the wait is reported")
+        #expect(try await scenario.perform(.etcd(.joinEtcd), on: Self.names[2]) == .changed)
+        #expect(!scenario.ran("member add"))
+        #expect(scenario.harness.progress.contains { $0.contains("in sync") }, "the reason for the wait is reported")
     }
 
     @Test func newMemberStartsAsLearnerWithFullMemberList() async throws {
-        let scene = Scenario(members: Array(try all().prefix(2)), healthy: Array(Self.names.prefix(2)))
+        let scenario = Scenario(members: Array(try all().prefix(2)), healthy: Array(Self.names.prefix(2)))
         let runs = Mutex(false)
-        scene.hosts.on("member add") { [scene] call in
+        scenario.hosts.on("member add") { [scenario] call in
             #expect(call.script.contains("--learner"))
             let member = try Scenario.member(3, name: "", isLearner: true)
-            scene.members.withLock { $0.append(member) }
+            scenario.members.withLock { $0.append(member) }
             return HostResult(exitStatus: 0, output: [], errorOutput: [])
         }
-        scene.hosts.on("endpoint status") { _ in HostResult(exitStatus: runs.withLock { $0 } ? 0 : 1, output: [], errorOutput: []) }
-        scene.hosts.on("rm -rf /var/lib/etcd/member")
-        scene.hosts.on("systemctl start --no-block etcd.service") { call in
+        scenario.hosts.on("endpoint status") { _ in HostResult(exitStatus: runs.withLock { $0 } ? 0 : 1, output: [], errorOutput: []) }
+        scenario.hosts.on("rm -rf /var/lib/etcd/member")
+        scenario.hosts.on("systemctl start --no-block etcd.service") { call in
             let archive = String(decoding: call.input, as: UTF8.self)
             #expect(archive.contains("ETCD_INITIAL_CLUSTER_STATE=existing"))
             for name in Self.names { #expect(archive.contains("\(name)=https://")) }
             runs.withLock { $0 = true }
             return HostResult(exitStatus: 0, output: [], errorOutput: [])
         }
-        scene.hosts.on(EtcdFormation.finishScript)
-        scene.hosts.on("member promote 3") { [scene] _ in
-            scene.members.withLock { $0[2].isLearner = false }
-            scene.healthy.withLock { _ = $0.insert(Self.names[2]) }
+        scenario.hosts.on(EtcdFormation.finishScript)
+        scenario.hosts.on("member promote 3") { [scenario] _ in
+            scenario.members.withLock { $0[2].isLearner = false }
+            scenario.healthy.withLock { _ = $0.insert(Self.names[2]) }
             return HostResult(exitStatus: 0, output: [], errorOutput: [])
         }
-        #expect(try await scene.perform(.etcd(.joinEtcd), on: Self.names[2]) == .changed)
+        #expect(try await scenario.perform(.etcd(.joinEtcd), on: Self.names[2]) == .changed)
     }
 }

@@ -69,10 +69,10 @@ import Testing
     }
 
     @Test func upToDateContentIsLeftAlone() async throws {
-        let scene = try Scenario()
-        scene.facts(digest: scene.content.specDigest, until: Int(Sample.start.timeIntervalSince1970) + 91 * 86_400)
-        #expect(try await scene.run() == .unchanged)
-        #expect(scene.hosts.calls.count == 1)
+        let scenario = try Scenario()
+        scenario.facts(digest: scenario.content.specDigest, until: Int(Sample.start.timeIntervalSince1970) + 91 * 86_400)
+        #expect(try await scenario.run() == .unchanged)
+        #expect(scenario.hosts.calls.count == 1)
     }
 
     /// The planner couldn't check this, because the machine was unreachable.
@@ -80,92 +80,92 @@ import Testing
         for (secrets, release, cause) in [
             ("1-0abc", "", "they were rotated since"), ("", "99.0.0", "the machine has files from Slipway 99.0.0"),
         ] {
-            let scene = try Scenario()
-            scene.facts(digest: "0000", secrets: secrets, release: release)
-            let error = try await expectError(.refused) { _ = try await scene.run() }
+            let scenario = try Scenario()
+            scenario.facts(digest: "0000", secrets: secrets, release: release)
+            let error = try await expectError(.refused) { _ = try await scenario.run() }
             #expect(error.cause.contains(cause))
-            #expect(scene.hosts.calls.count == 1, "the machine was only observed")
+            #expect(scenario.hosts.calls.count == 1, "the machine was only observed")
         }
     }
 
     @Test func newMachineGetsAllFilesAndTheManifestLast() async throws {
-        let scene = try Scenario()
-        scene.facts()
-        scene.hosts.on("if [ -s ")
-        scene.delivery(changed: scene.content.files.map(\.path))
-        scene.hosts.on("systemctl daemon-reload")
-        scene.hosts.on(Scenario.finish)
-        #expect(try await scene.run() == .changed)
-        for file in scene.content.files { #expect(scene.sent(file.path), "\(file.path)") }
-        let scripts = scene.hosts.calls.map(\.script)
+        let scenario = try Scenario()
+        scenario.facts()
+        scenario.hosts.on("if [ -s ")
+        scenario.delivery(changed: scenario.content.files.map(\.path))
+        scenario.hosts.on("systemctl daemon-reload")
+        scenario.hosts.on(Scenario.finish)
+        #expect(try await scenario.run() == .changed)
+        for file in scenario.content.files { #expect(scenario.sent(file.path), "\(file.path)") }
+        let scripts = scenario.hosts.calls.map(\.script)
         try #require(scripts.count == 5)
         #expect(scripts[3] == "set -eu\nsystemctl daemon-reload", "nothing runs yet, so nothing is restarted")
-        #expect(scripts[4].contains(scene.content.specDigest) && scripts[4].contains("certificatesUntil"))
+        #expect(scripts[4].contains(scenario.content.specDigest) && scripts[4].contains("certificatesUntil"))
     }
 
     @Test func lostManifestRestartsRunningServices() async throws {
-        let scene = try Scenario()
-        scene.facts(services: #""kubelet.service":"active""#)
-        scene.hosts.on("if [ -s ")
-        scene.delivery(changed: scene.content.files.map(\.path))
-        for fragment in ["systemctl daemon-reload", "for turn in", Scenario.finish] { scene.hosts.on(fragment) }
-        _ = try await scene.run()
-        #expect(scene.call("try-restart")?.script.contains("kubelet.service") == true)
-        #expect(scene.call("for turn in") != nil, "restarted services are awaited")
+        let scenario = try Scenario()
+        scenario.facts(services: #""kubelet.service":"active""#)
+        scenario.hosts.on("if [ -s ")
+        scenario.delivery(changed: scenario.content.files.map(\.path))
+        for fragment in ["systemctl daemon-reload", "for turn in", Scenario.finish] { scenario.hosts.on(fragment) }
+        _ = try await scenario.run()
+        #expect(scenario.call("try-restart")?.script.contains("kubelet.service") == true)
+        #expect(scenario.call("for turn in") != nil, "restarted services are awaited")
     }
 
     @Test func secretsAreSentOnlyOnStandardInput() async throws {
-        let scene = try Scenario(Sample.controlPlaneNode)
-        scene.facts()
-        scene.hosts.on("if [ -s ")
-        scene.delivery(changed: scene.content.files.map(\.path))
-        scene.hosts.on("systemctl daemon-reload")
-        scene.hosts.on("for turn in")
-        scene.hosts.on(Scenario.finish)
-        _ = try await scene.run()
-        #expect(scene.archive.contains("PRIVATE KEY"))
-        let encryption = Data(scene.secrets.encryptionKey.reveal()).base64EncodedString()
-        #expect(scene.archive.contains(encryption))
-        for call in scene.hosts.calls {
+        let scenario = try Scenario(Sample.controlPlaneNode)
+        scenario.facts()
+        scenario.hosts.on("if [ -s ")
+        scenario.delivery(changed: scenario.content.files.map(\.path))
+        scenario.hosts.on("systemctl daemon-reload")
+        scenario.hosts.on("for turn in")
+        scenario.hosts.on(Scenario.finish)
+        _ = try await scenario.run()
+        #expect(scenario.archive.contains("PRIVATE KEY"))
+        let encryption = Data(scenario.secrets.encryptionKey.reveal()).base64EncodedString()
+        #expect(scenario.archive.contains(encryption))
+        for call in scenario.hosts.calls {
             #expect(!call.script.contains("PRIVATE KEY") && !call.script.contains(encryption))
         }
-        #expect(!scene.harness.progress.joined().contains("PRIVATE"))
+        #expect(!scenario.harness.progress.joined().contains("PRIVATE"))
         // The certificates expire with their CA, and the kubelet renews its own.
-        let request = try #require(scene.content.certificates.first).request
-        let end = try scene.secrets.issue(request, now: Sample.start, lifetime: CertificateAuthority.lifetime).notAfter
+        let request = try #require(scenario.content.certificates.first).request
+        let end = try scenario.secrets.issue(request, now: Sample.start, lifetime: CertificateAuthority.lifetime).notAfter
         #expect(end.timeIntervalSince(Sample.start) > 9 * 365 * 86_400)
-        let finish = try #require(scene.call(Scenario.finish)).script
+        let finish = try #require(scenario.call(Scenario.finish)).script
         #expect(finish.contains("\"certificatesUntil\":\"\(Int(end.timeIntervalSince1970))\""))
     }
 
     @Test func validCertificatesAreKept() async throws {
-        let scene = try Scenario()
-        scene.facts(digest: "0000")
-        try scene.present()
-        scene.delivery(changed: [])
-        scene.hosts.on(Scenario.finish)
-        _ = try await scene.run()
-        #expect(!scene.archive.contains("PRIVATE KEY"), "their keys exist only on the machine")
-        let finish = try #require(scene.call(Scenario.finish)).script
-        for certificate in scene.content.certificates {
-            for path in certificate.paths where scene.content.file(at: path)?.inDigest == true {
+        let scenario = try Scenario()
+        scenario.facts(digest: "0000")
+        try scenario.present()
+        scenario.delivery(changed: [])
+        scenario.hosts.on(Scenario.finish)
+        _ = try await scenario.run()
+        #expect(!scenario.archive.contains("PRIVATE KEY"), "their keys exist only on the machine")
+        let finish = try #require(scenario.call(Scenario.finish)).script
+        for certificate in scenario.content.certificates {
+            for path in certificate.paths where scenario.content.file(at: path)?.inDigest == true {
                 #expect(finish.contains("\(FakeAssets.digest(path))  \(path)"), "\(path) is still in the checksums")
             }
         }
         let until = Int(Sample.start.timeIntervalSince1970) + 365 * 86_400
         #expect(finish.contains("\"certificatesUntil\":\"\(until)\""))
-        #expect(scene.hosts.calls.count == 4, "nothing changed, so nothing is restarted")
+        #expect(scenario.hosts.calls.count == 4, "nothing changed, so nothing is restarted")
     }
 
     @Test func certificatesWithLessThanNinetyDaysAreIssuedAgain() async throws {
         for (days, isKept) in [(89, false), (91, true)] {
-            let scene = try Scenario()
-            scene.facts(digest: scene.content.specDigest, until: Int(Sample.start.timeIntervalSince1970) + 89 * 86_400)
-            try scene.present(.seconds(days * 86_400))
-            scene.delivery(changed: [])
-            scene.hosts.on(Scenario.finish)
-            _ = try await scene.run()
-            #expect(scene.archive.contains("PRIVATE KEY") == !isKept, "\(days) days")
+            let scenario = try Scenario()
+            scenario.facts(digest: scenario.content.specDigest, until: Int(Sample.start.timeIntervalSince1970) + 89 * 86_400)
+            try scenario.present(.seconds(days * 86_400))
+            scenario.delivery(changed: [])
+            scenario.hosts.on(Scenario.finish)
+            _ = try await scenario.run()
+            #expect(scenario.archive.contains("PRIVATE KEY") == !isKept, "\(days) days")
         }
     }
 
@@ -174,41 +174,41 @@ import Testing
         let victim = try #require(whole.content.certificates.first { $0.paths.contains { whole.content.file(at: $0)?.inDigest == true } })
         let others = whole.content.certificates.filter { $0.name != victim.name }
         for isDamaged in [true, false] {
-            let scene = try Scenario()
-            scene.facts(digest: scene.content.specDigest, damaged: isDamaged ? [victim.paths[0]] : ["/etc/other"])
-            try scene.present(without: isDamaged ? [] : [victim.name])
-            scene.delivery(changed: [])
-            scene.hosts.on(Scenario.finish)
-            _ = try await scene.run()
-            for path in victim.paths { #expect(scene.sent(path), "\(path)") }
-            for path in others.flatMap(\.paths) { #expect(!scene.sent(path), "\(path)") }
+            let scenario = try Scenario()
+            scenario.facts(digest: scenario.content.specDigest, damaged: isDamaged ? [victim.paths[0]] : ["/etc/other"])
+            try scenario.present(without: isDamaged ? [] : [victim.name])
+            scenario.delivery(changed: [])
+            scenario.hosts.on(Scenario.finish)
+            _ = try await scenario.run()
+            for path in victim.paths { #expect(scenario.sent(path), "\(path)") }
+            for path in others.flatMap(\.paths) { #expect(!scenario.sent(path), "\(path)") }
         }
     }
 
     @Test func onlyServicesWithChangedFilesAreRestarted() async throws {
-        let scene = try Scenario()
-        scene.facts(digest: "0000")
-        try scene.present()
-        let config = try #require(scene.content.files.first { $0.effect == .restart([.proxy]) && !$0.path.hasPrefix(NodePaths.units) })
-        scene.delivery(changed: [config.path])
-        scene.hosts.on("systemctl try-restart kube-proxy.service")
-        scene.hosts.on("for turn in")
-        scene.hosts.on(Scenario.finish)
-        _ = try await scene.run()
-        let effect = try #require(scene.call("try-restart")).script
+        let scenario = try Scenario()
+        scenario.facts(digest: "0000")
+        try scenario.present()
+        let config = try #require(scenario.content.files.first { $0.effect == .restart([.proxy]) && !$0.path.hasPrefix(NodePaths.units) })
+        scenario.delivery(changed: [config.path])
+        scenario.hosts.on("systemctl try-restart kube-proxy.service")
+        scenario.hosts.on("for turn in")
+        scenario.hosts.on(Scenario.finish)
+        _ = try await scenario.run()
+        let effect = try #require(scenario.call("try-restart")).script
         #expect(!effect.contains("kubelet") && !effect.contains("daemon-reload"))
-        #expect(scene.harness.progress == ["applying: kube-proxy"])
+        #expect(scenario.harness.progress == ["applying: kube-proxy"])
     }
 
     @Test func failedReloadLeavesDeliveryUnrecorded() async throws {
-        let scene = try Scenario()
-        scene.facts()
-        scene.hosts.on("if [ -s ")
-        scene.delivery(changed: scene.content.files.map(\.path))
-        scene.hosts.on("systemctl daemon-reload", status: 1, error: "Job for kubelet.service failed.\n")
-        let error = try await expectError(.failed) { _ = try await scene.run() }
+        let scenario = try Scenario()
+        scenario.facts()
+        scenario.hosts.on("if [ -s ")
+        scenario.delivery(changed: scenario.content.files.map(\.path))
+        scenario.hosts.on("systemctl daemon-reload", status: 1, error: "Job for kubelet.service failed.\n")
+        let error = try await expectError(.failed) { _ = try await scenario.run() }
         #expect(error.doing == "applying what changed" && error.log == ["Job for kubelet.service failed."])
-        #expect(scene.call(Scenario.finish) == nil, "the delivery is not recorded as complete")
+        #expect(scenario.call(Scenario.finish) == nil, "the delivery is not recorded as complete")
     }
 
     @Test func installFailsWithoutANetwork() async throws {

@@ -7,11 +7,11 @@ import Testing
 
 @Suite struct KeeperRulesTests {
     @Test func machinesBeingScaledDownCountTowardMassFailure() {
-        var scene = Scenario(workers: 10)
-        scene.observation.maxima["nodes"] = 12
-        scene.set(.hung, "w1", "w2", "w3", "w4")
-        scene.observation.scaleRequests = [KeeperRepair(kind: .shrink, pool: "nodes", machines: ["w1", "w2", "w3", "w4"])]
-        #expect(scene.phase(after: 1200) == "held")
+        var scenario = Scenario(workers: 10)
+        scenario.observation.maxima["nodes"] = 12
+        scenario.set(.hung, "w1", "w2", "w3", "w4")
+        scenario.observation.scaleRequests = [KeeperRepair(kind: .shrink, pool: "nodes", machines: ["w1", "w2", "w3", "w4"])]
+        #expect(scenario.phase(after: 1200) == "held")
     }
 
     /// The keeper's rules and their inputs, without running any operation.
@@ -73,56 +73,56 @@ import Testing
         }
     }
 
-    private func phases(_ scene: Scenario, after times: TimeInterval...) -> [String] {
-        var scene = scene
-        return times.map { scene.phase(after: $0) }
+    private func phases(_ scenario: Scenario, after times: TimeInterval...) -> [String] {
+        var scenario = scenario
+        return times.map { scenario.phase(after: $0) }
     }
 
     @Test func eachFaultHasItsGracePeriod() {
-        var scene = Scenario(workers: 3)
-        #expect(phases(scene, after: 0) == ["calm"])
-        scene.set(.gone, "w1")
-        #expect(phases(scene, after: 0, 15) == ["waiting", "replace w1 (gone)"])
-        scene.set(.stopped, "w1")
-        #expect(phases(scene, after: 0, 15) == ["waiting", "start w1 (stopped)"])
-        scene.set(.hung, "w1")
-        #expect(phases(scene, after: 599, 1) == ["waiting", "replace w1 (hung)"])
-        scene.set(.notReady, "w1")
-        #expect(phases(scene, after: 599, 1) == ["waiting", "operator"])
-        scene.set(.unknown, "w1")
-        #expect(phases(scene, after: 600) == ["held"])
+        var scenario = Scenario(workers: 3)
+        #expect(phases(scenario, after: 0) == ["calm"])
+        scenario.set(.gone, "w1")
+        #expect(phases(scenario, after: 0, 15) == ["waiting", "replace w1 (gone)"])
+        scenario.set(.stopped, "w1")
+        #expect(phases(scenario, after: 0, 15) == ["waiting", "start w1 (stopped)"])
+        scenario.set(.hung, "w1")
+        #expect(phases(scenario, after: 599, 1) == ["waiting", "replace w1 (hung)"])
+        scenario.set(.notReady, "w1")
+        #expect(phases(scenario, after: 599, 1) == ["waiting", "operator"])
+        scenario.set(.unknown, "w1")
+        #expect(phases(scenario, after: 600) == ["held"])
     }
 
     @Test func timeWithoutObservationsDoesNotCount() {
-        var scene = Scenario(workers: 3)
-        scene.set(.hung, "w1")
-        _ = scene.after(590)
-        scene.observation.observationProblem = "cut off"
-        let blind = scene.after(600)
+        var scenario = Scenario(workers: 3)
+        scenario.set(.hung, "w1")
+        _ = scenario.after(590)
+        scenario.observation.observationProblem = "cut off"
+        let blind = scenario.after(600)
         #expect(blind == .held("cut off"))
-        scene.observation.observationProblem = nil
-        #expect(phases(scene, after: 599, 1) == ["waiting", "replace w1 (hung)"])
+        scenario.observation.observationProblem = nil
+        #expect(phases(scenario, after: 599, 1) == ["waiting", "replace w1 (hung)"])
     }
 
     @Test func massFailureThresholdIsRelativeToPoolSize() {
-        var scene = Scenario(workers: 10)
-        scene.set(.hung, "w1", "w2")
-        #expect(phases(scene, after: 600) == ["replace w1 (hung)"])
-        scene.set(.notReady, "w3")
-        #expect(phases(scene, after: 600) == ["held"])
-        scene.set(.gone, "w1", "w2", "w3", "w4", "w5")
-        #expect(phases(scene, after: 15) == ["replace w1, w2, w3, w4, w5 (gone)"])
-        scene.set(.gone, "w6")
-        #expect(phases(scene, after: 15) == ["held"])
+        var scenario = Scenario(workers: 10)
+        scenario.set(.hung, "w1", "w2")
+        #expect(phases(scenario, after: 600) == ["replace w1 (hung)"])
+        scenario.set(.notReady, "w3")
+        #expect(phases(scenario, after: 600) == ["held"])
+        scenario.set(.gone, "w1", "w2", "w3", "w4", "w5")
+        #expect(phases(scenario, after: 15) == ["replace w1, w2, w3, w4, w5 (gone)"])
+        scenario.set(.gone, "w6")
+        #expect(phases(scenario, after: 15) == ["held"])
     }
 
     @Test func reclaimedSpotMachinesAreNotAMassFailure() {
-        var scene = Scenario(workers: 3)
-        for index in 1...3 { scene.observation.machines[index].isSpot = true }
-        scene.set(.gone, "w1", "w2", "w3")
-        #expect(phases(scene, after: 15) == ["replace w1, w2, w3 (gone)"])
-        scene.set(.hung, "w1", "w2", "w3")
-        #expect(phases(scene, after: 600) == ["held"])
+        var scenario = Scenario(workers: 3)
+        for index in 1...3 { scenario.observation.machines[index].isSpot = true }
+        scenario.set(.gone, "w1", "w2", "w3")
+        #expect(phases(scenario, after: 15) == ["replace w1, w2, w3 (gone)"])
+        scenario.set(.hung, "w1", "w2", "w3")
+        #expect(phases(scenario, after: 600) == ["held"])
     }
 
     @Test func otherProblemsNeedAnOperator() {
@@ -131,72 +131,72 @@ import Testing
             { $0.observation.machines[3].isNew = true }, { $0.observation.createsMachines = false }, { $0.set(.stopped, "c") },
         ]
         for change in changes {
-            var scene = Scenario(workers: 3)
-            scene.set(.gone, "w1")
-            change(&scene)
-            #expect(phases(scene, after: 600) == ["operator"], "\(scene.observation)")
+            var scenario = Scenario(workers: 3)
+            scenario.set(.gone, "w1")
+            change(&scenario)
+            #expect(phases(scenario, after: 600) == ["operator"], "\(scenario.observation)")
         }
     }
 
     @Test func failedRepairsBackOffExponentially() {
-        var scene = Scenario(workers: 3)
-        scene.set(.gone, "w1")
+        var scenario = Scenario(workers: 3)
+        scenario.set(.gone, "w1")
         let repair = KeeperRepair(kind: .gone, pool: "nodes", machines: ["w1"])
         let pauses: [TimeInterval] = [60, 120, 240, 480, 960, 1920, 3600, 3600]
         for (number, pause) in pauses.enumerated() {
-            scene.fail(repair)
+            scenario.fail(repair)
             let wanted: [String] = [number < 2 ? "waiting" : "operator", repair.title]
-            #expect(phases(scene, after: pause - 1, 1) == wanted)
+            #expect(phases(scenario, after: pause - 1, 1) == wanted)
         }
     }
 
     @Test func retryThatYieldedDoesNotBackOffAgain() {
-        var scene = Scenario(workers: 3)
-        scene.set(.gone, "w1")
+        var scenario = Scenario(workers: 3)
+        scenario.set(.gone, "w1")
         let repair = KeeperRepair(kind: .gone, pool: "nodes", machines: ["w1"])
-        scene.fail(repair)
-        _ = scene.after(60)
-        scene.history.begin(repair, at: scene.now)
-        scene.history.withdraw(repair)
-        #expect(phases(scene, after: 15) == [repair.title])
+        scenario.fail(repair)
+        _ = scenario.after(60)
+        scenario.history.begin(repair, at: scenario.now)
+        scenario.history.withdraw(repair)
+        #expect(phases(scenario, after: 15) == [repair.title])
     }
 
     /// An operator finished the repair, and its new machine hangs later.
     @Test func laterFaultDoesNotResumeAnOldRepair() {
-        var scene = Scenario(workers: 3)
-        scene.history.apply(KeeperRepair(kind: .hung, pool: "nodes", machines: ["w0"], made: ["w1"]), at: scene.now)
-        scene.set(.hung, "w1")
-        #expect(phases(scene, after: 15) == ["waiting"])
+        var scenario = Scenario(workers: 3)
+        scenario.history.apply(KeeperRepair(kind: .hung, pool: "nodes", machines: ["w0"], made: ["w1"]), at: scenario.now)
+        scenario.set(.hung, "w1")
+        #expect(phases(scenario, after: 15) == ["waiting"])
     }
 
     @Test(arguments: Array(UInt64(1)...(TestDepth.isLong ? 20 : 1))) func limitsHoldOverThirtyDaysOfFaults(_ seed: UInt64) throws {
         var random = SeededGenerator(seed: seed)
-        var scene = Scenario(workers: 5)
+        var scenario = Scenario(workers: 5)
         var done: [(time: Date, repair: KeeperRepair)] = []
         var kinds: Set<KeeperRepair.Kind> = []
         var holds = 0
         let faults: [KeeperObservation.Condition] = [.gone, .gone, .stopped, .hung, .hung]
-        let end = scene.now.addingTimeInterval(30 * 86400)
-        while scene.now < end {
+        let end = scenario.now.addingTimeInterval(30 * 86400)
+        while scenario.now < end {
             // Faults come in bursts, with quiet hours in between.
             for _ in 0..<40 {
                 let index = Int.random(in: 1...5, using: &random)
-                let isHealthy = scene.observation.machines[index].condition == .healthy
-                if random.chance(isHealthy ? 50 : 15) { scene.observation.machines[index].condition = isHealthy ? random.pick(faults) : .healthy }
-                scene.observation.observationProblem = random.chance(3) ? "cut off" : nil
-                let verdict = scene.after(random.chance(70) ? 15 : 600)
+                let isHealthy = scenario.observation.machines[index].condition == .healthy
+                if random.chance(isHealthy ? 50 : 15) { scenario.observation.machines[index].condition = isHealthy ? random.pick(faults) : .healthy }
+                scenario.observation.observationProblem = random.chance(3) ? "cut off" : nil
+                let verdict = scenario.after(random.chance(70) ? 15 : 600)
                 if case .held = verdict { holds += 1 }
                 guard case .repair(let repair) = verdict else { continue }
-                let faulty = scene.observation.machines.filter { $0.condition != .healthy }
+                let faulty = scenario.observation.machines.filter { $0.condition != .healthy }
                 let down = faulty.filter { $0.condition != .gone }
-                try #require(scene.observation.observationProblem == nil && faulty.count <= 2 && down.count <= 1, "seed \(seed)")
+                try #require(scenario.observation.observationProblem == nil && faulty.count <= 2 && down.count <= 1, "seed \(seed)")
                 if random.chance(10) {
-                    scene.fail(repair)
+                    scenario.fail(repair)
                     continue
                 }
-                scene.succeed(repair)
+                scenario.succeed(repair)
                 kinds.insert(repair.kind)
-                let now = scene.now
+                let now = scenario.now
                 done.append((now, repair))
                 done.removeAll { now.timeIntervalSince($0.time) >= 3600 }
                 let hour: [String] = done.filter { $0.repair.kind == repair.kind }.flatMap { $0.repair.machines }
@@ -205,30 +205,30 @@ import Testing
                 try #require(count <= limit, "seed \(seed): \(done)")
                 // Simulate a restart from the stored history.
                 guard random.chance(10) else { continue }
-                scene.watch = FaultTracker()
-                scene.history = try JSONDecoder().decode(KeeperHistory.self, from: JSONEncoder().encode(scene.history))
+                scenario.watch = FaultTracker()
+                scenario.history = try JSONDecoder().decode(KeeperHistory.self, from: JSONEncoder().encode(scenario.history))
             }
-            for index in 1...5 { scene.observation.machines[index].condition = .healthy }
-            scene.observation.observationProblem = nil
-            let verdict = scene.after(3 * 3600)
-            try #require(verdict == .calm && scene.history.tries.isEmpty && scene.history.acts.count < 50, "seed \(seed)")
+            for index in 1...5 { scenario.observation.machines[index].condition = .healthy }
+            scenario.observation.observationProblem = nil
+            let verdict = scenario.after(3 * 3600)
+            try #require(verdict == .calm && scenario.history.tries.isEmpty && scenario.history.acts.count < 50, "seed \(seed)")
         }
         #expect(kinds.count == 3 && holds > 0)
     }
 
     @Test(arguments: [KeeperRepair.Kind.gone, .stopped, .hung]) func repairLimitResetsAfterAnHour(_ kind: KeeperRepair.Kind) throws {
-        var scene = Scenario(workers: 3)
+        var scenario = Scenario(workers: 3)
         let condition = try #require(KeeperObservation.Condition(rawValue: kind.rawValue))
         var repairs = 0
         for _ in 1...4 {
-            scene.observation.machines[1].condition = condition
-            guard case .repair(let repair) = scene.after(600) else { break }
-            scene.succeed(repair)
+            scenario.observation.machines[1].condition = condition
+            guard case .repair(let repair) = scenario.after(600) else { break }
+            scenario.succeed(repair)
             repairs += 1
-            _ = scene.after(0)
+            _ = scenario.after(0)
         }
         #expect(repairs == 3)
-        let later = phases(scene, after: 1799, 1)
+        let later = phases(scenario, after: 1799, 1)
         #expect(later[0] == "held" && later[1].hasSuffix("(\(kind.rawValue))"), "\(later)")
     }
 }
