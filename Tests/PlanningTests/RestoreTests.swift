@@ -17,7 +17,7 @@ import Testing
         return model
     }
 
-    private func seat(_ model: ModelCluster, holder: String? = nil) throws -> String? {
+    private func restoreTarget(_ model: ModelCluster, holder: String? = nil) throws -> String? {
         try Planner.restore(model.input, backup: "copy", on: holder).steps.lazy.compactMap { step in
             guard case .etcd(.restoreEtcd(_, let machine, _)) = step.action else { return nil }
             return machine
@@ -27,12 +27,12 @@ import Testing
     /// A newer etcd running alone raises the cluster version, and older members can't join it.
     @Test func backupIsRestoredOnTheOldestRelease() throws {
         var model = try converged()
-        #expect(try seat(model) == Self.controlPlane[0])
-        #expect(try seat(model, holder: Self.controlPlane[2]) == Self.controlPlane[2])
+        #expect(try restoreTarget(model) == Self.controlPlane[0])
+        #expect(try restoreTarget(model, holder: Self.controlPlane[2]) == Self.controlPlane[2])
         for name in Self.controlPlane.dropFirst() { model.state.machines[name]?.version = KubernetesVersion(major: 1, minor: 19, patch: 1) }
-        #expect(try seat(model) == Self.controlPlane[1])
-        #expect(try seat(model, holder: Self.controlPlane[2]) == Self.controlPlane[2])
-        #expect(try seat(model, holder: Self.controlPlane[0]) == Self.controlPlane[1])
+        #expect(try restoreTarget(model) == Self.controlPlane[1])
+        #expect(try restoreTarget(model, holder: Self.controlPlane[2]) == Self.controlPlane[2])
+        #expect(try restoreTarget(model, holder: Self.controlPlane[0]) == Self.controlPlane[1])
     }
 
     /// After an interrupted in-place upgrade, the first machine has the newest release.
@@ -43,7 +43,7 @@ import Testing
         model.state.machines[last]?.version = KubernetesVersion(major: 1, minor: 19, patch: 1)
         model.observation.cloud.machines[place].status = .stopped
         model.observation.hosts[last] = nil
-        #expect(try seat(model) == last)
+        #expect(try restoreTarget(model) == last)
     }
 
     /// An etcd that is restarted without a quorum never becomes healthy.

@@ -34,10 +34,10 @@ extension EtcdDriver {
     ///
     /// A resumed restore checks on the machine whether its data is already in place, and keeps anything written since.
     func restore(
-        _ snapshot: String, onto seat: String, members: [String], state: ClusterState, context: StepContext
+        _ snapshot: String, onto target: String, members: [String], state: ClusterState, context: StepContext
     ) async throws -> StepOutcome {
-        guard let address = state.machines[seat]?.address, case .initialised(let token) = state.etcd,
-            let version = state.machines[seat].flatMap({ state.version(of: $0) })
+        guard let address = state.machines[target]?.address, case .initialised(let token) = state.etcd,
+            let version = state.machines[target].flatMap({ state.version(of: $0) })
         else {
             throw SlipwayError(
                 .failed, doing: "restoring etcd", cause: "the machine has no address yet, or the cluster's etcd was never formed",
@@ -45,27 +45,27 @@ extension EtcdDriver {
         }
         let begun = state.restoring.flatMap { $0.backup == snapshot && !$0.isInPlace ? $0 : nil }
         let note = begun ?? RestoreRecord(id: RestoreRecord.newID(context.run), backup: snapshot, from: backup.from)
-        let isInPlace = begun == nil ? false : try await succeeds(EtcdBackup.isInPlaceScript(note.id), on: seat, state: state)
+        let isInPlace = begun == nil ? false : try await succeeds(EtcdBackup.isInPlaceScript(note.id), on: target, state: state)
         if !isInPlace {
-            try await bring(snapshot, to: seat, state: state, context: context)
-            context.progress("unpacking the snapshot on \(seat)")
-            let member = EtcdFormation.Member(name: seat, address: address)
+            try await bring(snapshot, to: target, state: state, context: context)
+            context.progress("unpacking the snapshot on \(target)")
+            let member = EtcdFormation.Member(name: target, address: address)
             let floor = await floor(members, state: state, now: context.run.now())
             try await unpack(
                 snapshot, EtcdBackup.unpackScript(snapshot, for: note.id, member: member, token: token, version: version, above: floor),
-                on: seat,
+                on: target,
                 state: state)
             try await refuseOthers(than: members, state: state)
             try await context.record(.restoring(note))
             context.progress("stopping the control plane")
             try await onAll(members, EtcdBackup.stopScript, state: state, doing: "stopping the control plane")
             try await onAll(
-                members.filter { $0 != seat }, EtcdBackup.setAsideScript(note.id), state: state, doing: "moving etcd's old data aside")
-            try await login.run(EtcdBackup.takeScript(note.id), on: seat, state: state, doing: "putting the snapshot in place")
+                members.filter { $0 != target }, EtcdBackup.setAsideScript(note.id), state: state, doing: "moving etcd's old data aside")
+            try await login.run(EtcdBackup.takeScript(note.id), on: target, state: state, doing: "putting the snapshot in place")
         }
-        try await start(on: seat, state: state, context: context)
+        try await start(on: target, state: state, context: context)
         try await login.run(
-            EtcdBackup.settleScript(note.id, version), on: seat, state: state, doing: "removing the records of old API servers")
+            EtcdBackup.settleScript(note.id, version), on: target, state: state, doing: "removing the records of old API servers")
         try await context.record(.restoring(note.inPlace))
         return .changed
     }
@@ -85,42 +85,42 @@ extension EtcdDriver {
         return max(Int(now.timeIntervalSince1970 * 1000), seen + EtcdBackup.margin)
     }
 
-    private func unpack(_ snapshot: String, _ script: String, on seat: String, state: ClusterState) async throws {
-        let result = try await login.hosts.run(script, on: login.endpoint(seat, state: state), timeout: Self.unpacking)
+    private func unpack(_ snapshot: String, _ script: String, on target: String, state: ClusterState) async throws {
+        let result = try await login.hosts.run(script, on: login.endpoint(target, state: state), timeout: Self.unpacking)
         guard result.exitStatus != 0 else { return }
         let output = result.errorText.split(separator: "\n").suffix(15).map(String.init)
         guard result.exitStatus == EtcdBackup.noSpaceStatus else {
             throw SlipwayError(
-                .failed, at: Address(.host, seat), doing: "unpacking backup \(snapshot)",
+                .failed, at: Address(.host, target), doing: "unpacking backup \(snapshot)",
                 cause: "the command ended with status \(result.exitStatus)",
                 hint: "choose another backup: slipway get backups \(state.name)", log: output)
         }
         throw SlipwayError(
-            .failed, at: Address(.host, seat), doing: "unpacking backup \(snapshot)",
+            .failed, at: Address(.host, target), doing: "unpacking backup \(snapshot)",
             cause: output.last ?? "its disk has too little free space",
             hint: "earlier restores left old data in \(NodePaths.etcdData)/before-*: remove what you no longer need "
-                + "(slipway ssh \(state.name) \(seat)), and run the same command again")
+                + "(slipway ssh \(state.name) \(target)), and run the same command again")
     }
 
-    private func start(on seat: String, state: ClusterState, context: StepContext) async throws {
-        context.progress("starting etcd on \(seat)")
-        try await login.run(ServiceStart.startScript(NodeService.etcd.unit), on: seat, state: state, doing: "starting etcd")
+    private func start(on target: String, state: ClusterState, context: StepContext) async throws {
+        context.progress("starting etcd on \(target)")
+        try await login.run(ServiceStart.startScript(NodeService.etcd.unit), on: target, state: state, doing: "starting etcd")
         let lines = ProgressOnChange(context.progress)
         let healthy = try await context.run.poll(
             every: .milliseconds(200), for: ServiceStart.timeout, onTransientError: { lines.report($0.cause) }
-        ) { try await allHealthy([seat], state: state) ? true : nil }
+        ) { try await allHealthy([target], state: state) ? true : nil }
         guard healthy == nil else { return }
         throw SlipwayError(
             .failed, doing: "restoring etcd", cause: "etcd was not healthy within \(ServiceStart.timeout)",
-            hint: "slipway ssh \(state.name) \(seat) -- journalctl -u etcd -n 50; then run the same command again",
-            log: await login.unitLog(.etcd, on: seat, state: state))
+            hint: "slipway ssh \(state.name) \(target) -- journalctl -u etcd -n 50; then run the same command again",
+            log: await login.unitLog(.etcd, on: target, state: state))
     }
 
-    private func bring(_ snapshot: String, to seat: String, state: ClusterState, context: StepContext) async throws {
+    private func bring(_ snapshot: String, to target: String, state: ClusterState, context: StepContext) async throws {
         guard let file = backup.file else { return }
-        context.progress("uploading the snapshot to \(seat)")
+        context.progress("uploading the snapshot to \(target)")
         try await login.hosts.upload(
-            .file(path: file.path, sha256: file.sha256), to: EtcdBackup.path(snapshot), mode: 0o600, on: login.endpoint(seat, state: state),
+            .file(path: file.path, sha256: file.sha256), to: EtcdBackup.path(snapshot), mode: 0o600, on: login.endpoint(target, state: state),
             timeout: MachineDriver.uploadTimeout(file.size))
     }
 

@@ -35,7 +35,7 @@ extension Converge {
                     + "Slipway will replace it")
         }
         if members.isEmpty, let new = controlPlane.first(where: \.needsCreation) { members = [new] }
-        guard let seat = seat(among: members, holder: holder) else {
+        guard let target = target(among: members, holder: holder) else {
             throw SlipwayError(.bug, doing: "planning the restore", cause: "there is no machine to restore onto")
         }
         let hasLeader = ControlPlaneMembers.known(input.observation) != nil
@@ -47,7 +47,7 @@ extension Converge {
         let ready = members.flatMap { prepared[$0.design.name] ?? [] }
         builder.add(
             Address(.etcd, name),
-            .etcd(.restoreEtcd(backup: backup, machine: seat.design.name, members: members.map(\.design.name))), after: prerequisites + ready,
+            .etcd(.restoreEtcd(backup: backup, machine: target.design.name, members: members.map(\.design.name))), after: prerequisites + ready,
             tokens: [.etcdMembership], reason: Reason("etcd's data", old: "all that was written since is lost", new: backup))
         if !EtcdBackup.raisesRevisions(version) { stopWatching() }
         builder.sort()
@@ -55,7 +55,7 @@ extension Converge {
 
     /// Returns the machine to restore onto: the one with the oldest release, even if it has to be started first, because an older etcd
     /// can't join a newer one. Among equals, prefers the one that has the snapshot.
-    private func seat(among members: [MachineSituation], holder: String?) -> MachineSituation? {
+    private func target(among members: [MachineSituation], holder: String?) -> MachineSituation? {
         func release(_ machine: MachineSituation) -> KubernetesVersion { machine.design.version ?? version }
         let lowest = members.filter { !$0.needsCreation }.map(release).min()
         let oldest = members.filter { !$0.needsCreation && release($0) == lowest }
