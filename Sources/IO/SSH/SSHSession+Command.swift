@@ -143,7 +143,7 @@ extension SSHSession {
     /// - Returns: Whether there is more to send.
     private func send(_ input: InputReader, to channel: OpaquePointer, _ waiter: Waiter, until deadline: Deadline) throws -> Bool {
         while let pending = try input.pending() {
-            let count = try sendingWhole(waiter, until: deadline) {
+            let count = try completingSend(waiter, until: deadline) {
                 libssh2_channel_write_ex(channel, 0, pending.bindMemory(to: CChar.self).baseAddress, pending.count)
             }
             switch count {
@@ -159,7 +159,7 @@ extension SSHSession {
             // Return to reading, so that a long input doesn't block the output.
             if libssh2_channel_window_write_ex(channel, nil) == 0 { return true }
         }
-        _ = try sendingWhole(waiter, until: deadline) { Int(libssh2_channel_send_eof(channel)) }
+        _ = try completingSend(waiter, until: deadline) { Int(libssh2_channel_send_eof(channel)) }
         return false
     }
 
@@ -171,7 +171,7 @@ extension SSHSession {
     ) throws -> Int {
         var total = 0
         while total < LibSSH2.channelWindow {
-            let count = try sendingWhole(waiter, until: deadline) {
+            let count = try completingSend(waiter, until: deadline) {
                 libssh2_channel_read_ex(channel, stream, buffer.bindMemory(to: CChar.self).baseAddress, buffer.count)
             }
             switch count {

@@ -115,7 +115,7 @@ final class SSHSession {
 
     /// Repeats a call until its packet is fully sent, because libssh2 allows no other call before that. An EAGAIN caused by a lack of input
     /// is returned to the caller.
-    func sendingWhole(_ waiter: Waiter, until deadline: Deadline, _ call: () -> Int) throws -> Int {
+    func completingSend(_ waiter: Waiter, until deadline: Deadline, _ call: () -> Int) throws -> Int {
         while true {
             let status = call()
             guard status == Int(LIBSSH2_ERROR_EAGAIN), isSendUnfinished else { return status }
