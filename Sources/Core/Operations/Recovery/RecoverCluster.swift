@@ -13,7 +13,7 @@ import StateStore
 /// Nodes and etcd members reveal machines that no longer exist. Only the store is changed, and nothing is guessed.
 public struct RecoverCluster: Sendable {
     /// Added to the serial, because a bundle predates the last state and the new serial must exceed every earlier one.
-    private static let serialsLeftOut = 1000
+    private static let serialGap = 1000
     /// How long restarted machines may take to respond, and after that their API.
     private static let startupTimeout: Duration = .seconds(120)
 
@@ -127,7 +127,7 @@ public struct RecoverCluster: Sendable {
         }
         var rebuilt = try StateRebuild(
             cluster, lineage: old?.lineage ?? bundle?.lineage ?? UUID().uuidString.lowercased(),
-            serial: max(bundle?.serial ?? 0, old?.serial ?? 0, survey.seen.appliedSerial ?? 0) + Self.serialsLeftOut, desired: desired,
+            serial: max(bundle?.serial ?? 0, old?.serial ?? 0, survey.seen.appliedSerial ?? 0) + Self.serialGap, desired: desired,
             cloud: survey.seen)
         let warning = try await addLost(to: &rebuilt, infrastructure: infrastructure, secrets: &secrets, survey)
         if warning != nil, let strict = place.strict {
