@@ -19,7 +19,7 @@ final class Gateway: Sendable {
         /// The session keeps forwarding its channels but accepts no new requests.
         case retired
 
-        var servesSoon: Bool {
+        var isAvailableSoon: Bool {
             switch self {
             case .free: true
             case .opening(let since): Deadline.now < since + Gateway.hangTimeout
@@ -41,7 +41,7 @@ final class Gateway: Sendable {
         var isStopping = false
         var whenStopped: [CheckedContinuation<Void, Never>] = []
 
-        var servesSoon: Bool { sessions.values.contains { $0.phase.servesSoon } }
+        var isAvailableSoon: Bool { sessions.values.contains { $0.phase.isAvailableSoon } }
         var logins: Int { sessions.values.filter { $0.phase == .loggingIn }.count }
     }
 
@@ -78,7 +78,7 @@ final class Gateway: Sendable {
                 state.queue.removeAll { !$0.isWaiting }
                 // Allow two concurrent logins only after one has succeeded. The queue may hold more unresponsive hosts.
                 let limit = state.sessions.count > state.logins ? 2 : 1
-                guard !state.isStopping, !state.servesSoon, state.logins < min(limit, state.queue.count) else { return nil }
+                guard !state.isStopping, !state.isAvailableSoon, state.logins < min(limit, state.queue.count) else { return nil }
                 let wakeUp = try WakeUp()
                 state.sessions[ObjectIdentifier(wakeUp)] = Member(wakeUp: wakeUp)
                 state.lastFailure = nil
@@ -153,7 +153,7 @@ final class Gateway: Sendable {
         } catch is LoginAbandoned {
             // Requests that arrived since then trigger a new login.
         } catch {
-            if !state.withLock({ $0.servesSoon }) { failQueue(error) }
+            if !state.withLock({ $0.isAvailableSoon }) { failQueue(error) }
         }
         let waiting: [CheckedContinuation<Void, Never>] = state.withLock { state in
             state.sessions[ObjectIdentifier(wakeUp)] = nil
