@@ -19,7 +19,7 @@ import Testing
     typealias Misbehaviour = @Sendable (LoopbackServer.Request) -> LoopbackServer.Response
 
     /// Runs `work` against a server on which `misbehave` handles requests for the file. Other requests get normal responses.
-    func serving(
+    func withMirror(
         _ misbehave: @escaping Misbehaviour, context: RunContext = .withoutDelays, idle: Duration = .seconds(30),
         slowTimeout: Duration = .seconds(60),
         largest: Int = Download.largest,
@@ -62,7 +62,7 @@ import Testing
 
     /// The real limit is 2 GiB, which is larger than any upstream file.
     @Test func oversizedDownloadIsAborted() async throws {
-        try await serving(Self.good, largest: Self.body.count - 1) { (mirror, server, _) async throws -> Void in
+        try await withMirror(Self.good, largest: Self.body.count - 1) { (mirror, server, _) async throws -> Void in
             let error = await failure { try await mirror.binary(.kubelet, version: Sample.version) }
             #expect(error?.cause.contains("the download exceeds") == true && ranges(server).count == 1, "\(error.map { "\($0)" } ?? "")")
         }
@@ -74,7 +74,7 @@ import Testing
             let answer = Self.good(request)
             return request.count < 4 ? answer.cut(after: 700_000, byReset ? .reset : .close) : answer
         }
-        try await serving(cut) { (mirror, server, seen) async throws -> Void in
+        try await withMirror(cut) { (mirror, server, seen) async throws -> Void in
             try await expectWhole(mirror)
             let starts = starts(server)
             #expect(starts.count == 4 && zip(starts, starts.dropFirst()).allSatisfy { $0 < $1 && $1 <= $0 + 700_000 }, "\(starts)")
@@ -89,7 +89,7 @@ import Testing
 
     /// There are more disconnects than allowed attempts, but attempts that make progress don't count.
     @Test func attemptsWithProgressDoNotCount() async throws {
-        try await serving({ Self.good($0).cut(after: 300_000) }) { (mirror, server, _) async throws -> Void in
+        try await withMirror({ Self.good($0).cut(after: 300_000) }) { (mirror, server, _) async throws -> Void in
             try await expectWhole(mirror)
             let starts = starts(server)
             #expect(starts.count >= 11 && starts == starts.sorted(), "\(starts)")
@@ -98,7 +98,7 @@ import Testing
 
     @Test func partialFileOfAnotherProcessIsResumed() async throws {
         try cache.write(Array(Self.body.prefix(1_000_000)), to: "downloads/\(Self.digest).part")
-        try await serving(Self.good) { (mirror, server, _) async throws -> Void in
+        try await withMirror(Self.good) { (mirror, server, _) async throws -> Void in
             try await expectWhole(mirror)
             #expect(ranges(server) == ["bytes=1000000-"])
         }
@@ -106,7 +106,7 @@ import Testing
 
     @Test func completePartialFileIsUsedWithoutDownload() async throws {
         try cache.write(Self.body, to: "downloads/\(Self.digest).part")
-        try await serving(Self.good) { (mirror, server, _) async throws -> Void in
+        try await withMirror(Self.good) { (mirror, server, _) async throws -> Void in
             try await expectWhole(mirror)
             #expect(ranges(server) == [])
         }
@@ -114,7 +114,7 @@ import Testing
 
     @Test(arguments: [1_000_000, 3_000_001, 4_000_000]) func corruptPartialFileIsReplaced(_ size: Int) async throws {
         try cache.write([UInt8](repeating: 7, count: size), to: "downloads/\(Self.digest).part")
-        try await serving(Self.good) { (mirror, server, _) async throws -> Void in
+        try await withMirror(Self.good) { (mirror, server, _) async throws -> Void in
             try await expectWhole(mirror)
             #expect(ranges(server) == ["bytes=\(size)-", "all"])
         }
@@ -124,7 +124,7 @@ import Testing
         let ignoring: Misbehaviour = { request in
             request.count < 3 ? LoopbackServer.Response.ok(Self.body).cut(after: 2_000_000) : .ok(Self.body)
         }
-        try await serving(ignoring) { (mirror, server, _) async throws -> Void in
+        try await withMirror(ignoring) { (mirror, server, _) async throws -> Void in
             try await expectWhole(mirror)
             #expect(starts(server).count == 3 && starts(server).dropFirst().allSatisfy { $0 > 0 })
         }
@@ -141,7 +141,7 @@ import Testing
                     "206 Partial Content\r\nETag: \(Self.tag)\r\nContent-Length: \(rest.count)\r\nContent-Range: bytes 500000-3000000/3000001",
                 body: rest)
         }
-        try await serving(shifted) { (mirror, server, _) async throws -> Void in
+        try await withMirror(shifted) { (mirror, server, _) async throws -> Void in
             try await expectWhole(mirror)
             let starts = starts(server)
             #expect(starts.count == 3 && starts[1] > 0 && starts[2] == 0, "\(starts)")
@@ -157,7 +157,7 @@ import Testing
             if !heedsIfRange { request.headers["if-range"] = nil }
             return Self.good(request)
         }
-        try await serving(changing) { (mirror, server, _) async throws -> Void in
+        try await withMirror(changing) { (mirror, server, _) async throws -> Void in
             try await expectWhole(mirror)
             let starts = starts(server)
             #expect(starts.count == (heedsIfRange ? 2 : 3) && starts[1] > 0 && (heedsIfRange || starts[2] == 0), "\(starts)")
@@ -171,7 +171,7 @@ import Testing
             let plain = request.count == 1 ? LoopbackServer.Response.file(old, tag: "W/\"x\"", to: request).cut(after: 1_000_000) : nil
             return plain ?? .file(Self.body, tag: "W/\"x\"", to: request)
         }
-        try await serving(changing) { (mirror, server, _) async throws -> Void in
+        try await withMirror(changing) { (mirror, server, _) async throws -> Void in
             try await expectWhole(mirror)
             let starts = starts(server)
             #expect(starts.count == 3 && starts[1] > 0 && starts[2] == 0, "\(starts)")
@@ -183,13 +183,13 @@ import Testing
         let boasting: Misbehaviour = { request in
             request.count == 1 ? .ok(Self.body, length: Self.body.count + 10) : Self.good(request)
         }
-        try await serving(boasting) { (mirror, _, _) async throws -> Void in
+        try await withMirror(boasting) { (mirror, _, _) async throws -> Void in
             try await expectWhole(mirror)
         }
     }
 
     @Test func understatedContentLengthFailsVerification() async throws {
-        try await serving({ _ in .ok(Self.body, length: 1000) }) { (mirror, server, _) async throws -> Void in
+        try await withMirror({ _ in .ok(Self.body, length: 1000) }) { (mirror, server, _) async throws -> Void in
             let error = await failure { try await mirror.binary(.kubelet, version: Sample.version) }
             #expect(error?.code == .failed && error?.cause.contains(Self.digest) == true)
             #expect(cache.names(in: "downloads") == [])
@@ -198,7 +198,7 @@ import Testing
 
     @Test func wrongFileIsRemovedAndBothDigestsReported() async throws {
         let wrong = Array(Self.body.reversed())
-        try await serving({ .file(wrong, tag: Self.tag, to: $0) }) { (mirror, server, _) async throws -> Void in
+        try await withMirror({ .file(wrong, tag: Self.tag, to: $0) }) { (mirror, server, _) async throws -> Void in
             let error = await failure { try await mirror.binary(.kubelet, version: Sample.version) }
             #expect(error?.code == .failed && error?.retry == .permanent)
             #expect(
@@ -212,7 +212,7 @@ import Testing
         let page: Misbehaviour = { _ in
             LoopbackServer.Response(head: "200 OK\r\nContent-Type: text/html\r\nContent-Length: 12", body: Array("<html></html".utf8))
         }
-        try await serving(page) { (mirror, _, _) async throws -> Void in
+        try await withMirror(page) { (mirror, _, _) async throws -> Void in
             let error = await failure { try await mirror.binary(.kubelet, version: Sample.version) }
             #expect(error?.code == .failed && error?.cause.contains("the response was a web page") == true)
         }
@@ -245,7 +245,7 @@ import Testing
             default: Self.good(request)
             }
         }
-        try await serving(busy, context: context) { (mirror, _, _) async throws -> Void in
+        try await withMirror(busy, context: context) { (mirror, _, _) async throws -> Void in
             try await expectWhole(mirror)
             #expect(slept.withLock { $0 } == [.seconds(7), .seconds(120), .seconds(2)])
         }
@@ -255,7 +255,7 @@ import Testing
         let slept = Mutex<[Duration]>([])
         let context = RunContext(
             now: RunContext.live.now, sleep: { duration in slept.withLock { $0.append(duration) } }, randomHex: RunContext.live.randomHex)
-        try await serving({ _ in .status("502 Bad Gateway") }, context: context) { (mirror, server, _) async throws -> Void in
+        try await withMirror({ _ in .status("502 Bad Gateway") }, context: context) { (mirror, server, _) async throws -> Void in
             let error = await failure { try await mirror.binary(.kubelet, version: Sample.version) }
             #expect(error?.code == .unreachable && error?.cause.contains("502 Bad Gateway") == true)
             #expect(slept.withLock { $0 } == [.milliseconds(500), .seconds(1), .seconds(2)])
@@ -269,7 +269,7 @@ import Testing
             answer.pace = (bytes: 100_000, seconds: 0.15)
             return answer
         }
-        try await serving(trickle) { (mirror, server, seen) async throws -> Void in
+        try await withMirror(trickle) { (mirror, server, seen) async throws -> Void in
             try await expectWhole(mirror)
             #expect(ranges(server) == ["all"])
             #expect(seen().count > 4, "progress is reported before a full chunk arrives")
@@ -282,7 +282,7 @@ import Testing
             if request.count == 1 { answer.pace = (bytes: 10, seconds: 0.05) }
             return answer
         }
-        try await serving(stingy, slowTimeout: .seconds(5)) { (mirror, server, seen) async throws -> Void in
+        try await withMirror(stingy, slowTimeout: .seconds(5)) { (mirror, server, seen) async throws -> Void in
             try await expectWhole(mirror)
             #expect(starts(server).count >= 2 && starts(server)[1] > 0, "the download resumes")
             #expect(seen().contains { if case .retrying(let cause) = $0.kind { cause.contains("the server is too slow") } else { false } })
@@ -296,7 +296,7 @@ import Testing
             answer.pace = (bytes: 10, seconds: 0.05)
             return answer
         }
-        try await serving(stingy, slowTimeout: .seconds(2)) { (mirror, server, _) async throws -> Void in
+        try await withMirror(stingy, slowTimeout: .seconds(2)) { (mirror, server, _) async throws -> Void in
             let error = await failure { try await mirror.binary(.kubelet, version: Sample.version) }
             #expect(error?.code == .unreachable && error?.cause.contains("the server is too slow") == true, "\(error?.cause ?? "")")
             #expect(starts(server).count == 4 && starts(server) == starts(server).sorted())
@@ -317,7 +317,7 @@ import Testing
         let silent: Misbehaviour = { request in
             request.count == 1 ? Self.good(request).cut(after: 1_200_000, .stall) : Self.good(request)
         }
-        try await serving(silent, idle: .seconds(5)) { (mirror, server, _) async throws -> Void in
+        try await withMirror(silent, idle: .seconds(5)) { (mirror, server, _) async throws -> Void in
             try await expectWhole(mirror)
             #expect(starts(server).count >= 2 && starts(server)[1] > 0)
         }
@@ -327,12 +327,12 @@ import Testing
         let elsewhere = try LoopbackServer { _, _ in .ok(Self.body) }
         defer { elsewhere.stop() }
         let target = elsewhere.url
-        try await serving({ _ in .redirect("\(target)/kubelet") }) { (mirror, server, _) async throws -> Void in
+        try await withMirror({ _ in .redirect("\(target)/kubelet") }) { (mirror, server, _) async throws -> Void in
             let error = await failure { try await mirror.binary(.kubelet, version: Sample.version) }
             #expect(error?.code == .unreachable && error?.cause.contains("neither https nor the same server") == true)
             #expect(elsewhere.requests.isEmpty && ranges(server).count == 1)
         }
-        try await serving({ _ in .redirect(Self.path) }) { (mirror, server, _) async throws -> Void in
+        try await withMirror({ _ in .redirect(Self.path) }) { (mirror, server, _) async throws -> Void in
             let error = await failure { try await mirror.binary(.kubelet, version: Sample.version) }
             #expect(error?.cause.contains("too many redirects") == true && ranges(server).count == 6)
         }
@@ -342,7 +342,7 @@ import Testing
         let cut: Misbehaviour = { request in
             request.count <= 4 ? Self.good(request).cut(after: request.count == 1 ? 900_000 : 0) : Self.good(request)
         }
-        try await serving(cut) { (mirror, server, _) async throws -> Void in
+        try await withMirror(cut) { (mirror, server, _) async throws -> Void in
             let error = await failure { try await mirror.binary(.kubelet, version: Sample.version) }
             #expect(error?.code == .unreachable && error?.retry == .transient)
             let kept = try #require(cache.size("downloads/\(Self.digest).part"))
@@ -368,7 +368,7 @@ import Testing
             let answer: Misbehaviour = { _ in
                 says ? .ok(Self.body) : LoopbackServer.Response(head: "200 OK", body: Self.body)
             }
-            try await serving(answer) { (mirror, server, _) async throws -> Void in
+            try await withMirror(answer) { (mirror, server, _) async throws -> Void in
                 let mine = HTTPMirror(url: mirror.url, cache: AssetCache(root: small.path), context: .withoutDelays)
                 let error = await failure { try await mine.binary(.kubelet, version: Sample.version) }
                 await mine.close()

@@ -14,7 +14,7 @@ import Testing
     static let kubelet = "/release/\(Sample.kubelet)"
 
     /// Runs `work` against a valid mirror under /release. `special` can override its responses.
-    func serving(
+    func withMirror(
         _ special: @escaping @Sendable (_ path: String, _ count: Int) -> LoopbackServer.Response? = { _, _ in nil },
         _ work: (HTTPMirror, LoopbackServer) async throws -> Void
     ) async throws {
@@ -42,7 +42,7 @@ import Testing
     }
 
     @Test func findsImagesOnServer() async throws {
-        try await serving { (mirror, _) async throws -> Void in
+        try await withMirror { (mirror, _) async throws -> Void in
             #expect(try await mirror.has(Sample.image))
             #expect(try await mirror.image(Sample.image).sha256 == Sample.digest(Sample.pause))
             let other = ContainerImage(registry: Sample.image.registry, Sample.image.repository, tag: "v2")
@@ -52,7 +52,7 @@ import Testing
     }
 
     @Test func downloadIsCached() async throws {
-        try await serving { (mirror, server) async throws -> Void in
+        try await withMirror { (mirror, server) async throws -> Void in
             #expect(try await mirror.newestVersion() == Sample.version)
             let file = try await mirror.binary(.kubelet, version: Sample.version)
             let path = "\(cache.path)/downloads/\(Self.digest)"
@@ -71,7 +71,7 @@ import Testing
     }
 
     @Test func concurrentRequestsShareOneDownload() async throws {
-        try await serving { (mirror, server) async throws -> Void in
+        try await withMirror { (mirror, server) async throws -> Void in
             // A second mirror with the same cache simulates another process.
             let other = HTTPMirror(url: mirror.url, cache: AssetCache(root: cache.path))
             let files = try await withThrowingTaskGroup(of: AssetFile.self) { group in
@@ -91,7 +91,7 @@ import Testing
         try cache.write("damaged", to: "downloads/\(Self.digest)")
         // A killed process leaves a partial file behind.
         try cache.write("half a fi", to: "downloads/\(Self.digest).part")
-        try await serving { (mirror, _) async throws -> Void in
+        try await withMirror { (mirror, _) async throws -> Void in
             let file = try await mirror.binary(.kubelet, version: Sample.version)
             #expect(try [UInt8](Data(contentsOf: URL(fileURLWithPath: file.path))) == Sample.binary)
             #expect(cache.names(in: "downloads") == [Self.digest])
@@ -102,7 +102,7 @@ import Testing
         let special: @Sendable (String, Int) -> LoopbackServer.Response? = { path, count in
             path == Self.kubelet && count < 3 ? .ok(Array(Sample.binary.prefix(1_500_000 * count)), length: Sample.binary.count) : nil
         }
-        try await serving(special) { (mirror, server) async throws -> Void in
+        try await withMirror(special) { (mirror, server) async throws -> Void in
             #expect(try await mirror.binary(.kubelet, version: Sample.version).size == Sample.binary.count)
             #expect(server.count(Self.kubelet) == 3)
         }
@@ -112,7 +112,7 @@ import Testing
         let special: @Sendable (String, Int) -> LoopbackServer.Response? = { path, _ in
             path == Self.kubelet ? .ok(Array(Sample.binary.dropLast()), length: Sample.binary.count) : nil
         }
-        try await serving(special) { (mirror, server) async throws -> Void in
+        try await withMirror(special) { (mirror, server) async throws -> Void in
             let error = await failure { try await mirror.binary(.kubelet, version: Sample.version) }
             #expect(error?.code == .unreachable)
             #expect((4...12).contains(server.count(Self.kubelet)), "attempts that made progress don't count")
@@ -124,7 +124,7 @@ import Testing
         let wrong: @Sendable (String, Int) -> LoopbackServer.Response? = { path, _ in
             path == Self.kubelet ? .ok("something else") : nil
         }
-        try await serving(wrong) { (mirror, server) async throws -> Void in
+        try await withMirror(wrong) { (mirror, server) async throws -> Void in
             let error = await failure { try await mirror.binary(.kubelet, version: Sample.version) }
             #expect(error?.code == .failed)
             #expect(error?.cause.contains("\(server.url)\(Self.kubelet)") == true)
@@ -136,7 +136,7 @@ import Testing
     }
 
     @Test func missingFileFailsWithoutRetry() async throws {
-        try await serving { (mirror, server) async throws -> Void in
+        try await withMirror { (mirror, server) async throws -> Void in
             let error = await failure { try await mirror.binary(.proxy, version: Sample.version) }
             #expect(error?.code == .unreachable)
             #expect(error?.retry == .permanent)
@@ -148,12 +148,12 @@ import Testing
 
     @Test(arguments: ["503 Service Unavailable", "429 Too Many Requests", "500 Internal Server Error"])
     func busyMirrorIsRetried(_ status: String) async throws {
-        try await serving({ _, count in count < 3 ? .status(status) : nil }) { (mirror, server) async throws -> Void in
+        try await withMirror({ _, count in count < 3 ? .status(status) : nil }) { (mirror, server) async throws -> Void in
             #expect(try await mirror.binary(.kubelet, version: Sample.version).size == Sample.binary.count)
             #expect(server.count(Self.kubelet) == 3)
         }
         // The number of retries is limited.
-        try await serving({ _, _ in .status(status) }) { (mirror, server) async throws -> Void in
+        try await withMirror({ _, _ in .status(status) }) { (mirror, server) async throws -> Void in
             let error = await failure { try await mirror.newestVersion() }
             #expect(error?.code == .unreachable)
             #expect(error?.cause.contains(status) == true)
@@ -182,7 +182,7 @@ import Testing
             default: nil
             }
         }
-        try await serving(elsewhere) { (mirror, _) async throws -> Void in
+        try await withMirror(elsewhere) { (mirror, _) async throws -> Void in
             #expect(try await mirror.newestVersion() == Sample.version)
             let error = await failure { try await mirror.binary(.kubelet, version: Sample.version) }
             #expect(error?.cause.contains("too many redirects") == true)
@@ -193,7 +193,7 @@ import Testing
         let folder = try TemporaryFolder()
         try Sample.mirror(in: folder)
         let local = DirectoryMirror(path: folder.path, architecture: .amd64, cache: AssetCache(root: cache.path))
-        try await serving { (mirror, _) async throws -> Void in
+        try await withMirror { (mirror, _) async throws -> Void in
             #expect(
                 try await mirror.pauseImage(named: "pause:1", for: Sample.version)
                     == local.pauseImage(named: "pause:1", for: Sample.version))
@@ -202,7 +202,7 @@ import Testing
 
     /// Forgetting to close a mirror must not crash the process.
     @Test func unclosedMirrorDoesNotCrash() async throws {
-        try await serving { (mirror, _) async throws -> Void in
+        try await withMirror { (mirror, _) async throws -> Void in
             let forgotten = HTTPMirror(url: mirror.url, cache: AssetCache(root: cache.path))
             #expect(try await forgotten.newestVersion() == Sample.version)
         }
@@ -215,7 +215,7 @@ import Testing
         }
         let neverRetried = RunContext(
             now: RunContext.live.now, sleep: { _ in try await Task.sleep(for: .seconds(3600)) }, randomHex: RunContext.live.randomHex)
-        try await serving(stalled) { (mirror, server) async throws -> Void in
+        try await withMirror(stalled) { (mirror, server) async throws -> Void in
             let mine = HTTPMirror(url: mirror.url, cache: AssetCache(root: cache.path), context: neverRetried)
             let task = Task { try await mine.binary(.kubelet, version: Sample.version) }
             let began = try await RunContext.live.poll(every: .milliseconds(10), for: .seconds(600)) {

@@ -27,7 +27,7 @@ import Testing
 
     init() throws { cache = try TemporaryFolder() }
 
-    func serving(
+    func withMirror(
         _ special: @escaping @Sendable (LoopbackServer.Request) -> LoopbackServer.Response? = { _ in nil },
         _ architecture: Architecture = .amd64,
         _ work: (any ClosableAssetSource, LoopbackServer) async throws -> Void
@@ -50,7 +50,7 @@ import Testing
     }
 
     @Test(arguments: Architecture.allCases) func nodeAssetsAreFetchedOnceAndVerified(_ architecture: Architecture) async throws {
-        try await serving({ _ in nil }, architecture) { (source, server) async throws -> Void in
+        try await withMirror({ _ in nil }, architecture) { (source, server) async throws -> Void in
             let assets = try await source.assets(for: Self.version, companions: Self.companions, images: [Sample.image])
             #expect(assets.count == 12)
             for asset in assets {
@@ -84,13 +84,13 @@ import Testing
             let challenge = "Bearer realm=\"\(realm)\",service=\"registry.example\",scope=\"repository:\(Sample.image.repository):pull\""
             return .status("401 Unauthorized\r\nWWW-Authenticate: \(challenge)")
         }
-        try await serving(answers) { source, server in
+        try await withMirror(answers) { source, server in
             let file = try await source.image(Sample.image)
             #expect(file.size > 2000)
             #expect(server.requests.count { $0.path.hasPrefix("/token") } == 1)
         }
         // A 401 without a token challenge isn't retried.
-        try await serving({ $0.path.hasPrefix("/registry/") ? .status("401 Unauthorized") : nil }) { source, server in
+        try await withMirror({ $0.path.hasPrefix("/registry/") ? .status("401 Unauthorized") : nil }) { source, server in
             let error = await failure { try await source.image(Sample.image) }
             #expect(error?.cause.contains("401") == true && server.requests.count == 1)
         }
@@ -114,7 +114,7 @@ import Testing
             (NodeBinary(.cniPlugins, "1.1.1", "bridge"), "./bridge", "cni-plugins-linux-\(arch)-v1.1.1.tgz"),
             (NodeBinary(.crictl, "1.20.0", "crictl"), "crictl", "crictl-v1.20.0-linux-\(arch).tar.gz"),
         ]
-        try await serving({ _ in nil }, architecture) { (source, server) async throws -> Void in
+        try await withMirror({ _ in nil }, architecture) { (source, server) async throws -> Void in
             for (binary, path, archive) in wanted {
                 let content = ReleaseServer.binary(path, in: archive)
                 let file = try await source.binary(binary)
@@ -144,7 +144,7 @@ import Testing
             return request.path == "\(path).sha256" ? .ok(digest) : nil
         }
         let folder = try TemporaryFolder()
-        try await serving(published) { (source, _) async throws -> Void in
+        try await withMirror(published) { (source, _) async throws -> Void in
             let before = DirectoryMirror(path: folder.path, architecture: .amd64, cache: AssetCache(root: cache.path))
             let error = await #expect(throws: SlipwayError.self) { try await before.binary(provider) }
             #expect(error?.hint?.contains(" --ecr --mirror ") == true)
@@ -159,7 +159,7 @@ import Testing
 
     @Test func createdMirrorServesRelease() async throws {
         let folder = try TemporaryFolder()
-        try await serving { (source, _) async throws -> Void in
+        try await withMirror { (source, _) async throws -> Void in
             for _ in 1...2 {
                 try await MirrorFolder.add(
                     Self.version, companions: Self.companions, imageNamed: "slipway.dev/pause:1", from: source, to: folder.path)
@@ -191,7 +191,7 @@ import Testing
                 return $0 == 2 ? .missing : nil
             }
         }
-        try await serving(broken) { (source, server) async throws -> Void in
+        try await withMirror(broken) { (source, server) async throws -> Void in
             #expect(await failure { try await source.image(Sample.image) }?.code == .unreachable)
             _ = try await source.image(Sample.image)
             let blobs = server.requests.map(\.path).filter { $0.contains("/blobs/") }
@@ -233,7 +233,7 @@ import Testing
     }
 
     @Test func leftoverPartialExtractionIsRemoved() async throws {
-        try await serving { (source, _) async throws -> Void in
+        try await withMirror { (source, _) async throws -> Void in
             let crictl = NodeBinary(.crictl, "1.20.0", "crictl")
             let archive = try await source.file(ReleaseFile.holding(crictl, .amd64))
             try cache.write("half", to: "programs/.new-\(archive.sha256)/files/half")
@@ -257,7 +257,7 @@ import Testing
             under.withLock { $0.now -= 1 }
             return nil
         }
-        try await serving(slow) { (source, _) async throws -> Void in
+        try await withMirror(slow) { (source, _) async throws -> Void in
             let files = ReleaseFile.kubernetes(Self.version, .amd64) + ReleaseFile.companions(Self.companions, .amd64)
             try await withThrowingTaskGroup(of: Void.self) { group in
                 for file in files { group.addTask { _ = try await source.file(file) } }
@@ -271,19 +271,19 @@ import Testing
     @Test func newestVersionComesFromNewestSupportedMinor() async throws {
         let minor = SupportedVersions.example
         let file = "/kubernetes/stable-\(minor.major).\(minor.minor).txt"
-        try await serving({ $0.path == file ? .ok("v\(minor.major).\(minor.minor).15\n") : nil }) { (source, server) async throws -> Void in
+        try await withMirror({ $0.path == file ? .ok("v\(minor.major).\(minor.minor).15\n") : nil }) { (source, server) async throws -> Void in
             let version = try await source.newestVersion()
             #expect(version == KubernetesVersion(major: minor.major, minor: minor.minor, patch: 15))
             #expect(server.count("/kubernetes/stable.txt") == 0, "stable.txt may name a release that isn't supported yet")
         }
-        try await serving({ $0.path == file ? .ok("<html>Please log in</html>") : nil }) { (source, _) async throws -> Void in
+        try await withMirror({ $0.path == file ? .ok("<html>Please log in</html>") : nil }) { (source, _) async throws -> Void in
             let error = await failure { try await source.newestVersion() }
             #expect(error?.code == .failed && error?.cause.contains("the file begins with '<html>Please log in") == true)
         }
     }
 
     @Test func missingReleaseErrorSuggestsNewestPatch() async throws {
-        try await serving { (source, server) async throws -> Void in
+        try await withMirror { (source, server) async throws -> Void in
             let error = await failure { try await source.binary(.kubelet, version: KubernetesVersion(major: 1, minor: 20, patch: 77)) }
             #expect(error?.code == .unreachable && error?.retry == .permanent)
             #expect(error?.doing == "getting kubelet 1.20.77 from official")
@@ -292,7 +292,7 @@ import Testing
             #expect(server.count("/kubernetes/v1.20.77/bin/linux/amd64/kubelet.sha256") == 1)
         }
         let noEtcd: @Sendable (LoopbackServer.Request) -> LoopbackServer.Response? = { $0.path.hasPrefix("/etcd/") ? .missing : nil }
-        try await serving(noEtcd) { (source, _) async throws -> Void in
+        try await withMirror(noEtcd) { (source, _) async throws -> Void in
             let etcd = try #require(ReleaseFile.companions(Self.companions, .amd64).first)
             let error = await failure { try await source.file(etcd) }
             #expect(error?.doing == "getting etcd 3.4.45 from official" && error?.hint?.contains("SLIPWAY_ETCD_URL") == true)
@@ -300,7 +300,7 @@ import Testing
     }
 
     @Test func sandboxImageComesFromRegistry() async throws {
-        try await serving { (source, server) async throws -> Void in
+        try await withMirror { (source, server) async throws -> Void in
             let image = try await source.pauseImage(named: "slipway.dev/pause:1", for: Self.version)
             #expect(cache.names(in: "container-images") == ["\(image.sha256).tar"])
             let folder = try TemporaryFolder()
@@ -327,7 +327,7 @@ import Testing
         // Order matters: once a part has been verified, it is read from the cache.
         for part in ["manifests/sha256:", "blobs"] {
             let wrong: @Sendable (LoopbackServer.Request) -> LoopbackServer.Response? = { $0.path.contains(part) ? .ok("{}") : nil }
-            try await serving(wrong) { (source, _) async throws -> Void in
+            try await withMirror(wrong) { (source, _) async throws -> Void in
                 let error = await failure { try await source.pauseImage(named: "pause:1", for: Self.version) }
                 #expect(error?.code == .failed && error?.cause.contains("the SHA-256 of") == true, "\(error?.cause ?? "")")
                 #expect(error?.doing == "getting the image pause:3.2 from official")
@@ -335,11 +335,11 @@ import Testing
             }
         }
         let page: @Sendable (LoopbackServer.Request) -> LoopbackServer.Response? = { $0.path.hasSuffix("3.2") ? .ok("<html>") : nil }
-        try await serving(page) { (source, _) async throws -> Void in
+        try await withMirror(page) { (source, _) async throws -> Void in
             let error = await failure { try await source.pauseImage(named: "pause:1", for: Self.version) }
             #expect(error?.code == .failed && error?.cause.contains("the file begins with '<html>'") == true)
         }
-        try await serving { (source, _) async throws -> Void in
+        try await withMirror { (source, _) async throws -> Void in
             let error = await failure {
                 try await source.pauseImage(named: "pause:1", for: KubernetesVersion(major: 1, minor: 33, patch: 0))
             }
