@@ -65,7 +65,7 @@ extension EtcdDriver {
         }
         try await start(on: target, state: state, context: context)
         try await login.run(
-            EtcdBackup.settleScript(note.id, version), on: target, state: state, doing: "removing the records of old API servers")
+            EtcdBackup.finishRestoreScript(note.id, version), on: target, state: state, doing: "removing the records of old API servers")
         try await context.record(.restoring(note.inPlace))
         return .changed
     }

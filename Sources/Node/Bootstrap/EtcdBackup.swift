@@ -162,7 +162,7 @@ public enum EtcdBackup {
 
     /// Returns a script to run once etcd serves the restored data. It deletes the API server leases, whose servers may no longer exist. If
     /// revisions can't be raised, it also stores the offset for backup names in etcd.
-    public static func settleScript(_ restore: String, _ version: KubernetesVersion) -> String {
+    public static func finishRestoreScript(_ restore: String, _ version: KubernetesVersion) -> String {
         let forget = "\(Etcdctl.command) del --prefix /registry/masterleases/"
         return raisesRevisions(version) ? "\(forget)\n" : "\(forget) && \(Etcdctl.command) put slipway/raised \"$(cat \(mark(restore)))\"\n"
     }
