@@ -30,7 +30,7 @@ final class SSHSession {
     ) throws -> SSHSession {
         let session = try SSHSession(host: command.host, descriptor: descriptor)
         do {
-            try session.shakeHands(hostKeys, waiter, until: deadline)
+            try session.performHandshake(hostKeys, waiter, until: deadline)
             try session.checkHostKey()
             try session.logIn(command, waiter, until: deadline)
         } catch {
@@ -46,7 +46,7 @@ final class SSHSession {
     /// The key exchange found no algorithm that both sides support.
     struct NoCommonMethod: Error {}
 
-    private func shakeHands(_ hostKeys: HostKeyPreference, _ waiter: Waiter, until deadline: Deadline) throws {
+    private func performHandshake(_ hostKeys: HostKeyPreference, _ waiter: Waiter, until deadline: Deadline) throws {
         libssh2_session_set_blocking(handle, 0)
         for (kind, names) in LibSSH2.methods + [(LIBSSH2_METHOD_HOSTKEY, hostKeys.rawValue)] {
             guard libssh2_session_method_pref(handle, kind, names) == 0 else {
