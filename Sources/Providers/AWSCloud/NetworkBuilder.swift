@@ -38,11 +38,11 @@ struct NetworkBuilder: Sendable {
         try await groups
         try await profiles
         try await recordSharedSubnets()
-        return try await record(try await shown())
+        return try await record(try await visibleInventory())
     }
 
     /// Returns the inventory once AWS lists every desired part, or once the consistency timeout has passed.
-    private func shown() async throws -> AWSInventory {
+    private func visibleInventory() async throws -> AWSInventory {
         let wanted = desired.parts.filter { !AWSNetworkPart.isRecord($0.key) }
         let whole = try await cloud.context.poll(every: .seconds(2), for: AWSCloud.consistencyTimeout, onTransientError: { _ in }) {
             () async throws -> AWSInventory? in
