@@ -17,13 +17,13 @@ import Testing
         let turn: ControlPlaneGate
 
         /// - Parameter stopped: Stopped services. They count as unhealthy unless the check covers only running services.
-        init(sick: [String: [NodeService]] = [:], stopped: [String: [NodeService]] = [:], hasQuorum: Bool = true) throws {
+        init(unhealthy: [String: [NodeService]] = [:], stopped: [String: [NodeService]] = [:], hasQuorum: Bool = true) throws {
             hosts = FakeHosts(log: harness.log)
             turn = ControlPlaneGate(
                 login: MachineLogin(hosts: hosts, secretsCache: try Sample.secretsCache()), machine: names[0], state: harness.state)
             hosts.on("for turn in") { call in
                 let resting = call.script.contains("grep -q =inactive") ? [] : stopped[call.machine] ?? []
-                let asked = ((sick[call.machine] ?? []) + resting).filter { call.script.contains("$sick \($0.rawValue)\"") }
+                let asked = ((unhealthy[call.machine] ?? []) + resting).filter { call.script.contains("$sick \($0.rawValue)\"") }
                 return HostResult(exitStatus: 0, output: Array(asked.map(\.rawValue).joined(separator: " ").utf8), errorOutput: [])
             }
             let members = names.enumerated().map { "{\"ID\":\($0.offset + 1),\"name\":\"\($0.element)\",\"peerURLs\":[]}" }
@@ -38,18 +38,18 @@ import Testing
     }
 
     @Test func changeIsRefusedWhileAnotherNodeIsUnhealthy() async throws {
-        let scenario = try Scenario(sick: [Self.names[2]: [.apiserver]])
+        let scenario = try Scenario(unhealthy: [Self.names[2]: [.apiserver]])
         let error = try await expectError(.refused) { try await scenario.turn.begin(scenario.harness.context) }
         #expect(error.cause.contains("kube-apiserver on \(Self.names[2]) is not healthy"), "\(error)")
     }
 
     /// The change may fix the node, so it's allowed as long as etcd keeps its quorum.
     @Test func unhealthyNodeOnlyNeedsQuorumToBeChanged() async throws {
-        let others = try Scenario(sick: [Self.names[0]: [.apiserver], Self.names[2]: [.apiserver]])
+        let others = try Scenario(unhealthy: [Self.names[0]: [.apiserver], Self.names[2]: [.apiserver]])
         try await others.turn.begin(others.harness.context)
-        let quorum = try Scenario(sick: [Self.names[0]: [.apiserver], Self.names[2]: [.etcd]])
+        let quorum = try Scenario(unhealthy: [Self.names[0]: [.apiserver], Self.names[2]: [.etcd]])
         try await expectError(.refused) { try await quorum.turn.begin(quorum.harness.context) }
-        let etcd = try Scenario(sick: [Self.names[0]: [.etcd], Self.names[2]: [.etcd]])
+        let etcd = try Scenario(unhealthy: [Self.names[0]: [.etcd], Self.names[2]: [.etcd]])
         try await etcd.turn.begin(etcd.harness.context)
     }
 
@@ -60,14 +60,14 @@ import Testing
     }
 
     @Test func changeIsAllowedWhenQuorumIsAlreadyLost() async throws {
-        let scenario = try Scenario(sick: [Self.names[1]: [.apiserver]], hasQuorum: false)
+        let scenario = try Scenario(unhealthy: [Self.names[1]: [.apiserver]], hasQuorum: false)
         try await scenario.turn.begin(scenario.harness.context)
     }
 
     @Test func nodeNeededForQuorumIsNotStopped() async throws {
-        let scenario = try Scenario(sick: [Self.names[1]: [.etcd]])
+        let scenario = try Scenario(unhealthy: [Self.names[1]: [.etcd]])
         let error = try await expectError(.refused) { try await scenario.turn.checkRemainingQuorum() }
         #expect(error.cause.contains("etcd on \(Self.names[1]) is not healthy"))
-        try await Scenario(sick: [Self.names[1]: [.apiserver]]).turn.checkRemainingQuorum()
+        try await Scenario(unhealthy: [Self.names[1]: [.apiserver]]).turn.checkRemainingQuorum()
     }
 }

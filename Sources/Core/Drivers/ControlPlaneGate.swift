@@ -18,7 +18,7 @@ struct ControlPlaneGate {
         let others = state.machines.controlPlane.filter { $0.name != machine }
         guard state.machines[machine]?.role == .controlPlane, !others.isEmpty, state.etcd.isInitialised else { return }
         // An API server that was never started also counts as unhealthy. Otherwise two such nodes would wait for each other.
-        let own = try await sick([.etcd, .apiserver], on: machine)
+        let own = try await unhealthy([.etcd, .apiserver], on: machine)
         guard !own.contains(.etcd) else { return }
         let lines = ProgressOnChange(context.progress)
         let isReady = try await context.run.poll(every: .seconds(1), for: Self.timeout, onTransientError: { lines.report($0.cause) }) {
@@ -86,8 +86,8 @@ struct ControlPlaneGate {
         var problems: [String] = []
         for other in others {
             do {
-                let sick = try await sick(services, on: other)
-                if !sick.isEmpty { problems.append("\(sick.map(\.rawValue).joined(separator: " and ")) on \(other) is not healthy") }
+                let unhealthy = try await unhealthy(services, on: other)
+                if !unhealthy.isEmpty { problems.append("\(unhealthy.map(\.rawValue).joined(separator: " and ")) on \(other) is not healthy") }
             } catch let error as SlipwayError where error.retry == .transient {
                 problems.append("\(other) does not answer")
             }
@@ -95,9 +95,9 @@ struct ControlPlaneGate {
         return problems
     }
 
-    private func sick(_ services: [NodeService], on name: String) async throws -> [NodeService] {
+    private func unhealthy(_ services: [NodeService], on name: String) async throws -> [NodeService] {
         let result = try await login.run(
-            ServiceHealth.sickScript(services), on: name, state: state, doing: "checking its control plane services")
+            ServiceHealth.unhealthyServicesScript(services), on: name, state: state, doing: "checking its control plane services")
         return result.text.split(whereSeparator: \.isWhitespace).compactMap { NodeService(rawValue: String($0)) }
     }
 }

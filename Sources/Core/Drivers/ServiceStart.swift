@@ -90,21 +90,21 @@ struct ServiceStart {
         context: StepContext
     ) async throws {
         let endpoint = try await login.endpoint(machine, state: state)
-        let script = ServiceHealth.sickScript(services, running: running)
+        let script = ServiceHealth.unhealthyServicesScript(services, running: running)
         let lines = ProgressOnChange(context.progress)
         let first = OneShotScript(joining)
         let healthy = try await context.run.poll(
             every: .milliseconds(50), for: ServiceStart.timeout, onTransientError: { lines.report($0.cause) }
         ) { () async throws -> Bool? in
-            let sick = try await login.hosts.run(first.take() + script, on: endpoint, timeout: .seconds(60)).text.split(
+            let unhealthy = try await login.hosts.run(first.take() + script, on: endpoint, timeout: .seconds(60)).text.split(
                 whereSeparator: \.isWhitespace)
-            if sick.isEmpty { return true }
-            lines.report("waiting for \(sick.joined(separator: ", "))")
+            if unhealthy.isEmpty { return true }
+            lines.report("waiting for \(unhealthy.joined(separator: ", "))")
             return nil
         }
         guard healthy == nil else { return }
-        let sick = try await login.hosts.run(script, on: endpoint, timeout: .seconds(60)).text.split(whereSeparator: \.isWhitespace)
-        guard let first = sick.first.flatMap({ NodeService(rawValue: String($0)) }) else { return }
+        let unhealthy = try await login.hosts.run(script, on: endpoint, timeout: .seconds(60)).text.split(whereSeparator: \.isWhitespace)
+        guard let first = unhealthy.first.flatMap({ NodeService(rawValue: String($0)) }) else { return }
         throw SlipwayError(
             .failed, doing: "starting \(first.rawValue)", cause: "the service was not healthy within \(ServiceStart.timeout)",
             hint: "slipway ssh \(state.name) \(machine) -- journalctl -u \(first.rawValue) -n 50",
@@ -179,7 +179,7 @@ final class OneShotScript: Sendable {
 enum ServiceHealth {
     /// Returns a script that prints the unhealthy services. It retries briefly on the machine to save network round trips.
     /// - Parameter running: Whether to skip services that were stopped or never started.
-    static func sickScript(_ services: [NodeService], running: Bool = false) -> String {
+    static func unhealthyServicesScript(_ services: [NodeService], running: Bool = false) -> String {
         let checks = services.map { service in
             let check = "{ \(script(service)); } >/dev/null 2>&1 || sick=\"$sick \(service.rawValue)\""
             return running ? "systemctl show --property=ActiveState \(service.unit) | grep -q =inactive || \(check)" : check

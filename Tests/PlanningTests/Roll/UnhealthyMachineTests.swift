@@ -67,12 +67,12 @@ import Testing
 
     @Test func controlPlaneNodeIsReplacedWithoutLoggingIn() throws {
         var model = try converged(controlPlane: 3)
-        let sick = Self.controlPlane[1]
-        MachineFault.withoutLogin.strike(sick, &model)
-        let plan = try Planner.roll(model.input, .machine(sick))
+        let unhealthy = Self.controlPlane[1]
+        MachineFault.withoutLogin.strike(unhealthy, &model)
+        let plan = try Planner.roll(model.input, .machine(unhealthy))
         #expect(
-            actions(on: sick, plan) == [.cordonNode, .drainNode, .leaveEtcd, .stopMachine, .deleteNode, .deleteRoute, .deleteMachine])
-        #expect(try ancestors(of: "node/\(sick)#cordon-node", plan).contains("node/demo-control-plane-b-4#validate-node"))
+            actions(on: unhealthy, plan) == [.cordonNode, .drainNode, .leaveEtcd, .stopMachine, .deleteNode, .deleteRoute, .deleteMachine])
+        #expect(try ancestors(of: "node/\(unhealthy)#cordon-node", plan).contains("node/demo-control-plane-b-4#validate-node"))
         for step in plan.steps { model.perform(step) }
         #expect(model.etcdMembers.sorted() == ["demo-control-plane-a-1", "demo-control-plane-b-4", "demo-control-plane-c-3"])
         #expect(try model.plan().isEmpty)
@@ -81,16 +81,16 @@ import Testing
     /// Etcd accepts no new member while an existing one is down, even if the rest of that machine is healthy.
     @Test func brokenEtcdMemberLeavesBeforeItsSuccessorJoins() throws {
         var model = try converged(controlPlane: 3)
-        let sick = Self.controlPlane[1]
-        model.change(sick) { facts in
+        let unhealthy = Self.controlPlane[1]
+        model.change(unhealthy) { facts in
             facts.services[.etcd] = "failed"
             facts.etcd = nil
         }
-        let plan = try Planner.roll(model.input, .machine(sick))
-        #expect(try ancestors(of: "etcd/demo-control-plane-b-4#join-etcd", plan).contains("etcd/\(sick)#leave-etcd"))
-        #expect(!actions(on: sick, plan).contains(.startServices), "a machine that will be deleted is not fixed")
+        let plan = try Planner.roll(model.input, .machine(unhealthy))
+        #expect(try ancestors(of: "etcd/demo-control-plane-b-4#join-etcd", plan).contains("etcd/\(unhealthy)#leave-etcd"))
+        #expect(!actions(on: unhealthy, plan).contains(.startServices), "a machine that will be deleted is not fixed")
         for step in plan.steps { model.perform(step) }
-        #expect(model.etcdMembers.count == 3 && !model.etcdMembers.contains(sick))
+        #expect(model.etcdMembers.count == 3 && !model.etcdMembers.contains(unhealthy))
         #expect(try model.plan().isEmpty)
     }
 
