@@ -43,9 +43,9 @@ import Testing
     }
 
     /// Stopping through the cloud needs no login, and terminates the containers before Kubernetes starts the same pods elsewhere.
-    @Test(arguments: [MachineFault.withoutLogin, .deadKubelet]) func workerIsDrainedAndStoppedThroughTheCloud(_ sickness: MachineFault) throws {
+    @Test(arguments: [MachineFault.withoutLogin, .deadKubelet]) func workerIsDrainedAndStoppedThroughTheCloud(_ fault: MachineFault) throws {
         var model = try converged()
-        sickness.strike(Self.worker, &model)
+        fault.strike(Self.worker, &model)
         let plan = try Planner.roll(model.input, .machine(Self.worker))
         #expect(
             actions(on: Self.worker, plan) == [
@@ -57,7 +57,7 @@ import Testing
         #expect(try model.plan().isEmpty)
         // The steps are the same when the machine gets no replacement.
         var smaller = try converged()
-        sickness.strike(Self.worker, &smaller)
+        fault.strike(Self.worker, &smaller)
         smaller.desired.spec.pools = []
         #expect(
             try actions(on: Self.worker, smaller.plan()) == [
@@ -94,9 +94,9 @@ import Testing
         #expect(try model.plan().isEmpty)
     }
 
-    @Test(arguments: MachineFault.allCases) func unhealthyMachineDoesNotBlockReplacingAnother(_ sickness: MachineFault) throws {
+    @Test(arguments: MachineFault.allCases) func unhealthyMachineDoesNotBlockReplacingAnother(_ fault: MachineFault) throws {
         var model = try converged(workers: 3)
-        sickness.strike(Self.worker, &model)
+        fault.strike(Self.worker, &model)
         let other = "demo-nodes-a-2"
         let plan = try Planner.roll(model.input, .machine(other))
         let before = try ancestors(of: "machine/\(other)#delete-machine", plan)
