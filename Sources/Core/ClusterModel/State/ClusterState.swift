@@ -215,7 +215,7 @@ extension ClusterState {
         case .desired(let cluster):
             keepVersions(before: cluster)
             keepLogins(of: cluster)
-            signFromTheStart(as: cluster.spec)
+            setInitialIssuer(as: cluster.spec)
             desired = cluster
         case .etcd(let mark): if !mark.isBehind(etcd) { etcd = mark }
         case .network(let record): network = record

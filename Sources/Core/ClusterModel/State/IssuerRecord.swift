@@ -31,7 +31,7 @@ extension ClusterState {
     public var issuerRecord: IssuerRecord { issuers ?? IssuerRecord() }
 
     /// Switches the issuer immediately if the cluster has no resources yet, and therefore no tokens to keep valid.
-    mutating func signFromTheStart(as spec: ClusterSpec) {
+    mutating func setInitialIssuer(as spec: ClusterSpec) {
         guard etcd == EtcdMark.none, network == nil, machines.isEmpty, let next = nextIssuer(for: spec) else { return }
         var note = issuerRecord
         note.accepted = IssuerRecord().signing(as: next).accepted
