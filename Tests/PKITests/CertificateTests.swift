@@ -10,8 +10,8 @@ import Testing
     let other: CertificateAuthority
 
     init() throws {
-        authority = try CertificateAuthority(commonName: "demo kubernetes CA", now: someMoment)
-        other = try CertificateAuthority(commonName: "demo kubernetes CA", now: someMoment)
+        authority = try CertificateAuthority(commonName: "demo kubernetes CA", now: fixedDate)
+        other = try CertificateAuthority(commonName: "demo kubernetes CA", now: fixedDate)
     }
 
     static let server = CertificateRequest(
@@ -64,7 +64,7 @@ import Testing
     }
 
     @Test func leafMatchesRequest() async throws {
-        let issued = try authority.issue(Self.server, now: someMoment)
+        let issued = try authority.issue(Self.server, now: fixedDate)
         try await Folder.with { folder in
             let text = try await text(of: issued.certificatePEM, in: folder)
             let extensions = extensions(in: text)
@@ -89,7 +89,7 @@ import Testing
     }
 
     @Test func clientHasNoNamesAndNoServerUsage() async throws {
-        let issued = try authority.issue(Self.client, now: someMoment, lifetime: .seconds(3600))
+        let issued = try authority.issue(Self.client, now: fixedDate, lifetime: .seconds(3600))
         try await Folder.with { folder in
             let extensions = extensions(in: try await text(of: issued.certificatePEM, in: folder))
             #expect(extensions["X509v3 Extended Key Usage:"] == "TLS Web Client Authentication")
@@ -101,8 +101,8 @@ import Testing
         try await Folder.with { folder in
             try folder.write(authority.certificatePEM, to: "ca.crt")
             try folder.write(other.certificatePEM, to: "other.crt")
-            try folder.write(try authority.issue(Self.server, now: someMoment).certificatePEM, to: "server.crt")
-            try folder.write(try authority.issue(Self.client, now: someMoment).certificatePEM, to: "client.crt")
+            try folder.write(try authority.issue(Self.server, now: fixedDate).certificatePEM, to: "server.crt")
+            try folder.write(try authority.issue(Self.client, now: fixedDate).certificatePEM, to: "client.crt")
             func verify(_ leaf: String, authority: String, _ purpose: String, at seconds: Int) async throws -> Int32 {
                 try await Tool.run(
                     "openssl", "verify", "-x509_strict", "-no-CApath", "-CAfile", authority, "-purpose", purpose, "-attime", "\(seconds)",
@@ -132,7 +132,7 @@ import Testing
     }
 
     @Test func keysMatchTheirCertificates() async throws {
-        let issued = try authority.issue(Self.server, now: someMoment)
+        let issued = try authority.issue(Self.server, now: fixedDate)
         try await Folder.with { folder in
             for (name, certificate, key) in [("leaf", issued.certificatePEM, issued.key), ("ca", authority.certificatePEM, authority.key)] {
                 try folder.write(certificate, to: "\(name).crt")
@@ -151,7 +151,7 @@ import Testing
         var serials: Set<String> = []
         try await Folder.with { folder in
             for _ in 0..<8 {
-                try folder.write(try authority.issue(Self.client, now: someMoment).certificatePEM, to: "a.crt")
+                try folder.write(try authority.issue(Self.client, now: fixedDate).certificatePEM, to: "a.crt")
                 let result = try await Tool.run("openssl", "x509", "-in", "a.crt", "-noout", "-serial", in: folder)
                 let serial = result.output.trimmingCharacters(in: .whitespacesAndNewlines).replacing("serial=", with: "")
                 #expect(serial.count == 32)
@@ -163,7 +163,7 @@ import Testing
     }
 
     @Test func leafNeverOutlivesCA() throws {
-        let late = someMoment + .seconds(3600 * 86_400)
+        let late = fixedDate + .seconds(3600 * 86_400)
         #expect(try authority.issue(Self.client, now: late).notAfter == authority.notAfter)
         let error = #expect(throws: SlipwayError.self) { try authority.issue(Self.client, now: authority.notAfter) }
         #expect(error?.cause.contains("expired at 2040-") == true)
@@ -172,7 +172,7 @@ import Testing
 
     @Test(arguments: [Duration.zero, .seconds(-5), .milliseconds(500)])
     func lifetimeMustBePositive(_ lifetime: Duration) {
-        #expect(throws: SlipwayError.self) { try authority.issue(Self.client, now: someMoment, lifetime: lifetime) }
+        #expect(throws: SlipwayError.self) { try authority.issue(Self.client, now: fixedDate, lifetime: lifetime) }
     }
 
     @Test func caRoundTripsThroughPEM() throws {
@@ -180,7 +180,7 @@ import Testing
         #expect(again == authority)
         #expect(again != other)
         #expect(again.notAfter == authority.notAfter)
-        _ = try again.issue(Self.server, now: someMoment)
+        _ = try again.issue(Self.server, now: fixedDate)
     }
 
     @Test func caAcceptsSEC1Key() async throws {
@@ -195,7 +195,7 @@ import Testing
     }
 
     @Test func invalidCACertificateOrKeyIsRejected() throws {
-        let leaf = try authority.issue(Self.server, now: someMoment)
+        let leaf = try authority.issue(Self.server, now: fixedDate)
         let cases: [(String, Secret, String)] = [
             (authority.certificatePEM, other.key, "does not belong"),
             (leaf.certificatePEM, leaf.key, "not a CA certificate"),
@@ -220,7 +220,7 @@ import Testing
     func hostileDNSNamesAreRefused(_ name: String) {
         var request = Self.server
         request.dnsNames = ["fine", name]
-        let error = #expect(throws: SlipwayError.self) { try authority.issue(request, now: someMoment) }
+        let error = #expect(throws: SlipwayError.self) { try authority.issue(request, now: fixedDate) }
         #expect(error?.doing == "issuing the certificate 'apiserver'")
         #expect(error?.cause.hasPrefix("the DNS name '") == true)
         #expect(error?.cause.unicodeScalars.contains { $0.properties.generalCategory == .control } == false)
@@ -230,25 +230,25 @@ import Testing
     func validDNSNamesAreAccepted(_ name: String) throws {
         var request = Self.server
         request.dnsNames = [name]
-        _ = try authority.issue(request, now: someMoment)
+        _ = try authority.issue(request, now: fixedDate)
     }
 
     @Test(arguments: ["", "a\nb", "a\u{0}b", "\u{7F}", "a\u{200B}b", String(repeating: "é", count: 129)])
     func hostileSubjectsAreRefused(_ name: String) {
         var request = Self.client
         request.commonName = name
-        #expect(throws: SlipwayError.self) { try authority.issue(request, now: someMoment) }
+        #expect(throws: SlipwayError.self) { try authority.issue(request, now: fixedDate) }
         request = Self.client
         request.organizations = ["fine", name]
-        #expect(throws: SlipwayError.self) { try authority.issue(request, now: someMoment) }
-        #expect(throws: SlipwayError.self) { try CertificateAuthority(commonName: name, now: someMoment) }
+        #expect(throws: SlipwayError.self) { try authority.issue(request, now: fixedDate) }
+        #expect(throws: SlipwayError.self) { try CertificateAuthority(commonName: name, now: fixedDate) }
     }
 
     /// Text that resembles another attribute must stay part of the common name.
     @Test func commonNameCannotInjectAttribute() async throws {
         var request = Self.client
         request.commonName = "a,O=system:masters/O=system:masters+O=\"x\""
-        let issued = try authority.issue(request, now: someMoment)
+        let issued = try authority.issue(request, now: fixedDate)
         try await Folder.with { folder in
             try folder.write(issued.certificatePEM, to: "a.crt")
             let result = try await Tool.run(
@@ -262,21 +262,21 @@ import Testing
         var request = Self.server
         request.dnsNames = []
         request.addresses = []
-        #expect(throws: SlipwayError.self) { try authority.issue(request, now: someMoment) }
+        #expect(throws: SlipwayError.self) { try authority.issue(request, now: fixedDate) }
         request = Self.client
         request.usages = []
-        #expect(throws: SlipwayError.self) { try authority.issue(request, now: someMoment) }
+        #expect(throws: SlipwayError.self) { try authority.issue(request, now: fixedDate) }
     }
 
     @Test func allProblemsAreReportedTogether() {
         let request = CertificateRequest(
             name: "x", authority: .etcd, commonName: "", organizations: [""], dnsNames: ["a b", "*"], usages: [])
-        let error = #expect(throws: SlipwayError.self) { try authority.issue(request, now: someMoment) }
+        let error = #expect(throws: SlipwayError.self) { try authority.issue(request, now: fixedDate) }
         #expect(error?.cause.split(separator: ";").count == 5)
     }
 
     @Test func datesAreReadFromPEM() throws {
-        let issued = try authority.issue(Self.server, now: someMoment, lifetime: .seconds(3600))
+        let issued = try authority.issue(Self.server, now: fixedDate, lifetime: .seconds(3600))
         let start = Date(timeIntervalSince1970: 1_900_000_000)
         #expect(try CertificateDates.notAfter(pem: issued.certificatePEM) == start + .seconds(3600))
         #expect(try CertificateDates.notBefore(pem: issued.certificatePEM) == start - .seconds(300))

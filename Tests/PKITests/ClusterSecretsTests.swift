@@ -8,7 +8,7 @@ import Testing
 @Suite struct ClusterSecretsTests {
     let secrets: ClusterSecrets
 
-    init() throws { secrets = try ClusterSecrets.generate(clusterName: "demo", now: someMoment) }
+    init() throws { secrets = try ClusterSecrets.generate(clusterName: "demo", now: fixedDate) }
 
     @Test func secretsRoundTrip() throws {
         let parts = secrets.encoded()
@@ -34,7 +34,7 @@ import Testing
     }
 
     @Test func generatedSecretsAreUnique() throws {
-        let other = try ClusterSecrets.generate(clusterName: "demo", now: someMoment)
+        let other = try ClusterSecrets.generate(clusterName: "demo", now: fixedDate)
         let (mine, theirs) = (secrets.encoded(), other.encoded())
         for (name, part) in mine { #expect(part != theirs[name], "\(name)") }
         #expect(other.versionID != secrets.versionID)
@@ -93,7 +93,7 @@ import Testing
     @Test func authoritiesDoNotTrustEachOther() async throws {
         let request = CertificateRequest(
             name: "peer", authority: .etcd, commonName: "peer", dnsNames: ["peer"], usages: [.server, .client])
-        let issued = try secrets.issue(request, now: someMoment)
+        let issued = try secrets.issue(request, now: fixedDate)
         try await Folder.with { folder in
             try folder.write(issued.certificatePEM, to: "peer.crt")
             for name in CAName.allCases {
@@ -128,7 +128,7 @@ import Testing
         #expect(key == secrets.hostKey(for: "demo-nodes-a-1"))
         #expect(key != secrets.hostKey(for: "demo-nodes-a-2"))
         #expect(key != secrets.sshKey)
-        let other = try ClusterSecrets.generate(clusterName: "demo", now: someMoment)
+        let other = try ClusterSecrets.generate(clusterName: "demo", now: fixedDate)
         #expect(key != other.hostKey(for: "demo-nodes-a-1"))
         #expect(Set((0..<100).map { secrets.hostKey(for: "m-\($0)").fingerprint }).count == 100)
         try await Folder.with { folder in
@@ -147,14 +147,14 @@ import Testing
     }
 
     @Test func adminEndpointIsAShortLivedAdministrator() async throws {
-        let endpoint = try secrets.adminEndpoint(url: "https://100.96.8.2:6443", now: someMoment)
+        let endpoint = try secrets.adminEndpoint(url: "https://100.96.8.2:6443", now: fixedDate)
         #expect(endpoint.url == "https://100.96.8.2:6443")
         #expect(endpoint.authority == secrets.authority(.kubernetes).certificatePEM)
         #expect(try CertificateDates.notAfter(pem: endpoint.certificate) == Date(timeIntervalSince1970: 1_900_000_000 + 18 * 3600))
-        let other = try secrets.adminEndpoint(url: "https://100.96.8.2:6443", ttl: .seconds(60), now: someMoment, user: "me")
+        let other = try secrets.adminEndpoint(url: "https://100.96.8.2:6443", ttl: .seconds(60), now: fixedDate, user: "me")
         #expect(try CertificateDates.notAfter(pem: other.certificate) == Date(timeIntervalSince1970: 1_900_000_060))
         #expect(other.key != endpoint.key)
-        let person = try secrets.adminEndpoint(url: "https://100.96.8.2:6443", now: someMoment, user: "ana", groups: [])
+        let person = try secrets.adminEndpoint(url: "https://100.96.8.2:6443", now: fixedDate, user: "ana", groups: [])
         try await Folder.with { folder in
             for (certificate, subject) in [
                 (endpoint.certificate, "subject=CN=slipway-admin,O=system:masters\n"),
@@ -171,15 +171,15 @@ import Testing
                 in: folder)
             #expect(verified.status == 0, "\(verified.output)")
         }
-        #expect(throws: SlipwayError.self) { try secrets.adminEndpoint(url: "https://a", ttl: .zero, now: someMoment) }
-        #expect(throws: SlipwayError.self) { try secrets.adminEndpoint(url: "https://a", now: someMoment, user: "a\nb") }
+        #expect(throws: SlipwayError.self) { try secrets.adminEndpoint(url: "https://a", ttl: .zero, now: fixedDate) }
+        #expect(throws: SlipwayError.self) { try secrets.adminEndpoint(url: "https://a", now: fixedDate, user: "a\nb") }
     }
 
     /// No way of printing a value may reveal private data, whether as text, bytes, hex or base64.
     @Test func descriptionsNeverRevealKeys() throws {
         let issued = try secrets.issue(
-            CertificateRequest(name: "a", authority: .etcd, commonName: "a", usages: [.client]), now: someMoment)
-        let endpoint = try secrets.adminEndpoint(url: "https://a", now: someMoment)
+            CertificateRequest(name: "a", authority: .etcd, commonName: "a", usages: [.client]), now: fixedDate)
+        let endpoint = try secrets.adminEndpoint(url: "https://a", now: fixedDate)
         let entry = KubeconfigEntry(identity: ClusterIdentity(name: "demo", uid: "0a1b2c3d"), endpoint: endpoint)
         let keys = CAName.allCases.map { secrets.authority($0).key } + [secrets.serviceAccountKey, issued.key, endpoint.key]
         var hidden: [String] = []
@@ -210,14 +210,14 @@ import Testing
     }
 
     @Test func invalidClusterNameIsRejected() {
-        #expect(throws: SlipwayError.self) { try ClusterSecrets.generate(clusterName: "a\nb", now: someMoment) }
+        #expect(throws: SlipwayError.self) { try ClusterSecrets.generate(clusterName: "a\nb", now: fixedDate) }
     }
 
     /// Creating a large control plane issues about twenty certificates, which must not cause a noticeable delay.
     @Test func signingIsFast() throws {
         let request = CertificateRequest(name: "a", authority: .etcd, commonName: "a", dnsNames: ["a"], usages: [.server, .client])
         let began = threadCPUSeconds
-        for _ in 0..<50 { _ = try secrets.issue(request, now: someMoment) }
+        for _ in 0..<50 { _ = try secrets.issue(request, now: fixedDate) }
         let took = threadCPUSeconds - began
         #expect(took < 10, "50 certificates took \(took) s")
     }

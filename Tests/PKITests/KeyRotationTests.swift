@@ -7,9 +7,9 @@ import Testing
 /// Machines are updated one at a time, so each must accept the keys that machines one stage behind or ahead use.
 @Suite struct KeyRotationTests {
     private static func stages(_ kinds: Set<KeyRotation.Kind>) throws -> [ClusterSecrets] {
-        let old = try ClusterSecrets.generate(clusterName: "demo", now: someMoment)
-        var all = [old, try old.introducing(kinds, clusterName: "demo", now: someMoment)]
-        while let next = all.last?.advanced(now: someMoment), all.last?.rotation != nil { all.append(next) }
+        let old = try ClusterSecrets.generate(clusterName: "demo", now: fixedDate)
+        var all = [old, try old.introducing(kinds, clusterName: "demo", now: fixedDate)]
+        while let next = all.last?.advanced(now: fixedDate), all.last?.rotation != nil { all.append(next) }
         return all
     }
 
@@ -75,7 +75,7 @@ import Testing
                 #expect(!here.isNewer(than: there))
             }
             // Simulate a second rotation that started from an older copy.
-            let fork = try stages[0].introducing([.authorities], clusterName: "demo", now: someMoment)
+            let fork = try stages[0].introducing([.authorities], clusterName: "demo", now: fixedDate)
             #expect(fork.mark.isBehind(here.mark) == (here.generation > 0))
             #expect(!fork.following(here.mark).mark.isBehind(here.mark))
         }
@@ -97,10 +97,10 @@ import Testing
 
     /// Expired CAs can't issue certificates, so the new ones are used immediately and in all later stages.
     @Test func expiredCAsAreReplacedImmediately() throws {
-        let old = try ClusterSecrets.generate(clusterName: "demo", now: someMoment)
+        let old = try ClusterSecrets.generate(clusterName: "demo", now: fixedDate)
         let later = old.caExpiry.addingTimeInterval(60)
         #expect(
-            try old.introducing([.authorities], clusterName: "demo", now: someMoment).retiringExpiredCAs(now: someMoment).authorities
+            try old.introducing([.authorities], clusterName: "demo", now: fixedDate).retiringExpiredCAs(now: fixedDate).authorities
                 == old.authorities)
         var secrets = try old.introducing([.authorities], clusterName: "demo", now: later).retiringExpiredCAs(now: later)
         let new = secrets.authorities
@@ -114,16 +114,16 @@ import Testing
 
     /// In this case, the new CAs expire before the old ones.
     @Test func futureDatedCAsAreRotated() throws {
-        let old = try ClusterSecrets.generate(clusterName: "demo", now: someMoment.addingTimeInterval(86_400))
-        var secrets = try old.introducing([.authorities], clusterName: "demo", now: someMoment)
-        while secrets.rotation != nil { secrets = secrets.advanced(now: someMoment) }
+        let old = try ClusterSecrets.generate(clusterName: "demo", now: fixedDate.addingTimeInterval(86_400))
+        var secrets = try old.introducing([.authorities], clusterName: "demo", now: fixedDate)
+        while secrets.rotation != nil { secrets = secrets.advanced(now: fixedDate) }
         #expect(CAName.allCases.allSatisfy { secrets.authority($0) != old.authority($0) })
     }
 
     /// Starts a second rotation from the result of the first.
     @Test func encryptionKeyNumbersAreNeverReused() throws {
         let first = try #require(try Self.stages([.encryptionKey]).last)
-        let second = try first.introducing([.encryptionKey], clusterName: "demo", now: someMoment).advanced(now: someMoment)
+        let second = try first.introducing([.encryptionKey], clusterName: "demo", now: fixedDate).advanced(now: fixedDate)
         #expect(([second.encryption] + second.otherEncryptionKeys).map(\.name) == ["key3", "key2", "key1"])
         #expect(try ClusterSecrets(decoding: second.encoded()) == second)
     }

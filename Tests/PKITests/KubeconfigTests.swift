@@ -375,8 +375,8 @@ import Yams
     }
 
     @Test func realCertificatesRoundTrip() throws {
-        let secrets = try ClusterSecrets.generate(clusterName: "demo", now: someMoment)
-        let endpoint = try secrets.adminEndpoint(url: "https://100.96.8.2:6443", now: someMoment)
+        let secrets = try ClusterSecrets.generate(clusterName: "demo", now: fixedDate)
+        let endpoint = try secrets.adminEndpoint(url: "https://100.96.8.2:6443", now: fixedDate)
         let text = try Kubeconfig.adding(KubeconfigEntry(identity: demo, endpoint: endpoint), to: Self.existing)
         let root = try #require(try compose(yaml: text)?.mapping)
         func decoded(_ node: Node?) -> String? {

@@ -73,7 +73,7 @@ var threadCPUSeconds: Double {
 }
 
 /// A fixed date with fractional seconds.
-let someMoment = Date(timeIntervalSince1970: 1_900_000_000.75)
+let fixedDate = Date(timeIntervalSince1970: 1_900_000_000.75)
 
 extension Date {
     /// The date in openssl's output format.
