@@ -186,10 +186,10 @@ import Testing
         for key in keys {
             // Collect the PEM body lines and the raw key in common encodings.
             hidden += key.revealText().split(separator: "\n").dropFirst().dropLast().map(String.init)
-            hidden += spellings([UInt8](try P256.Signing.PrivateKey(pemRepresentation: key.revealText()).rawRepresentation))
+            hidden += encodings([UInt8](try P256.Signing.PrivateKey(pemRepresentation: key.revealText()).rawRepresentation))
         }
         for bytes in [secrets.encryptionKey, secrets.hostKeySeed, secrets.sshKey.seed, secrets.hostKey(for: "m").seed] {
-            hidden += spellings(bytes.reveal())
+            hidden += encodings(bytes.reveal())
         }
         let values: [Any] = [
             secrets, secrets.encoded(), secrets.sshKey, secrets.hostKey(for: "m"), secrets.authority(.etcd), issued, endpoint, entry,
@@ -205,7 +205,7 @@ import Testing
         }
     }
 
-    private func spellings(_ bytes: [UInt8]) -> [String] {
+    private func encodings(_ bytes: [UInt8]) -> [String] {
         [bytes.hexadecimal, Data(bytes).base64EncodedString(), bytes.prefix(8).map { "\($0)" }.joined(separator: ", ")]
     }
 
