@@ -33,9 +33,9 @@ import Testing
     }
 
     private func endState(_ scenario: Scenario, _ startingPoint: Harness.StartingPoint) async throws -> EndState {
-        try await startingPoint.stage { stage in
-            try await stage.perform(scenario)
-            return try await stage.next().endState(scenario)
+        try await startingPoint.harness { harness in
+            try await harness.perform(scenario)
+            return try await harness.next().endState(scenario)
         }
     }
 
@@ -43,19 +43,19 @@ import Testing
     private func runsUntilDone(
         _ scenario: Scenario, _ startingPoint: Harness.StartingPoint, _ conditions: Conditions, wanted: EndState, _ label: String
     ) async throws -> Int {
-        try await startingPoint.stage(conditions: conditions) { stage in
+        try await startingPoint.harness(conditions: conditions) { harness in
             var last: (any Error)?
             for run in 1...Self.maxRuns {
                 do {
-                    try await stage.repeating(scenario)
-                    let next = stage.next()
+                    try await harness.repeating(scenario)
+                    let next = harness.next()
                     let wrongs = try await next.wrongs(scenario, wanted: wanted)
                     #expect(wrongs.isEmpty, "\(scenario), \(label): \(wrongs.joined(separator: "\n  "))")
                     return run
                 } catch {
                     last = error
                     // A user waits a little before retrying.
-                    try await stage.clock.context.sleep(.seconds(10))
+                    try await harness.clock.context.sleep(.seconds(10))
                 }
             }
             Issue.record("\(scenario), \(label): not done after \(Self.maxRuns) runs: \(last.map { "\($0)" } ?? "")")

@@ -19,7 +19,7 @@ struct Harness: Sendable {
         var files: FolderCopy
 
         /// Runs `body` on a copy of the starting point, with the given conditions and failpoints.
-        func stage<Result: Sendable>(
+        func harness<Result: Sendable>(
             conditions: Conditions = .instant, failpoints: Failpoints? = nil, _ body: @Sendable (Harness) async throws -> Result
         ) async throws -> Result {
             try await Harness.withFolder { folder in
@@ -44,22 +44,22 @@ struct Harness: Sendable {
     static func startingPoint(of scenario: Scenario) async throws -> StartingPoint {
         try await withFolder { folder in
             let clock = TestClock()
-            let stage = Harness(
+            let harness = Harness(
                 folder: folder,
                 simulator: Simulator(
                     provider: scenario.wanted.spec.cloud.provider, versions: SupportedVersions.tested.map(\.version), run: clock.context),
                 clock: clock)
             if let before = scenario.before {
-                _ = try await CreateCluster(stage.context())(before, yes: true) { _ in }
-                stage.simulator.with { contents in
+                _ = try await CreateCluster(harness.context())(before, yes: true) { _ in }
+                harness.simulator.with { contents in
                     for uid in contents.networks.keys { contents.networks[uid]?.deploy("web", replicas: 2) }
                 }
             }
             if case .restore(let lost) = scenario.action {
-                _ = try await BackupCluster(stage.context())(scenario.wanted.name)
-                stage.simulator.with { contents in for machine in lost { contents.machines[machine] = nil } }
+                _ = try await BackupCluster(harness.context())(scenario.wanted.name)
+                harness.simulator.with { contents in for machine in lost { contents.machines[machine] = nil } }
             }
-            return StartingPoint(simulator: Simulator(copying: stage.simulator), files: try FolderCopy(of: folder))
+            return StartingPoint(simulator: Simulator(copying: harness.simulator), files: try FolderCopy(of: folder))
         }
     }
 

@@ -13,9 +13,9 @@ import Testing
     func rerunConvergesAfterInterrupt(_ scenario: Scenario) async throws {
         let startingPoint = try await Harness.startingPoint(of: scenario)
         let all = Failpoints()
-        let wanted = try await startingPoint.stage(failpoints: all) { stage in
-            try await stage.perform(scenario, all)
-            return try await stage.next().endState(scenario)
+        let wanted = try await startingPoint.harness(failpoints: all) { harness in
+            try await harness.perform(scenario, all)
+            return try await harness.next().endState(scenario)
         }
         let points = scenario.times(all.names.count, daily: 10, roll: 6)
         let stride = max(1, all.names.count / points)
@@ -37,19 +37,19 @@ import Testing
             }
             if isTime { interrupt.request() }
         }
-        return try await startingPoint.stage(conditions: .typical(seed: UInt64(number)), failpoints: failpoints) { stage in
+        return try await startingPoint.harness(conditions: .typical(seed: UInt64(number)), failpoints: failpoints) { harness in
             do {
-                try await Interrupt.$current.withValue(interrupt) { try await stage.perform(scenario, failpoints, interrupt: interrupt) }
+                try await Interrupt.$current.withValue(interrupt) { try await harness.perform(scenario, failpoints, interrupt: interrupt) }
                 // The interrupt came too late. Repeating the command would start a second restore.
-                if case .restore = scenario.action { return try await stage.next().wrongs(scenario, wanted: wanted) }
+                if case .restore = scenario.action { return try await harness.next().wrongs(scenario, wanted: wanted) }
             } catch let error as SlipwayError where error.code == .tryAgain {
             } catch is CancellationError {
             } catch {
                 return ["it failed: \((error as? RunFailure)?.report.errors.map(\.description).joined(separator: "; ") ?? "\(error)")"]
             }
             // A user waits a little before retrying, so booting machines have come up by then.
-            try await stage.clock.context.sleep(.seconds(10))
-            let next = stage.next()
+            try await harness.clock.context.sleep(.seconds(10))
+            let next = harness.next()
             do {
                 try await next.repeating(scenario)
                 return try await next.wrongs(scenario, wanted: wanted)

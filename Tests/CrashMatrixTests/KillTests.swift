@@ -37,9 +37,9 @@ import Testing
     private func expectConvergence(_ scenario: Scenario, daily: Int? = nil) async throws {
         let startingPoint = try await Harness.startingPoint(of: scenario)
         let all = Failpoints()
-        let wanted = try await startingPoint.stage(failpoints: all) { stage in
-            try await stage.perform(scenario, all)
-            return try await stage.next().endState(scenario)
+        let wanted = try await startingPoint.harness(failpoints: all) { harness in
+            try await harness.perform(scenario, all)
+            return try await harness.next().endState(scenario)
         }
         let points = scenario.times(all.names.count, daily: daily ?? (scenario.isSmall ? 20 : 12), roll: daily ?? 8)
         let stride = max(1, all.names.count / points)
@@ -63,16 +63,16 @@ import Testing
 
     private func kill(at last: Int, _ scenario: Scenario, startingPoint: Harness.StartingPoint, wanted: EndState) async throws -> Outcome {
         let failpoints = Failpoints(last: last)
-        return try await startingPoint.stage(failpoints: failpoints) { stage in
+        return try await startingPoint.harness(failpoints: failpoints) { harness in
             var ending = "no error"
-            do { try await stage.perform(scenario, failpoints) } catch { ending = "\(error)" }
+            do { try await harness.perform(scenario, failpoints) } catch { ending = "\(error)" }
             var outcome = Outcome(number: last, name: failpoints.names.last ?? "none", wrongs: [])
             guard failpoints.isDead else {
                 outcome.wrongs = ["it was not killed: there were only \(failpoints.names.count) points, and it ended with \(ending)"]
                 return outcome
             }
-            let secrets = try await stage.store.readSecrets(scenario.wanted.name)
-            let next = stage.next()
+            let secrets = try await harness.store.readSecrets(scenario.wanted.name)
+            let next = harness.next()
             do {
                 // Repeating a restore that has finished would start another one.
                 if !failpoints.names.contains("no restore: recorded") { try await next.repeating(scenario) }

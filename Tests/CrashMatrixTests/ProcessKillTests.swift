@@ -16,16 +16,16 @@ import Testing
     @Test(arguments: Scenario.tried)
     func rerunConvergesAfterSIGKILL(_ scenario: Scenario) async throws {
         let startingPoint = try await ProcessHarness.startingPoint(of: scenario)
-        let (wanted, count) = try await startingPoint.stage { stage in
-            try await stage.run(scenario, ["SLIPWAY_SIMULATED_TRACE": "\(stage.folder)/trace"]).expect(0)
-            let trace = try String(contentsOfFile: "\(stage.folder)/trace", encoding: .utf8)
-            return (try await stage.endState(scenario), trace.split(separator: "\n").count)
+        let (wanted, count) = try await startingPoint.harness { harness in
+            try await harness.run(scenario, ["SLIPWAY_SIMULATED_TRACE": "\(harness.folder)/trace"]).expect(0)
+            let trace = try String(contentsOfFile: "\(harness.folder)/trace", encoding: .utf8)
+            return (try await harness.endState(scenario), trace.split(separator: "\n").count)
         }
         // Spread the points evenly, including the first and the last.
         let sampleCount = scenario.action == .create ? 28 : scenario.times(15, roll: 8)
         let points = (0..<sampleCount).map { 1 + $0 * (count - 1) / (sampleCount - 1) }
         let wrongs = try await concurrently(points) { last in
-            try await startingPoint.stage { stage in try await kill(at: last, scenario, stage, wanted: wanted) }
+            try await startingPoint.harness { harness in try await kill(at: last, scenario, harness, wanted: wanted) }
         }
         let failed = wrongs.filter { !$0.isEmpty }
         print("crash matrix: \(scenario): \(points.count) of \(count) points by SIGKILL, \(points.count - failed.count) converged")
@@ -36,42 +36,42 @@ import Testing
     /// Sends Ctrl-C while the process waits for an unresponsive machine.
     @Test func interruptedWaitExitsWith75() async throws {
         let startingPoint = try await ProcessHarness.startingPoint(of: try #require(Scenario.tried.first { $0.isSmall && $0.action == .delete }))
-        try await startingPoint.stage { stage in
+        try await startingPoint.harness { harness in
             let start = ["start", "cluster", "demo", "--yes"]
-            try await stage.slipway(["stop", "cluster", "demo", "--yes"]).expect(0)
-            try stage.hang(true)
+            try await harness.slipway(["stop", "cluster", "demo", "--yes"]).expect(0)
+            try harness.hang(true)
             let child = try ChildProcess(
-                try #require(ProcessHarness.binary), start, environment: stage.environment([:]), folder: stage.folder)
+                try #require(ProcessHarness.binary), start, environment: harness.environment([:]), folder: harness.folder)
             let deadline = ContinuousClock.now + .seconds(600)
             while !child.errors.contains("no answer from"), ContinuousClock.now < deadline { try await Task.sleep(for: .milliseconds(20)) }
             Glibc.kill(child.pid, SIGINT)
             #expect(try await child.wait() == .exited(75), "\(child.errors)")
             #expect(!child.errors.contains("failed"), "\(child.errors)")
-            try stage.hang(false)
-            try await stage.slipway(start).expect(0)
-            try await stage.slipway(["validate", "cluster", "demo"]).expect(0)
+            try harness.hang(false)
+            try await harness.slipway(start).expect(0)
+            try await harness.slipway(["validate", "cluster", "demo"]).expect(0)
         }
     }
 
     /// Kills the command at a failpoint, runs it again, and returns the problems that remain.
-    private func kill(at last: Int, _ scenario: Scenario, _ stage: ProcessHarness, wanted: EndState) async throws -> [String] {
-        let killed = try await stage.run(
-            scenario, ["SLIPWAY_SIMULATED_KILL": "\(last)", "SLIPWAY_SIMULATED_TRACE": "\(stage.folder)/trace"])
-        let trace = try String(contentsOfFile: "\(stage.folder)/trace", encoding: .utf8)
+    private func kill(at last: Int, _ scenario: Scenario, _ harness: ProcessHarness, wanted: EndState) async throws -> [String] {
+        let killed = try await harness.run(
+            scenario, ["SLIPWAY_SIMULATED_KILL": "\(last)", "SLIPWAY_SIMULATED_TRACE": "\(harness.folder)/trace"])
+        let trace = try String(contentsOfFile: "\(harness.folder)/trace", encoding: .utf8)
         var wrongs: [String] = []
         if killed.signal != SIGKILL { wrongs.append("it was not killed: \(killed)") }
-        let secrets = try await stage.store.readSecrets("demo")
-        let again = try await stage.run(scenario, [:])
+        let secrets = try await harness.store.readSecrets("demo")
+        let again = try await harness.run(scenario, [:])
         let isOver = scenario.action == .delete && again.status == 66
         if again.status != 0, !isOver { wrongs.append("the rerun: \(again)") }
-        wrongs += EndState.wrongs(try stage.contents(), try await stage.store.readState("demo"))
-        wrongs += try await stage.endState(scenario).differences(from: wanted)
+        wrongs += EndState.wrongs(try harness.contents(), try await harness.store.readState("demo"))
+        wrongs += try await harness.endState(scenario).differences(from: wanted)
         if scenario.action == .delete {
-            let third = try await stage.run(scenario, [:])
+            let third = try await harness.run(scenario, [:])
             if third.status != 66 { wrongs.append("a second delete finds something: \(third)") }
         } else {
-            if let secrets, try await stage.store.readSecrets("demo") != secrets { wrongs.append("the secrets were regenerated") }
-            let update = try await stage.slipway(["update", "cluster", "demo", "--yes"])
+            if let secrets, try await harness.store.readSecrets("demo") != secrets { wrongs.append("the secrets were regenerated") }
+            let update = try await harness.slipway(["update", "cluster", "demo", "--yes"])
             if update.status != 0 || !update.errors.contains("no changes") { wrongs.append("the next update: \(update)") }
         }
         return wrongs.isEmpty ? [] : ["killed at \(last), \(trace.split(separator: "\n").last ?? "")"] + wrongs
@@ -87,7 +87,7 @@ struct ProcessHarness: Sendable {
     struct StartingPoint: Sendable {
         var files: FolderCopy
 
-        func stage<Result: Sendable>(_ body: @Sendable (ProcessHarness) async throws -> Result) async throws -> Result {
+        func harness<Result: Sendable>(_ body: @Sendable (ProcessHarness) async throws -> Result) async throws -> Result {
             try await Harness.withFolder { folder in
                 try files.write(to: folder)
                 return try await body(ProcessHarness(folder: folder))
@@ -113,10 +113,10 @@ struct ProcessHarness: Sendable {
 
     static func startingPoint(of scenario: Scenario) async throws -> StartingPoint {
         try await Harness.withFolder { folder in
-            let stage = ProcessHarness(folder: folder)
+            let harness = ProcessHarness(folder: folder)
             if let before = scenario.before {
-                try stage.write(before)
-                try await stage.slipway(["create", "cluster", "demo", "-f", "\(folder)/demo.yaml", "--yes"]).expect(0)
+                try harness.write(before)
+                try await harness.slipway(["create", "cluster", "demo", "-f", "\(folder)/demo.yaml", "--yes"]).expect(0)
             }
             return StartingPoint(files: try FolderCopy(of: folder))
         }

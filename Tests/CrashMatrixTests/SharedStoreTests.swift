@@ -18,25 +18,25 @@ struct SharedStoreTests {
     private static let lease = "20"
 
     /// Returns the environment variables that select the store.
-    private static func environment(_ kind: Kind, _ stage: ProcessHarness, prefix: String) throws -> [String: String] {
+    private static func environment(_ kind: Kind, _ harness: ProcessHarness, prefix: String) throws -> [String: String] {
         switch kind {
         case .folder: return [:]
         case .s3:
             let server = try S3Server.shared
             return server.environment.merging([
                 "SLIPWAY_STATE": "s3://\(server.bucket)/\(prefix)", "SLIPWAY_S3_LEASE": lease,
-                "SLIPWAY_SIMULATED_WORLD": stage.simulatorPath,
+                "SLIPWAY_SIMULATED_WORLD": harness.simulatorPath,
             ]) { $1 }
         }
     }
 
-    private static func store(_ kind: Kind, _ stage: ProcessHarness, prefix: String) throws -> any StateStore {
+    private static func store(_ kind: Kind, _ harness: ProcessHarness, prefix: String) throws -> any StateStore {
         switch kind {
-        case .folder: return stage.store
+        case .folder: return harness.store
         case .s3:
             let server = try S3Server.shared
             return try S3StateStore(
-                bucket: server.bucket, prefix: prefix, key: SecretsKey(keyFile: KeyFile(path: "\(stage.folder)/key")),
+                bucket: server.bucket, prefix: prefix, key: SecretsKey(keyFile: KeyFile(path: "\(harness.folder)/key")),
                 environment: server.environment)
         }
     }
@@ -46,14 +46,14 @@ struct SharedStoreTests {
     /// Runs a create without interruption, and returns its end state and the failpoints that it passed.
     private func wanted(_ kind: Kind, _ more: [String] = []) async throws -> (endState: EndState, trace: [String]) {
         try await Harness.withFolder { folder in
-            let stage = ProcessHarness(folder: folder)
+            let harness = ProcessHarness(folder: folder)
             let prefix = UUID().uuidString.lowercased()
-            var environment = try Self.environment(kind, stage, prefix: prefix)
+            var environment = try Self.environment(kind, harness, prefix: prefix)
             environment["SLIPWAY_SIMULATED_TRACE"] = "\(folder)/trace"
-            try await stage.run(Self.create, environment, more).expect(0)
+            try await harness.run(Self.create, environment, more).expect(0)
             let trace = try String(contentsOfFile: "\(folder)/trace", encoding: .utf8).split(separator: "\n").map(String.init)
-            let state = try await Self.store(kind, stage, prefix: prefix).readState("demo")
-            return (EndState(try stage.contents(), state, normalizesRanges: false), trace)
+            let state = try await Self.store(kind, harness, prefix: prefix).readState("demo")
+            return (EndState(try harness.contents(), state, normalizesRanges: false), trace)
         }
     }
 
@@ -63,23 +63,23 @@ struct SharedStoreTests {
         let points = (0..<10).map { 1 + $0 * (count - 1) / 9 }
         let failed = try await concurrently(points) { last in
             try await Harness.withFolder { folder -> [String] in
-                let stage = ProcessHarness(folder: folder)
+                let harness = ProcessHarness(folder: folder)
                 let prefix = UUID().uuidString.lowercased()
-                var environment = try Self.environment(.s3, stage, prefix: prefix)
-                let store = try Self.store(.s3, stage, prefix: prefix)
+                var environment = try Self.environment(.s3, harness, prefix: prefix)
+                let store = try Self.store(.s3, harness, prefix: prefix)
                 environment["SLIPWAY_SIMULATED_KILL"] = "\(last)"
-                let killed = try await stage.run(Self.create, environment)
+                let killed = try await harness.run(Self.create, environment)
                 environment["SLIPWAY_SIMULATED_KILL"] = nil
                 var wrongs = killed.signal == SIGKILL ? [] : ["it was not killed: \(killed)"]
                 let secrets = try await store.readSecrets("demo")
                 // Rerun immediately: a lock whose process is known to be dead is taken over without waiting.
-                let again = try await stage.run(Self.create, environment)
+                let again = try await harness.run(Self.create, environment)
                 if again.status != 0 { wrongs.append("the rerun: \(again)") }
                 let state = try await store.readState("demo")
-                wrongs += EndState.wrongs(try stage.contents(), state)
-                wrongs += EndState(try stage.contents(), state, normalizesRanges: false).differences(from: endState)
+                wrongs += EndState.wrongs(try harness.contents(), state)
+                wrongs += EndState(try harness.contents(), state, normalizesRanges: false).differences(from: endState)
                 if let secrets, try await store.readSecrets("demo") != secrets { wrongs.append("the secrets were regenerated") }
-                let update = try await stage.slipway(["update", "cluster", "demo", "--yes"], environment)
+                let update = try await harness.slipway(["update", "cluster", "demo", "--yes"], environment)
                 if update.status != 0 || !update.errors.contains("no changes") { wrongs.append("the next update: \(update)") }
                 return wrongs.isEmpty ? [] : ["killed at \(last)"] + wrongs
             }
@@ -97,43 +97,43 @@ struct SharedStoreTests {
             trace.firstIndex { $0.hasPrefix(place) && $0.contains("machine") && $0.hasSuffix(": recorded") },
             "\(trace.prefix(40).joined(separator: "\n"))")
         try await Harness.withFolder { folder in
-            let stage = ProcessHarness(folder: folder)
+            let harness = ProcessHarness(folder: folder)
             let prefix = UUID().uuidString.lowercased()
-            var environment = try Self.environment(.s3, stage, prefix: prefix)
-            try stage.write(Self.create)
+            var environment = try Self.environment(.s3, harness, prefix: prefix)
+            try harness.write(Self.create)
             let first = try ChildProcess(
                 try #require(ProcessHarness.binary), Self.create.arguments(folder: folder) + alone,
-                environment: stage.environment(environment.merging(["SLIPWAY_SIMULATED_STOP": "\(index + 1)"]) { $1 }), folder: folder)
+                environment: harness.environment(environment.merging(["SLIPWAY_SIMULATED_STOP": "\(index + 1)"]) { $1 }), folder: folder)
             #expect(try await first.wait() == .stopped)
-            let before = try stage.contents()
+            let before = try harness.contents()
 
             // The lock can't be taken over before it expires.
-            let refused = try await stage.run(Self.create, environment)
+            let refused = try await harness.run(Self.create, environment)
             #expect(refused.status == 75 && refused.errors.contains("process \(first.pid)"), "\(refused)")
-            #expect(try stage.contents() == before)
+            #expect(try harness.contents() == before)
             let wait = ["--lock-timeout", "10m"]
             let second =
                 other == "delete"
-                ? try await stage.slipway(["delete", "cluster", "demo", "--yes"] + wait, environment)
-                : try await stage.run(Self.create, environment, wait)
+                ? try await harness.slipway(["delete", "cluster", "demo", "--yes"] + wait, environment)
+                : try await harness.run(Self.create, environment, wait)
             try second.expect(0)
-            let after = try stage.contents()
+            let after = try harness.contents()
 
             first.proceed()
             #expect(try await first.wait() == .exited(75), "\(first.errors.suffix(2000))")
             let said = first.errors.split(whereSeparator: \.isWhitespace).joined(separator: " ")
             #expect(said.contains("the lock expired while this process was suspended"), "\(said.suffix(2000))")
-            #expect(try stage.contents() == after, "it changed something after it lost the lock")
+            #expect(try harness.contents() == after, "it changed something after it lost the lock")
             environment["SLIPWAY_S3_LEASE"] = nil
-            let store = try Self.store(.s3, stage, prefix: prefix)
+            let store = try Self.store(.s3, harness, prefix: prefix)
             if other == "delete" {
                 #expect(after.machines.isEmpty && after.networks.isEmpty)
                 #expect(try await store.clusters() == [])
-                try await stage.slipway(["delete", "cluster", "demo", "--yes"], environment).expect(66)
+                try await harness.slipway(["delete", "cluster", "demo", "--yes"], environment).expect(66)
             } else {
                 let state = try await store.readState("demo")
                 #expect(EndState(after, state, normalizesRanges: false).differences(from: endState) == [])
-                let update = try await stage.slipway(["update", "cluster", "demo", "--yes"], environment)
+                let update = try await harness.slipway(["update", "cluster", "demo", "--yes"], environment)
                 #expect(update.status == 0 && update.errors.contains("no changes"), "\(update)")
             }
         }
@@ -145,22 +145,22 @@ struct SharedStoreTests {
         let (_, trace) = try await wanted(.s3, alone)
         let index = try #require(trace.firstIndex { $0.hasPrefix("machineIntended") && $0.hasSuffix(": recorded") })
         try await Harness.withFolder { folder in
-            let stage = ProcessHarness(folder: folder)
-            let environment = try Self.environment(.s3, stage, prefix: UUID().uuidString.lowercased())
+            let harness = ProcessHarness(folder: folder)
+            let environment = try Self.environment(.s3, harness, prefix: UUID().uuidString.lowercased())
                 .merging(["SLIPWAY_S3_LEASE": "60"]) { $1 }
-            try stage.write(Self.create)
+            try harness.write(Self.create)
             let first = try ChildProcess(
                 try #require(ProcessHarness.binary), Self.create.arguments(folder: folder) + alone,
-                environment: stage.environment(environment.merging(["SLIPWAY_SIMULATED_STOP": "\(index + 1)"]) { $1 }), folder: folder)
+                environment: harness.environment(environment.merging(["SLIPWAY_SIMULATED_STOP": "\(index + 1)"]) { $1 }), folder: folder)
             #expect(try await first.wait() == .stopped)
-            let refused = try await stage.slipway(["delete", "cluster", "demo", "--yes"], environment)
+            let refused = try await harness.slipway(["delete", "cluster", "demo", "--yes"], environment)
             let words = refused.errors.split(whereSeparator: \.isWhitespace).map(String.init)
             let id = try #require(zip(words, words.dropFirst()).first { $0.0 == "lock" && $0.1.count == 12 }?.1, "\(refused)")
-            let wrong = try await stage.slipway(["unlock", "demo", "000000000000"], environment)
+            let wrong = try await harness.slipway(["unlock", "demo", "000000000000"], environment)
             #expect(wrong.status == 77 && wrong.errors.contains(id), "\(wrong)")
-            let removed = try await stage.slipway(["unlock", "demo", id], environment)
+            let removed = try await harness.slipway(["unlock", "demo", id], environment)
             #expect(removed.status == 0 && removed.errors.contains("may change the cluster until then"), "\(removed)")
-            try await stage.slipway(["delete", "cluster", "demo", "--yes"], environment).expect(0)
+            try await harness.slipway(["delete", "cluster", "demo", "--yes"], environment).expect(0)
             kill(first.pid, SIGKILL)
             #expect(try await first.wait() == .killed(SIGKILL))
         }
@@ -170,15 +170,15 @@ struct SharedStoreTests {
     func fiftyConcurrentCreatesApplyOnlyOnce(_ kind: Kind) async throws {
         let (endState, _) = try await wanted(kind)
         try await Harness.withFolder { folder in
-            let stage = ProcessHarness(folder: folder)
+            let harness = ProcessHarness(folder: folder)
             let prefix = UUID().uuidString.lowercased()
-            let environment = try Self.environment(kind, stage, prefix: prefix).merging(["SLIPWAY_S3_LEASE": "60"]) { $1 }
-            try stage.write(Self.create)
+            let environment = try Self.environment(kind, harness, prefix: prefix).merging(["SLIPWAY_S3_LEASE": "60"]) { $1 }
+            try harness.write(Self.create)
             let program = try #require(ProcessHarness.binary)
             let children = try (0..<50).map { number in
                 try ChildProcess(
                     program, Self.create.arguments(folder: folder) + (number % 2 == 0 ? ["--lock-timeout", "30m"] : []),
-                    environment: stage.environment(environment), folder: folder)
+                    environment: harness.environment(environment), folder: folder)
             }
             var told = 0
             for (number, child) in children.enumerated() {
@@ -195,11 +195,11 @@ struct SharedStoreTests {
                 }
             }
             #expect(told > 0)
-            let store = try Self.store(kind, stage, prefix: prefix)
+            let store = try Self.store(kind, harness, prefix: prefix)
             #expect(try await store.runs("demo").count == 1, "only one process should have had work to do")
             let state = try await store.readState("demo")
-            #expect(EndState.wrongs(try stage.contents(), state) == [])
-            #expect(EndState(try stage.contents(), state, normalizesRanges: false).differences(from: endState) == [])
+            #expect(EndState.wrongs(try harness.contents(), state) == [])
+            #expect(EndState(try harness.contents(), state, normalizesRanges: false).differences(from: endState) == [])
             print("fifty at once on \(kind.rawValue): \(told) were told who holds the lock, \(50 - told) worked one after the other")
         }
     }

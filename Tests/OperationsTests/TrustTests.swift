@@ -78,16 +78,16 @@ import Testing
     @Test(arguments: UInt64(1)...16) func nothingIsDeletedOrForgottenUnlessRequested(_ seed: UInt64) async throws {
         var generator = SeededGenerator(seed: seed)
         try await Harness.with { harness in
-            var stage = TwoAccountScenario(harness)
+            var scenario = TwoAccountScenario(harness)
             var history: [String] = []
             for _ in 0..<14 {
                 let (act, store, account) = (generator.pick(UserAction.allCases), generator.pick([0, 1]), generator.pick([0, 1]))
-                let before = await stage.snapshot
+                let before = await scenario.snapshot
                 // The simulator identifies machines by name alone.
                 if act == .create, !before.machines[account].isEmpty, before.known[store] == nil { continue }
                 var outcome = "done"
                 do {
-                    try await stage.perform(act, store, account)
+                    try await scenario.perform(act, store, account)
                 } catch let error as SlipwayError {
                     outcome = "\(error.code)"
                     #expect(error.code != .bug, "\(error)")
@@ -95,7 +95,7 @@ import Testing
                     outcome = "failed"
                 }
                 history.append("\(act) from store \(store) in account \(account): \(outcome)")
-                let after = await stage.snapshot
+                let after = await scenario.snapshot
                 for place in [0, 1] {
                     let gone = before.machines[place].subtracting(after.machines[place])
                     let wasAsked = act == .delete && place == account && gone.allSatisfy { $0.hasPrefix("\(before.known[store] ?? "-")/") }

@@ -49,9 +49,9 @@ import Testing
             #expect(await shell.run(Self.create).code == 0)
             let store = FileStateStore(root: "\(shell.folder)/state", keyFile: KeyFile(path: "\(shell.folder)/key"))
             let state = try #require(try await store.readState("demo"))
-            let stage = try Simulation.stage(store) { _ in nil }
+            let overrides = try Simulation.overrides(store) { _ in nil }
             for round in 1...2 {
-                let infrastructure: Infrastructure? = try stage.infrastructure(state.place)
+                let infrastructure: Infrastructure? = try overrides.infrastructure(state.place)
                 let seen = try await infrastructure?.cloud.observe(state.identity)
                 #expect(seen?.machines.count == 3, "round \(round)")
             }

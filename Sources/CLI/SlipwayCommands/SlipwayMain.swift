@@ -9,17 +9,17 @@ import SpecFormat
 public enum SlipwayMain {
     /// Runs the program. Call this before anything else, because the concurrency runtime also opens files.
     /// - Parameter commit: The Git commit that the program was built from.
-    public static func start(commit: String? = nil, stage: Overrides.Factory? = nil) -> Never {
+    public static func start(commit: String? = nil, overrides: Overrides.Factory? = nil) -> Never {
         StandardOutputs.reserve()
-        Task { await run(stage ?? Overrides.real, commit: commit) }
+        Task { await run(overrides ?? Overrides.real, commit: commit) }
         dispatchMain()
     }
 
-    private static func run(_ stage: @escaping Overrides.Factory, commit: String?) async -> Never {
+    private static func run(_ overrides: @escaping Overrides.Factory, commit: String?) async -> Never {
         ProcessMemory.keepPrivate()
         // Capture the environment first, then unset the passphrase so that child processes don't inherit it.
         var surroundings = CommandEnvironment.process
-        surroundings.stage = stage
+        surroundings.overrides = overrides
         surroundings.commit = commit
         unsetenv(CommandEnvironment.passphraseVariable)
         let code = await main(Array(CommandLine.arguments.dropFirst()), in: surroundings)

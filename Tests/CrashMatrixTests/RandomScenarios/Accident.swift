@@ -47,17 +47,17 @@ extension RandomScenario {
         case 0..<4:
             let accident = Accident.any(&generator)
             log.append("\(accident)")
-            stage.simulator.with { accident.strike(&$0, hasBackup: backups > 0) }
+            harness.simulator.with { accident.strike(&$0, hasBackup: backups > 0) }
         case 4..<7:
             guard let olderStore else { return }
             log.append("the store was replaced by an older copy")
-            try FileManager.default.removeItem(atPath: "\(stage.folder)/state")
-            try FileManager.default.createDirectory(atPath: "\(stage.folder)/state", withIntermediateDirectories: false)
-            try olderStore.write(to: "\(stage.folder)/state")
+            try FileManager.default.removeItem(atPath: "\(harness.folder)/state")
+            try FileManager.default.createDirectory(atPath: "\(harness.folder)/state", withIntermediateDirectories: false)
+            try olderStore.write(to: "\(harness.folder)/state")
         default:
             let hours = Int.random(in: -48...(24 * 300), using: &generator)
             log.append("the clock jumped by \(hours) hours")
-            try await stage.clock.context.sleep(.seconds(hours * 3600))
+            try await harness.clock.context.sleep(.seconds(hours * 3600))
         }
     }
 }

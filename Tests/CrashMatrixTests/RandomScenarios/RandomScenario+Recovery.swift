@@ -9,13 +9,13 @@ extension RandomScenario {
     mutating func recover() async throws -> [String] {
         log.append("the end")
         // Power-cycle the machines that hang.
-        stage.simulator.with { contents in for name in contents.machines.keys { contents.machines[name]?.hangs = false } }
+        harness.simulator.with { contents in for name in contents.machines.keys { contents.machines[name]?.hangs = false } }
         var command = try await isGone ? Command.create : .update()
         for _ in 1...12 {
             // A user waits a little before retrying.
-            try await stage.clock.context.sleep(.seconds(10))
-            let spec = command == .create ? Harness.initialCluster(controlPlane: 1, on: stage.simulator.provider) : nil
-            let (failure, backups) = await RandomScenario.end(command, spec, stage.context())
+            try await harness.clock.context.sleep(.seconds(10))
+            let spec = command == .create ? Harness.initialCluster(controlPlane: 1, on: harness.simulator.provider) : nil
+            let (failure, backups) = await RandomScenario.end(command, spec, harness.context())
             log.append("\(command): \(RandomScenario.text(failure))")
             try await take(backups, deletes: command.isDelete)
             if failure == nil, case .update = command { return try await wrongs() }
@@ -26,16 +26,16 @@ extension RandomScenario {
 
     /// Whether the cluster has been deleted.
     private var isGone: Bool {
-        get async throws { try await stage.store.readState("demo") == nil && stage.simulator.isEmpty }
+        get async throws { try await harness.store.readState("demo") == nil && harness.simulator.isEmpty }
     }
 
     private func wrongs() async throws -> [String] {
-        guard let state = try await stage.store.readState("demo") else { return ["there is no state"] }
-        let contents = stage.contents
+        guard let state = try await harness.store.readState("demo") else { return ["there is no state"] }
+        let contents = harness.contents
         var wrongs = EndState.wrongs(contents, state)
         let lost = notes.subtracting(contents.networks.values.flatMap(\.objects.keys))
         if !lost.isEmpty { wrongs.append("written objects are lost: \(lost.sorted())") }
-        let next = try await UpdateCluster(stage.context())("demo", yes: true) { _ in }.plan
+        let next = try await UpdateCluster(harness.context())("demo", yes: true) { _ in }.plan
         if !next.isEmpty { wrongs.append("the next update would do: \(next.steps.map(\.id))") }
         // Count the machines independently of the planner, unless it warns that the surplus waits for a roll.
         let spec = state.desired.spec

@@ -13,7 +13,7 @@ import TestSupport
 struct RandomScenario {
     /// One line for each action and its result.
     var log: [String] = []
-    var stage: Harness
+    var harness: Harness
     var generator: SeededGenerator
     /// Objects that users wrote, which must survive.
     var notes: Set<String> = []
@@ -22,8 +22,8 @@ struct RandomScenario {
     var backups = 0
     private var written = 0
 
-    init(seed: Int, on stage: Harness) {
-        self.stage = stage
+    init(seed: Int, on harness: Harness) {
+        self.harness = harness
         generator = SeededGenerator(seed: UInt64(seed))
     }
 
@@ -34,7 +34,7 @@ struct RandomScenario {
             if generator.chance(30) { try await accident() }
             try await act()
             try await write()
-            if generator.chance(25) { olderStore = try FolderCopy(of: "\(stage.folder)/state") }
+            if generator.chance(25) { olderStore = try FolderCopy(of: "\(harness.folder)/state") }
         }
         return try await recover()
     }
@@ -43,9 +43,9 @@ struct RandomScenario {
 
     private mutating func act() async throws {
         let command = try await nextCommand()
-        let stored = try await stage.store.readState("demo")?.desired
+        let stored = try await harness.store.readState("demo")?.desired
         var spec: Cluster?
-        if case .create = command { spec = stored ?? Harness.initialCluster(controlPlane: generator.pick([1, 3]), on: stage.simulator.provider) }
+        if case .create = command { spec = stored ?? Harness.initialCluster(controlPlane: generator.pick([1, 3]), on: harness.simulator.provider) }
         if [.update(), .roll()].contains(command), let stored, generator.chance(80) { spec = SpecMutator.change(stored, &generator) }
         let moment = Int.random(in: 1...generator.pick([8, 40, 150, 500]), using: &generator)
         switch Int.random(in: 0..<10, using: &generator) {
@@ -58,7 +58,7 @@ struct RandomScenario {
     }
 
     private mutating func nextCommand() async throws -> Command {
-        guard try await stage.store.readState("demo") != nil else { return backups > 0 && generator.chance(30) ? .restore() : .create }
+        guard try await harness.store.readState("demo") != nil else { return backups > 0 && generator.chance(30) ? .restore() : .create }
         return generator.pick([
             .update(), .update(), .update(), .update(), .roll(), .roll(), .reconcile, .stop, .start, .backup, .backup, .restore(),
             .roll(.all), .roll(.pool("nodes")), .rotate(begins: true), .rotate(), .upgrade, .delete(), .create,
@@ -99,9 +99,9 @@ struct RandomScenario {
         case .fullStore(let first): inStore = Failpoints(last: first)
         case .other(let command): other = command
         }
-        let simulator = Simulator(copying: stage.simulator, run: stage.clock.context, failpoints: inWorld)
+        let simulator = Simulator(copying: harness.simulator, run: harness.clock.context, failpoints: inWorld)
         there.withLock { $0 = simulator }
-        let now = Harness(folder: stage.folder, simulator: simulator, clock: stage.clock)
+        let now = Harness(folder: harness.folder, simulator: simulator, clock: harness.clock)
         var context = now.context(inStore)
         // This serializes steps of one kind. Different kinds still run concurrently, so a kill at the same number may hit a different step.
         context.parallelism = 1
@@ -125,7 +125,7 @@ struct RandomScenario {
             line += " at \(killed.names.count), \(killed.names.last ?? "")"
         }
         log.append("\(line): \(RandomScenario.text(own.failure))" + (other.map { "; concurrently \($0): \(RandomScenario.text(others.failure))" } ?? ""))
-        stage = now.next()
+        harness = now.next()
         try await take(own.backups + others.backups, deletes: command.isDelete || other?.isDelete == true)
     }
 
@@ -144,22 +144,22 @@ struct RandomScenario {
 
     /// Updates the expected objects after a restore or a delete. Only data whose loss a preview announced may be missing.
     mutating func take(_ backups: [String], deletes: Bool) async throws {
-        let copies = stage.simulator.with { $0.copies ?? [:] }
-        let state = try await stage.store.readState("demo")
-        let there = try await BackupStore("demo", in: stage.store).records(uid: state?.uid).count
+        let copies = harness.simulator.with { $0.copies ?? [:] }
+        let state = try await harness.store.readState("demo")
+        let there = try await BackupStore("demo", in: harness.store).records(uid: state?.uid).count
         if there != self.backups || deletes { olderStore = nil }
         self.backups = there
         if let backup = backups.last, let copy = copies[backup] { notes = Set(copy.objects.keys.filter { $0.contains("/note-") }) }
         guard deletes, state?.deleting != false else { return }
         notes = []
         // The next cluster of this name numbers its machines from the start.
-        if stage.simulator.isEmpty { stage.simulator.with { $0.made = [] } }
+        if harness.simulator.isEmpty { harness.simulator.with { $0.made = [] } }
     }
 
     /// Writes an object to the cluster if its API is ready.
     private mutating func write() async throws {
-        guard let url = stage.simulator.with({ $0.networks.values.first?.record.accessURL }) else { return }
-        let api = stage.simulator.connect(APIEndpoint(url: url, authority: "", certificate: "", key: Secret("")))
+        guard let url = harness.simulator.with({ $0.networks.values.first?.record.accessURL }) else { return }
+        let api = harness.simulator.connect(APIEndpoint(url: url, authority: "", certificate: "", key: Secret("")))
         guard await api.health().status == .ready else { return }
         written += 1
         try await api.apply(["kind": "ConfigMap", "metadata": ["name": .string("note-\(written)"), "namespace": "default"]])

@@ -27,8 +27,8 @@ import Testing
         var lived = 0
         repeat {
             let failed = try await concurrently(seeds) { seed in
-                try await beginnings[seed % 3 / 2][seed % 2].stage { stage in
-                    var scenario = RandomScenario(seed: seed, on: stage)
+                try await beginnings[seed % 3 / 2][seed % 2].harness { harness in
+                    var scenario = RandomScenario(seed: seed, on: harness)
                     let wrongs = try await scenario.live(acts: Self.acts)
                     guard !wrongs.isEmpty || wanted?.count == 1 else { return "" }
                     return "seed \(seed):\n  \((scenario.log + wrongs.map { "WRONG: \($0)" }).joined(separator: "\n  "))"

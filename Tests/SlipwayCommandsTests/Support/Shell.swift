@@ -93,7 +93,7 @@ struct Shell: Sendable {
             run: clock.context, terminal: { page },
             infrastructure: { [simulator, hosts] _, _ in
                 Infrastructure(cloud: simulator, hosts: hosts ?? simulator, assets: { _, _ in simulator.assets }, connect: { simulator.connect($0) })
-            }, stage: { try Simulation.stage($0, $1) })
+            }, overrides: { try Simulation.overrides($0, $1) })
         let code =
             if let parser { await SlipwayMain.main(arguments, in: surroundings, parse: parser.parse) } else {
                 await SlipwayMain.main(arguments, in: surroundings)

@@ -13,7 +13,7 @@ public enum Simulation {
     ///
     /// With `$SLIPWAY_SIMULATED_KILL=N` the process kills itself at the Nth failpoint. With `$SLIPWAY_SIMULATED_STOP=N` it pauses there
     /// until SIGCONT. The name of every failpoint that it passes is written to the file `$SLIPWAY_SIMULATED_TRACE`.
-    public static func stage(_ store: any StateStore, _ variable: (String) -> String?) throws -> Overrides {
+    public static func overrides(_ store: any StateStore, _ variable: (String) -> String?) throws -> Overrides {
         let location = URL(string: store.location)
         let folder = location?.isFileURL == true ? location?.path ?? "." : "."
         let path = variable("SLIPWAY_SIMULATED_WORLD") ?? "\(folder)/.simulated-world.json"

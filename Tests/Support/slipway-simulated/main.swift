@@ -1,4 +1,4 @@
 import SimulatedProgram
 import SlipwayCommands
 
-SlipwayMain.start { try Simulation.stage($0, $1) }
+SlipwayMain.start { try Simulation.overrides($0, $1) }

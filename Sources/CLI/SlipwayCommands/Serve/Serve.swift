@@ -66,16 +66,16 @@ struct ServeRun: AsyncParsableCommand {
         defer { signals?.stop() }
         let opened = try store.store()
         if yes, let folder = opened as? FileStateStore { try folder.checkOwner() }
-        let stage = try surroundings.stage(opened) { surroundings.variable($0) }
+        let overrides = try surroundings.overrides(opened) { surroundings.variable($0) }
         let isInside = inside
-        var keeper = Keeper(store: stage.store, run: surroundings.run, acts: yes, stop: stop, emit: show) { interrupt in
+        var keeper = Keeper(store: overrides.store, run: surroundings.run, acts: yes, stop: stop, emit: show) { interrupt in
             let connections = ConnectionScope { (place: CloudLocation) throws -> Infrastructure in
-                var infrastructure = try stage.infrastructure(place) ?? surroundings.infrastructure(place, { console.say($0) })
+                var infrastructure = try overrides.infrastructure(place) ?? surroundings.infrastructure(place, { console.say($0) })
                 infrastructure.isInside = isInside
                 return infrastructure
             }
             let context = OperationContext(
-                run: surroundings.run, store: stage.store, infrastructure: { try connections.infrastructure($0) }, interrupt: interrupt, emit: show
+                run: surroundings.run, store: overrides.store, infrastructure: { try connections.infrastructure($0) }, interrupt: interrupt, emit: show
             )
             return Keeper.ConnectionScope(context) { await connections.close() }
         }

@@ -31,10 +31,10 @@ enum CommandContext {
         let say: @Sendable (String) -> Void = { message in
             show(RunEvent(time: Date(), elapsed: Date().timeIntervalSince(start), kind: .message, message: message))
         }
-        let stage = try surroundings.stage(store) { surroundings.variable($0) }
-        let opened = ConnectionScope { try stage.infrastructure($0) ?? surroundings.infrastructure($0, say) }
+        let overrides = try surroundings.overrides(store) { surroundings.variable($0) }
+        let opened = ConnectionScope { try overrides.infrastructure($0) ?? surroundings.infrastructure($0, say) }
         var context = OperationContext(
-            run: surroundings.run, store: stage.store,
+            run: surroundings.run, store: overrides.store,
             infrastructure: { try opened.infrastructure($0) }, interrupt: interrupt, emit: show,
             lockTimeout: (run?.lockTimeout ?? lockTimeout).duration,
             parallelism: run?.parallelism)

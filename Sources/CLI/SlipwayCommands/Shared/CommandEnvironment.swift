@@ -20,7 +20,7 @@ struct CommandEnvironment: Sendable {
     /// Creates the clients for a cloud and its machines on demand. `say` prints a message to the user.
     var infrastructure: @Sendable (CloudLocation, _ say: @escaping @Sendable (String) -> Void) throws -> Infrastructure
 
-    var stage = Overrides.real
+    var overrides = Overrides.real
     /// The Git commit that the program was built from, if the build knew it.
     var commit: String?
 
