@@ -16,16 +16,16 @@ import Testing
     /// An API server is killed after five seconds, and a kubelet may be stopped at its network gate. Systemd marks both as failed.
     @Test func retiringOldReleaseLeavesNoFailedUnits() async throws {
         defer { folder.remove() }
-        let standIns = "systemctl() { echo $1; [ $1 = disable ]; }\nrm() { echo rm; }\nsync() { :; }\n"
-        let result = try await Shell.run(standIns + NodeBinaries.retirementScript(for: .controlPlane))
+        let stubs = "systemctl() { echo $1; [ $1 = disable ]; }\nrm() { echo rm; }\nsync() { :; }\n"
+        let result = try await Shell.run(stubs + NodeBinaries.retirementScript(for: .controlPlane))
         #expect(result.status == 0 && result.output == "disable\nreset-failed\nrm\n")
     }
 
     @Test(arguments: [(499, true, 0, false), (500, true, 0, true), (499, false, 0, true), (100, true, 400, true)])
     func stagingNextReleaseNeedsDiskSpace(free: Int, isWhole: Bool, staged: Int, passes: Bool) async throws {
         defer { folder.remove() }
-        let standIns = "df() { printf 'head\\ndisk 1 1 \(free) 1 /\\n'; }\ndu() { echo \(staged) total; }\ntest() { \(isWhole); }\n"
-        let result = try await Shell.run(standIns + NodeBinaries.diskCheckScript)
+        let stubs = "df() { printf 'head\\ndisk 1 1 \(free) 1 /\\n'; }\ndu() { echo \(staged) total; }\ntest() { \(isWhole); }\n"
+        let result = try await Shell.run(stubs + NodeBinaries.diskCheckScript)
         #expect((result.status == 0) == passes)
     }
 

@@ -66,7 +66,7 @@ final class KeptCluster: Sendable {
             do {
                 return try await Interrupt.$current.withValue(interrupt) { try await self.attend(roundContext.context) }
             } catch {
-                if !interrupt.isRequested { try? await self.standBack(.held, Self.text(Self.known(error))) }
+                if !interrupt.isRequested { try? await self.reportWithoutObserving(.held, Self.text(Self.known(error))) }
                 return true
             }
         }
@@ -85,9 +85,9 @@ final class KeptCluster: Sendable {
             memory.withLock { $0.status.isOfSpec = true }
         }
         if keeper.acts, let other = try await claim(state, context) {
-            try await standBack(.standingBy, "\(other.who) keeps it")
+            try await reportWithoutObserving(.standingBy, "\(other.who) keeps it")
         } else if let end = try await files.pause(uid: state.uid, at: now) {
-            try await standBack(.paused, "until \(end.formatted(.iso8601))")
+            try await reportWithoutObserving(.paused, "until \(end.formatted(.iso8601))")
         } else {
             let (verdict, _, isSettled) = try await decide(state, context)
             let wantsRepair = if case .repair = verdict { true } else { false }
@@ -253,7 +253,7 @@ final class KeptCluster: Sendable {
     }
 
     /// Reports a round without an observation. The duration of problems is counted again from the next observation.
-    private func standBack(_ phase: KeeperStatus.Phase, _ detail: String) async throws {
+    private func reportWithoutObserving(_ phase: KeeperStatus.Phase, _ detail: String) async throws {
         memory.withLock { $0.watch = FaultTracker() }
         try await report(phase, detail)
     }
