@@ -58,8 +58,8 @@ extension EndToEndTests {
     }
 
     /// Checks that etcd isn't running and hasn't created new data.
-    static func expectEtcdDown(_ standing: SharedCluster, _ control: Store.Machine) async throws {
-        let found = try await standing.on(
+    static func expectEtcdDown(_ sharedCluster: SharedCluster, _ control: Store.Machine) async throws {
+        let found = try await sharedCluster.on(
             control, "systemctl is-active etcd; pidof etcd && echo runs; ls /var/lib/etcd | grep -v away; true")
         let lines = found.split(separator: "\n").map(String.init)
         try check(lines == ["failed"] || lines == ["inactive"], "etcd on \(control.name): \(found)")

@@ -15,7 +15,7 @@ struct EndToEndTests {
     @Test("create builds a healthy cluster with one control plane node and one worker")
     func createBuildsHealthyCluster() async throws {
         try await withHarness { harness in
-            let store = harness.standingStore
+            let store = harness.sharedStore
             let create = Store.createArguments(SharedCluster.name, mirror: harness.mirror) + ["-o", "json"]
             let created = try await harness.arguments.run(create, in: store)
             harness.say("\(text(created.seconds))  0  slipway create cluster \(SharedCluster.name)")
@@ -34,49 +34,49 @@ struct EndToEndTests {
     @Test("a web site in two pods on the worker answers through its Service, inside and outside")
     func webSiteIsReachableThroughItsService() async throws {
         try await withHarness { harness in
-            let standing = try await harness.standing()
-            let site = WebSite(standing: standing)
+            let sharedCluster = try await harness.sharedCluster()
+            let site = WebSite(sharedCluster: sharedCluster)
             try await site.deploy()
-            let places = try await standing.kubectl("get", "pods", "-l", "app=web", "-o", "jsonpath={.items[*].spec.nodeName}")
-            let worker = try standing.worker.name
+            let places = try await sharedCluster.kubectl("get", "pods", "-l", "app=web", "-o", "jsonpath={.items[*].spec.nodeName}")
+            let worker = try sharedCluster.worker.name
             try check(places == "\(worker) \(worker)", "the pods are on: \(places)")
-            for machine in standing.machines { try await site.fetch(through: machine) }
-            for machine in standing.machines { try await site.fetch(on: machine) }
+            for machine in sharedCluster.machines { try await site.fetch(through: machine) }
+            for machine in sharedCluster.machines { try await site.fetch(on: machine) }
         }
     }
 
     @Test("the manual's ingress example matches its Service")
     func manualIngressExampleMatchesService() async throws {
         try await withHarness { harness in
-            let standing = try await harness.standing()
-            let site = WebSite(standing: standing)
+            let sharedCluster = try await harness.sharedCluster()
+            let site = WebSite(sharedCluster: sharedCluster)
             try await site.deploy()
             let example = try Manual.examples("yaml", in: "docs/guides/aws-applications.md", under: "Publish an application").joined(
                 separator: "---\n")
-            _ = try await standing.kubectl("apply", "-f", "-", input: example)
-            try await site.fetch(through: try standing.worker)
+            _ = try await sharedCluster.kubectl("apply", "-f", "-", input: example)
+            try await site.fetch(through: try sharedCluster.worker)
             let path = "{.spec.rules[0].http.paths[0].backend.service"
-            let backend = try await standing.kubectl("get", "ingress/web", "-o", "jsonpath=\(path).name} \(path).port.number}")
-            let service = try await standing.kubectl("get", "service/web", "-o", "jsonpath={.metadata.name} {.spec.ports[0].port}")
+            let backend = try await sharedCluster.kubectl("get", "ingress/web", "-o", "jsonpath=\(path).name} \(path).port.number}")
+            let service = try await sharedCluster.kubectl("get", "service/web", "-o", "jsonpath={.metadata.name} {.spec.ports[0].port}")
             try check(backend == service, "the ingress leads to \(backend), and the Service is \(service)")
-            _ = try await standing.kubectl("delete", "ingress/web", "service/web")
+            _ = try await sharedCluster.kubectl("delete", "ingress/web", "service/web")
         }
     }
 
     @Test("create again and update --yes change nothing and make no mutating call")
     func secondRunChangesNothing() async throws {
         try await withHarness { harness in
-            let standing = try await harness.standing()
-            let before = try await NoChangeSnapshot(standing)
-            let created = try await standing.store.create(SharedCluster.name).expect(0)
+            let sharedCluster = try await harness.sharedCluster()
+            let before = try await NoChangeSnapshot(sharedCluster)
+            let created = try await sharedCluster.store.create(SharedCluster.name).expect(0)
             try check(created.output.contains("\"steps\":[]"), "create has something to do:\n\(created.output.prefix(2000))")
             for arguments in [Store.createArguments(SharedCluster.name, mirror: harness.mirror), ["update", "cluster", SharedCluster.name, "--yes"]] {
-                let result = try await harness.run(harness.binary, arguments, environment: standing.store.environment).expect(0)
+                let result = try await harness.run(harness.binary, arguments, environment: sharedCluster.store.environment).expect(0)
                 harness.say("\(text(result.seconds))  \(result.status)  slipway \(arguments.prefix(3).joined(separator: " ")), again")
                 try check((result.output + result.errors).contains("no changes"), "it does not say 'no changes':\(result.outputTail)")
             }
-            try await standing.store.slipway("plan", "cluster", SharedCluster.name, "--detailed-exit-code").expect(0)
-            let after = try await NoChangeSnapshot(standing)
+            try await sharedCluster.store.slipway("plan", "cluster", SharedCluster.name, "--detailed-exit-code").expect(0)
+            let after = try await NoChangeSnapshot(sharedCluster)
             let differences = after.differences(from: before)
             try check(differences.isEmpty, "changed:\n\(differences.joined(separator: "\n"))")
             // The log must record Slipway's writes, or finding none would prove nothing.
@@ -91,13 +91,13 @@ struct EndToEndTests {
     @Test("create with a different spec for an existing name exits 73 and shows the difference")
     func createWithDifferentSpecIsRefused() async throws {
         try await withHarness { harness in
-            let standing = try await harness.standing()
-            let result = try await standing.store.slipway(
+            let sharedCluster = try await harness.sharedCluster()
+            let result = try await sharedCluster.store.slipway(
                 "create", "cluster", SharedCluster.name, "--cloud", "local", "--zones", "local-a", "--control-plane-count", "1", "--node-count",
                 "2", "--assets", harness.mirror, "--yes")
             try result.expect(73).expectErrors(contain: "exists with a different spec", "count")
             try check(result.errors.contains(/1 ->\s+2/), "the difference is not shown:\(result.outputTail)")
-            try await standing.store.expectHealthy(SharedCluster.name)
+            try await sharedCluster.store.expectHealthy(SharedCluster.name)
         }
     }
 
@@ -135,7 +135,7 @@ struct EndToEndTests {
     @Test("an unknown cluster exits 66")
     func unknownClusterIsNotFound() async throws {
         try await withHarness { harness in
-            let store = harness.standingStore
+            let store = harness.sharedStore
             for verb in [["validate"], ["update"], ["update", "--yes"], ["delete", "--yes"], ["get"]] {
                 let result = try await harness.run(
                     harness.binary, [verb[0], "cluster", "nobody"] + verb.dropFirst(), environment: store.environment)
@@ -150,7 +150,7 @@ struct EndToEndTests {
     @Test("a locked cluster exits 75 and names the holder, time and operation; the lock is released when its process dies")
     func lockErrorNamesHolder() async throws {
         try await withHarness { harness in
-            let store = harness.standingStore
+            let store = harness.sharedStore
             let first = try await store.create("locked") { holder in
                 try await holder.reach(Moment("the run starts") { $0.kind == .runStarted })
                 holder.send(SIGSTOP)
@@ -174,13 +174,13 @@ struct EndToEndTests {
     @Test("kubectl and the Python client use the exported kubeconfig")
     func kubectlAndPythonUseTheKubeconfig() async throws {
         try await withHarness { harness in
-            let standing = try await harness.standing()
-            let site = WebSite(standing: standing)
+            let sharedCluster = try await harness.sharedCluster()
+            let site = WebSite(sharedCluster: sharedCluster)
             try await site.deploy()
-            try await standing.store.slipway("export", "kubeconfig", SharedCluster.name, "--admin-ttl", "1h").expect(0)
+            try await sharedCluster.store.slipway("export", "kubeconfig", SharedCluster.name, "--admin-ttl", "1h").expect(0)
             // Pods of earlier tests may still be terminating.
             let listed = try await until("only the site's pods are there") {
-                let all = try await standing.kubectl(
+                let all = try await sharedCluster.kubectl(
                     "get", "pods", "--all-namespaces", "-o",
                     "jsonpath={range .items[*]}{.status.podIP} {.metadata.namespace} {.metadata.name}{\"\\n\"}{end}")
                 return all.split(separator: "\n").count == 2 ? all : nil
@@ -190,13 +190,13 @@ struct EndToEndTests {
             try check(lines.count == 2, "the Python client lists: \(pods)")
             try check(lines == listed.split(separator: "\n").sorted(), "kubectl lists:\n\(listed)\nand the Python client:\n\(pods)")
             // With the auth plugin, both clients run Slipway to get a certificate.
-            try await standing.store.slipway("export", "kubeconfig", SharedCluster.name, "--auth-plugin").expect(0)
+            try await sharedCluster.store.slipway("export", "kubeconfig", SharedCluster.name, "--auth-plugin").expect(0)
             try check(
-                try await standing.kubectl("get", "pods", "-o", "name").contains("pod/web"), "kubectl lists no pods with the auth plugin")
+                try await sharedCluster.kubectl("get", "pods", "-o", "name").contains("pod/web"), "kubectl lists no pods with the auth plugin")
             try check(
                 try await harness.run("python3", ["-c", Self.listPods]).expect(0).output == pods, "the Python client lists different pods")
             // Otherwise every kubectl call in later tests would start Slipway too.
-            try await standing.store.slipway("export", "kubeconfig", SharedCluster.name).expect(0)
+            try await sharedCluster.store.slipway("export", "kubeconfig", SharedCluster.name).expect(0)
             try await Self.expectKubeconfig(harness, contexts: ["elsewhere", SharedCluster.name])
         }
     }
@@ -204,80 +204,80 @@ struct EndToEndTests {
     @Test("the DNS add-on is installed from the mirror with its image, resolves names, and is removed again")
     func dnsAddonIsInstalledAndRemoved() async throws {
         try await withHarness { harness in
-            let standing = try await harness.standing()
-            let spec = try await standing.store.slipway("get", "spec", SharedCluster.name).expect(0).output
-            try await standing.update(
+            let sharedCluster = try await harness.sharedCluster()
+            let spec = try await sharedCluster.store.slipway("get", "spec", SharedCluster.name).expect(0).output
+            try await sharedCluster.update(
                 spec.replacing(harness.mirror, with: try await PodImage.mirrorWithAddons(harness)) + "  addons: [{name: dns}]\n")
-            let report = try await standing.store.validate(SharedCluster.name, wait: "8m")
+            let report = try await sharedCluster.store.validate(SharedCluster.name, wait: "8m")
             try check(report.isHealthy && report.conditions.contains { $0.name == "addons" }, "with DNS the cluster is:\(report.text)")
-            try await WebSite(standing: standing).deploy()
-            let resolver = try await standing.inPod(of: WebSite.image, pull: "Never", "cat", "/etc/resolv.conf")
+            try await WebSite(sharedCluster: sharedCluster).deploy()
+            let resolver = try await sharedCluster.inPod(of: WebSite.image, pull: "Never", "cat", "/etc/resolv.conf")
             try check(
                 resolver.contains("nameserver 10.96.0.10\n") && resolver.contains("search default.svc.cluster.local "),
                 "a pod's resolv.conf is: \(resolver)")
-            let answers = try await standing.inPod(
+            let answers = try await sharedCluster.inPod(
                 of: WebSite.image, pull: "Never", "sh", "-c",
                 "for name in web mistyped; do /bin/busybox nslookup -type=A $name.default.svc.cluster.local; done; "
                     + "/bin/busybox nslookup -type=A outside.example")
             try check(answers.contains("Name:\tweb.default.svc.cluster.local"), "the Service has no name: \(answers)")
             try check(answers.ranges(of: "NXDOMAIN").count == 2, "unknown names are not reported as unknown: \(answers)")
-            try await standing.update(spec + "  addons: []\n")
-            let pods = try await standing.kubectl("get", "pods", "--namespace", "kube-system", "-o", "name")
+            try await sharedCluster.update(spec + "  addons: []\n")
+            let pods = try await sharedCluster.kubectl("get", "pods", "--namespace", "kube-system", "-o", "name")
             try check(pods.isEmpty, "the add-on has left pods behind: \(pods)")
             _ = try await until("nothing of it is left") {
-                try await standing.kubectl("get", "all,configmaps,clusterroles", "-A", "-l", "slipway.dev/addon", "-o", "name").isEmpty
+                try await sharedCluster.kubectl("get", "all,configmaps,clusterroles", "-A", "-l", "slipway.dev/addon", "-o", "name").isEmpty
                     ? true : nil
             }
-            try await standing.store.expectHealthy(SharedCluster.name, wait: "8m")
+            try await sharedCluster.store.expectHealthy(SharedCluster.name, wait: "8m")
         }
     }
 
     @Test("a loaded image is available to pods without a registry, and is pinned")
     func loadedImagesArePinned() async throws {
         try await withHarness { harness in
-            let standing = try await harness.standing()
-            let spec = try await standing.store.slipway("get", "spec", SharedCluster.name).expect(0).output
+            let sharedCluster = try await harness.sharedCluster()
+            let spec = try await sharedCluster.store.slipway("get", "spec", SharedCluster.name).expect(0).output
             let (archive, image) = ("\(harness.folder)/loaded.tar", "docker.io/library/loaded:1")
             try await PodImage.make("loaded:1", of: harness.busybox, into: archive, harness)
-            try await standing.store.slipway("load", "image", SharedCluster.name, archive, "--yes").expect(0)
+            try await sharedCluster.store.slipway("load", "image", SharedCluster.name, archive, "--yes").expect(0)
             // Kubelet keeps pinned images when the disk is full.
-            let there = try await standing.on(
-                standing.worker, "ctr -n k8s.io images ls -q 'labels.\"io.cri-containerd.pinned\"==pinned' | grep -Fx \(image)")
+            let there = try await sharedCluster.on(
+                sharedCluster.worker, "ctr -n k8s.io images ls -q 'labels.\"io.cri-containerd.pinned\"==pinned' | grep -Fx \(image)")
             try check(there == "\(image)\n", "the worker has: \(there)")
-            let plan = try await standing.store.slipway("update", "cluster", SharedCluster.name).expect(0).output
+            let plan = try await sharedCluster.store.slipway("update", "cluster", SharedCluster.name).expect(0).output
             try check(plan.contains("no changes"), "there is still something to do: \(plan)")
-            try await standing.update(spec + "  images: []\n")
+            try await sharedCluster.update(spec + "  images: []\n")
         }
     }
 
     @Test("a claim gets the default class, and all machines share its volume's folder")
     func volumeIsSharedByAllMachines() async throws {
         try await withHarness { harness in
-            let standing = try await harness.standing()
-            try await WebSite(standing: standing).deploy()
-            let spec = try await standing.store.slipway("get", "spec", SharedCluster.name).expect(0).output
-            try await standing.update(
+            let sharedCluster = try await harness.sharedCluster()
+            try await WebSite(sharedCluster: sharedCluster).deploy()
+            let spec = try await sharedCluster.store.slipway("get", "spec", SharedCluster.name).expect(0).output
+            try await sharedCluster.update(
                 spec.replacing(harness.mirror, with: try await PodImage.mirrorWithAddons(harness)).replacing("  addons: []\n", with: "")
                     + "  addons: [{name: storage}]\n")
-            _ = try await standing.kubectl("apply", "-f", "-", input: Self.writer)
+            _ = try await sharedCluster.kubectl("apply", "-f", "-", input: Self.writer)
             _ = try await until("the pod has written to its volume") {
-                try await standing.kubectl("get", "pod", "writer", "-o", "jsonpath={.status.phase}") == "Succeeded" ? true : nil
+                try await sharedCluster.kubectl("get", "pod", "writer", "-o", "jsonpath={.status.phase}") == "Succeeded" ? true : nil
             }
-            let folder = try await standing.kubectl("get", "pv", "-o", "jsonpath={.items[*].spec.hostPath.path}")
-            for machine in standing.machines {
-                let there = try await standing.on(machine, "cat \(folder)/file")
+            let folder = try await sharedCluster.kubectl("get", "pv", "-o", "jsonpath={.items[*].spec.hostPath.path}")
+            for machine in sharedCluster.machines {
+                let there = try await sharedCluster.on(machine, "cat \(folder)/file")
                 try check(there == "precious\n", "\(machine.name) has: \(there)")
             }
             let mode = try await harness.run("stat", ["--format=%a", "\(harness.localRoot)/volumes"]).expect(0).output
             try check(mode == "700\n", "every user of the host may enter the volumes: \(mode)")
-            let preview = try await standing.store.slipway("delete", "cluster", SharedCluster.name).expect(0).output
+            let preview = try await sharedCluster.store.slipway("delete", "cluster", SharedCluster.name).expect(0).output
             try check(
                 preview.contains("volumes are kept with their data") && preview.contains("default/data"), "the preview says: \(preview)")
-            _ = try await standing.kubectl("delete", "pod/writer", "pvc/data")
+            _ = try await sharedCluster.kubectl("delete", "pod/writer", "pvc/data")
             _ = try await until("the volume is gone with its claim") {
-                try await standing.on(standing.worker, "ls \(folder) 2>&1 || true").contains("No such file") ? true : nil
+                try await sharedCluster.on(sharedCluster.worker, "ls \(folder) 2>&1 || true").contains("No such file") ? true : nil
             }
-            try await standing.update(spec.replacing("  addons: []\n", with: "") + "  addons: []\n")
+            try await sharedCluster.update(spec.replacing("  addons: []\n", with: "") + "  addons: []\n")
         }
     }
 
@@ -307,9 +307,9 @@ struct EndToEndTests {
     @Test("the user's manifests are applied, repaired and removed with the cluster's spec, including custom resources")
     func userManifestsAreAppliedAndRemoved() async throws {
         try await withHarness { harness in
-            let standing = try await harness.standing()
-            try await WebSite(standing: standing).deploy()
-            let spec = try await standing.store.slipway("get", "spec", SharedCluster.name).expect(0).output
+            let sharedCluster = try await harness.sharedCluster()
+            try await WebSite(sharedCluster: sharedCluster).deploy()
+            let spec = try await sharedCluster.store.slipway("get", "spec", SharedCluster.name).expect(0).output
             let folder = "\(harness.folder)/shop"
             try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
             func release(_ number: Int) throws {
@@ -317,51 +317,51 @@ struct EndToEndTests {
             }
             let wanted = spec + "  manifests: [{name: shop, files: [\(folder)]}]\n"
             try release(1)
-            try await standing.update(wanted)
-            let ready = try await standing.kubectl(
+            try await sharedCluster.update(wanted)
+            let ready = try await sharedCluster.kubectl(
                 "get", "--namespace", "shop", "deployment/shop", "-o", "jsonpath={.status.readyReplicas}")
             try check(ready == "1", "\(ready) pods are ready")
-            let cart = try await standing.kubectl("get", "--namespace", "shop", "carts", "-o", "name")
+            let cart = try await sharedCluster.kubectl("get", "--namespace", "shop", "carts", "-o", "name")
             try check(cart == "cart.shop.example/first", "the carts are: \(cart)")
             // The objects are now stored in the state, so the file is no longer needed.
             try FileManager.default.removeItem(atPath: "\(folder)/shop.yaml")
-            let plan = try await standing.store.slipway("update", "cluster", SharedCluster.name).expect(0).output
+            let plan = try await sharedCluster.store.slipway("update", "cluster", SharedCluster.name).expect(0).output
             try check(plan.contains("no changes"), "there is still something to do: \(plan)")
             // Deleted objects are re-created, outside changes are reported before they are overwritten, and a changed Job runs again.
-            _ = try await standing.kubectl("delete", "--namespace", "shop", "cart/first")
-            _ = try await standing.kubectl("patch", "--namespace", "shop", "deployment/shop", "--patch", #"{"spec":{"replicas":2}}"#)
-            let health = try await standing.store.slipway("validate", "cluster", SharedCluster.name).expect(2).output
+            _ = try await sharedCluster.kubectl("delete", "--namespace", "shop", "cart/first")
+            _ = try await sharedCluster.kubectl("patch", "--namespace", "shop", "deployment/shop", "--patch", #"{"spec":{"replicas":2}}"#)
+            let health = try await sharedCluster.store.slipway("validate", "cluster", SharedCluster.name).expect(2).output
             try check(health.contains("objects were deleted: Cart shop/first"), "validate says: \(health)")
             try release(2)
             let file = "\(harness.folder)/wanted.yaml"
             try Data(wanted.utf8).write(to: URL(filePath: file))
-            let preview = try await standing.store.slipway("update", "cluster", SharedCluster.name, "-f", file).expect(0).output
+            let preview = try await sharedCluster.store.slipway("update", "cluster", SharedCluster.name, "-f", file).expect(0).output
             for line in [
                 "outside changes to Deployment shop/shop will be overwritten: .spec.replicas (kubectl-patch)",
                 "Job shop/migrate cannot be changed: it is deleted and re-created",
             ] { try check(preview.contains(line), "the preview says: \(preview)") }
-            try await standing.update(wanted)
-            let now = try await standing.kubectl(
+            try await sharedCluster.update(wanted)
+            let now = try await sharedCluster.kubectl(
                 "get", "--namespace", "shop", "cart/first", "deployment/shop", "job/migrate", "-o",
                 "jsonpath={.items[*].spec.replicas} {.items[*].spec.template.metadata.labels.release}")
             try check(now == "1 2", "replicas and release are: \(now)")
             let uids = ["get", "--namespace", "shop", "cart/first", "deployment/shop", "-o", "jsonpath={.items[*].metadata.uid}"]
-            let before = try await standing.kubectl(uids)
-            try await standing.update(wanted.replacing("name: shop", with: "name: store"))
-            try check(try await standing.kubectl(uids) == before, "renaming the manifest re-created its objects")
-            try await standing.update(spec)
-            let left = try await standing.kubectl("get", "--namespace", "shop", "deployments,jobs,pods", "-o", "name")
+            let before = try await sharedCluster.kubectl(uids)
+            try await sharedCluster.update(wanted.replacing("name: shop", with: "name: store"))
+            try check(try await sharedCluster.kubectl(uids) == before, "renaming the manifest re-created its objects")
+            try await sharedCluster.update(spec)
+            let left = try await sharedCluster.kubectl("get", "--namespace", "shop", "deployments,jobs,pods", "-o", "name")
             try check(left.isEmpty, "the manifest has left behind: \(left)")
-            _ = try await standing.kubectl("delete", "namespace/shop", "crd/carts.shop.example", "--wait=false")
+            _ = try await sharedCluster.kubectl("delete", "namespace/shop", "crd/carts.shop.example", "--wait=false")
         }
     }
 
     @Test("Helm's starter chart is installed by Helm itself, and by Slipway as a manifest")
     func helmChartIsInstalled() async throws {
         try await withHarness { harness in
-            let standing = try await harness.standing()
-            try await WebSite(standing: standing).deploy()
-            try await HelmChart(standing: standing).installBothWays()
+            let sharedCluster = try await harness.sharedCluster()
+            try await WebSite(sharedCluster: sharedCluster).deploy()
+            try await HelmChart(sharedCluster: sharedCluster).installBothWays()
         }
     }
 
@@ -421,47 +421,47 @@ struct EndToEndTests {
     @Test("an image is pulled through the registry's mirror, with the stored login")
     func imageIsPulledThroughMirror() async throws {
         try await withHarness { harness in
-            let standing = try await harness.standing()
-            try await WebSite(standing: standing).deploy()
-            let spec = try await standing.store.slipway("get", "spec", SharedCluster.name).expect(0).output
-            try await ImageRegistry.serving(standing) { registry in
-                try await standing.on(
-                    standing.worker,
+            let sharedCluster = try await harness.sharedCluster()
+            try await WebSite(sharedCluster: sharedCluster).deploy()
+            let spec = try await sharedCluster.store.slipway("get", "spec", SharedCluster.name).expect(0).output
+            try await ImageRegistry.serving(sharedCluster) { registry in
+                try await sharedCluster.on(
+                    sharedCluster.worker,
                     "ctr -n k8s.io images push --plain-http --user '\(ImageRegistry.user):\(ImageRegistry.password)' "
                         + "\(registry.address)/web:1 \(WebSite.image)")
-                try await standing.update(
+                try await sharedCluster.update(
                     spec + "  registries: [{name: registry.example, mirrors: [\"http://\(registry.address)\"]}, {name: 'localhost:5000'}]\n"
                 )
                 // Pull it under the name that this host uses for the registry.
-                try await standing.on(
-                    standing.worker,
+                try await sharedCluster.on(
+                    sharedCluster.worker,
                     "ctr -n k8s.io images pull --hosts-dir /etc/containerd/certs.d --user '\(ImageRegistry.user):\(ImageRegistry.password)' "
                         + "localhost:5000/web:1")
                 let password = "\(harness.folder)/password"
                 try Data(ImageRegistry.password.utf8).write(to: URL(filePath: password))
                 chmod(password, 0o600)
-                try await standing.store.slipway(
+                try await sharedCluster.store.slipway(
                     "login", "registry", SharedCluster.name, "registry.example", "--username", ImageRegistry.user, "--password-file", password,
                     "--yes"
                 ).expect(0)
-                let page = try await standing.inPod(of: "registry.example/web:1", pull: "Always", "cat", "/www/index.html")
+                let page = try await sharedCluster.inPod(of: "registry.example/web:1", pull: "Always", "cat", "/www/index.html")
                 try check(page == WebSite.page, "the image holds: \(page)")
-                _ = try await standing.kubectl(
+                _ = try await sharedCluster.kubectl(
                     "create", "deployment", "lost", "--namespace", "kube-system", "--image", "localhost:5000/none:1")
                 var health = ""
                 let isTold: Bool? = try? await until("validate shows the registry's response") {
                     // The cluster is healthy until the pod exists.
-                    health = try await standing.store.slipway("validate", "cluster", SharedCluster.name, "-o", "json").output
+                    health = try await sharedCluster.store.slipway("validate", "cluster", SharedCluster.name, "-o", "json").output
                     return health.contains("localhost:5000/none:1") && health.contains("uthoriz") ? true : nil
                 }
                 // Other tests share this cluster.
-                _ = try await standing.kubectl("delete", "deployment", "lost", "--namespace", "kube-system")
+                _ = try await sharedCluster.kubectl("delete", "deployment", "lost", "--namespace", "kube-system")
                 try check(isTold == true, "validate does not show the registry's response: \(health)")
             }
-            try await standing.store.slipway("login", "registry", SharedCluster.name, "registry.example", "--remove", "--yes").expect(0)
-            try await standing.update(spec)
-            let left = try await standing.on(
-                standing.worker, "find /etc/containerd/certs.d /var/lib/kubelet/config.json -type f 2>&1 || true")
+            try await sharedCluster.store.slipway("login", "registry", SharedCluster.name, "registry.example", "--remove", "--yes").expect(0)
+            try await sharedCluster.update(spec)
+            let left = try await sharedCluster.on(
+                sharedCluster.worker, "find /etc/containerd/certs.d /var/lib/kubelet/config.json -type f 2>&1 || true")
             try check(!left.contains("hosts.toml") && left.contains("No such file"), "the node still has the settings: \(left)")
         }
     }
@@ -469,14 +469,14 @@ struct EndToEndTests {
     @Test("a user in the spec has their role's permissions until they are removed")
     func userAccessFollowsSpec() async throws {
         try await withHarness { harness in
-            let standing = try await harness.standing()
-            let spec = try await standing.store.slipway("get", "spec", SharedCluster.name).expect(0).output
-            try await standing.store.slipway("set", "cluster", SharedCluster.name, "access.people=[{name: ana, role: view}]").expect(0)
-            try await standing.store.slipway("update", "cluster", SharedCluster.name, "--yes").expect(0)
+            let sharedCluster = try await harness.sharedCluster()
+            let spec = try await sharedCluster.store.slipway("get", "spec", SharedCluster.name).expect(0).output
+            try await sharedCluster.store.slipway("set", "cluster", SharedCluster.name, "access.people=[{name: ana, role: view}]").expect(0)
+            try await sharedCluster.store.slipway("update", "cluster", SharedCluster.name, "--yes").expect(0)
             let kubeconfig = "\(harness.folder)/ana.yaml"
             try await harness.run(
                 harness.binary, ["export", "kubeconfig", SharedCluster.name, "--as", "ana"],
-                environment: standing.store.environment.merging(["KUBECONFIG": kubeconfig]) { $1 }
+                environment: sharedCluster.store.environment.merging(["KUBECONFIG": kubeconfig]) { $1 }
             ).expect(0)
             func mayAna(_ verb: String, _ what: String) async throws -> Bool {
                 try await harness.run("kubectl", ["--kubeconfig", kubeconfig, "auth", "can-i", verb, what]).output.hasPrefix("yes")
@@ -486,10 +486,10 @@ struct EndToEndTests {
             for (verb, what) in [("delete", "pods"), ("get", "secrets")] {
                 try check(try await !mayAna(verb, what), "she may \(verb) \(what)")
             }
-            try await standing.store.slipway("set", "cluster", SharedCluster.name, "access.people=[{name: ana, role: edit}]").expect(0)
-            try await standing.store.slipway("update", "cluster", SharedCluster.name, "--yes").expect(0)
+            try await sharedCluster.store.slipway("set", "cluster", SharedCluster.name, "access.people=[{name: ana, role: edit}]").expect(0)
+            try await sharedCluster.store.slipway("update", "cluster", SharedCluster.name, "--yes").expect(0)
             _ = try await until("her new role gives her more") { try await mayAna("delete", "pods") ? true : nil }
-            try await standing.update(spec)
+            try await sharedCluster.update(spec)
             _ = try await until("her permissions are revoked") { try await mayAna("list", "pods") ? nil : true }
         }
     }
@@ -497,16 +497,16 @@ struct EndToEndTests {
     @Test("kubectl logs and exec work with verified serving certificates")
     func logsAndExecWorkWithVerifiedCertificates() async throws {
         try await withHarness { harness in
-            let standing = try await harness.standing()
-            try await WebSite(standing: standing).deploy()
+            let sharedCluster = try await harness.sharedCluster()
+            try await WebSite(sharedCluster: sharedCluster).deploy()
             // Without this flag, the API server would accept any kubelet certificate.
-            let arguments = try await standing.on(standing.control, "tr '\\0' '\\n' </proc/$(pidof kube-apiserver)/cmdline")
+            let arguments = try await sharedCluster.on(sharedCluster.control, "tr '\\0' '\\n' </proc/$(pidof kube-apiserver)/cmdline")
             try check(arguments.contains("--kubelet-certificate-authority="), "the API server does not verify kubelets")
             let kubeconfig = try String(contentsOfFile: harness.kubeconfig, encoding: .utf8)
             try check(!kubeconfig.contains("insecure"), "the kubeconfig disables verification")
-            let logs = try await standing.kubectl("logs", "deployment/web")
+            let logs = try await sharedCluster.kubectl("logs", "deployment/web")
             try check(logs.contains(WebSite.startupMessage), "the log is: \(logs)")
-            let page = try await standing.kubectl("exec", "deployment/web", "--", "/bin/busybox", "cat", "/www/index.html")
+            let page = try await sharedCluster.kubectl("exec", "deployment/web", "--", "/bin/busybox", "cat", "/www/index.html")
             try check(page == WebSite.page, "exec gave: \(page)")
         }
     }
@@ -516,39 +516,39 @@ struct EndToEndTests {
     @Test("validate reports a stopped kubelet, and passes once it runs again")
     func validateReportsStoppedKubelet() async throws {
         try await withHarness { harness in
-            let standing = try await harness.standing()
-            let worker = try standing.worker
-            try await standing.on(worker, "systemctl stop kubelet")
-            try await standing.store.expectProblem(SharedCluster.name, at: "service/\(worker.name)/kubelet")
-            try await standing.on(worker, "systemctl start kubelet")
-            try await standing.store.expectHealthy(SharedCluster.name, wait: "8m")
+            let sharedCluster = try await harness.sharedCluster()
+            let worker = try sharedCluster.worker
+            try await sharedCluster.on(worker, "systemctl stop kubelet")
+            try await sharedCluster.store.expectProblem(SharedCluster.name, at: "service/\(worker.name)/kubelet")
+            try await sharedCluster.on(worker, "systemctl start kubelet")
+            try await sharedCluster.store.expectHealthy(SharedCluster.name, wait: "8m")
         }
     }
 
     @Test("validate reports a stopped etcd, and update --yes restarts it")
     func validateReportsStoppedEtcd() async throws {
         try await withHarness { harness in
-            let standing = try await harness.standing()
-            let control = try standing.control
-            try await standing.on(control, "systemctl stop etcd")
-            try await standing.store.expectProblem(SharedCluster.name, at: "etcd/\(control.name)")
-            try await standing.store.slipway("update", "cluster", SharedCluster.name, "--yes").expect(0)
-            try await standing.store.expectHealthy(SharedCluster.name, wait: "8m")
+            let sharedCluster = try await harness.sharedCluster()
+            let control = try sharedCluster.control
+            try await sharedCluster.on(control, "systemctl stop etcd")
+            try await sharedCluster.store.expectProblem(SharedCluster.name, at: "etcd/\(control.name)")
+            try await sharedCluster.store.slipway("update", "cluster", SharedCluster.name, "--yes").expect(0)
+            try await sharedCluster.store.expectHealthy(SharedCluster.name, wait: "8m")
         }
     }
 
     @Test("no secret is in a plan, log, event, argument or file of the store, nor readable by others")
     func secretsAreNotLeaked() async throws {
         try await withHarness { harness in
-            let standing = try await harness.standing()
-            let search = try await SecretSearch(standing)
+            let sharedCluster = try await harness.sharedCluster()
+            let search = try await SecretSearch(sharedCluster)
             // Produce a full plan, as text and as JSON.
             let arguments = Store.createArguments("preview", mirror: harness.mirror).dropLast()
             for output in ["table", "json"] {
-                try await harness.run(harness.binary, arguments + ["-o", output], environment: standing.store.environment).expect(0)
+                try await harness.run(harness.binary, arguments + ["-o", output], environment: sharedCluster.store.environment).expect(0)
             }
             var texts: [(place: String, bytes: Data)] = []
-            for folder in [standing.store.path, harness.outputs] {
+            for folder in [sharedCluster.store.path, harness.outputs] {
                 for path in try FileManager.default.subpathsOfDirectory(atPath: folder).map({ "\(folder)/\($0)" }) {
                     guard let data = try? Data(contentsOf: URL(filePath: path)), !Self.isRequestedSecret(data) else { continue }
                     texts.append((path, data))
@@ -561,12 +561,12 @@ struct EndToEndTests {
             let found = search.found(in: texts)
             try check(found.isEmpty, found.joined(separator: "\n"))
             harness.say("searched \(places) files and \(commands.count) command lines for \(search.count) secrets")
-            for path in ["\(standing.store.folder(of: SharedCluster.name))/secrets.enc", harness.keyFile, harness.kubeconfig] {
+            for path in ["\(sharedCluster.store.folder(of: SharedCluster.name))/secrets.enc", harness.keyFile, harness.kubeconfig] {
                 let mode = try FileManager.default.attributesOfItem(atPath: path)[.posixPermissions] as? Int
                 try check(mode == 0o600, "\(path) has mode \(String(mode ?? 0, radix: 8))")
             }
-            for machine in standing.machines {
-                let open = try await standing.on(
+            for machine in sharedCluster.machines {
+                let open = try await sharedCluster.on(
                     machine,
                     "find /etc/kubernetes /etc/ssh -type f \\( -name '*.key' -o -name '*_key' -o -name '*.kubeconfig' \\) -perm /077")
                 try check(open.isEmpty, "readable by others on \(machine.name): \(open)")
@@ -577,22 +577,22 @@ struct EndToEndTests {
     @Test("running nodes pass the security benchmark; the audit log has no noise and no secrets")
     func nodesPassSecurityBenchmark() async throws {
         try await withHarness { harness in
-            let standing = try await harness.standing()
-            try await Self.expectBenchmark(standing)
-            try await Self.expectMinimalPermissions(standing)
-            try await Self.expectAuditLog(standing)
+            let sharedCluster = try await harness.sharedCluster()
+            try await Self.expectBenchmark(sharedCluster)
+            try await Self.expectMinimalPermissions(sharedCluster)
+            try await Self.expectAuditLog(sharedCluster)
         }
     }
 
     @Test("rotating the CAs and the encryption key invalidates old credentials")
     func rotationInvalidatesOldCredentials() async throws {
         try await withHarness { harness in
-            let standing = try await harness.standing()
-            let store = standing.store
+            let sharedCluster = try await harness.sharedCluster()
+            let store = sharedCluster.store
             let name = "kept-\(getpid())"
             // The site's image is only on this worker, and a roll would wait for its pods to run elsewhere.
-            _ = try await standing.kubectl("delete", "deployment/web", "--ignore-not-found")
-            _ = try await standing.kubectl("create", "secret", "generic", name, "--from-literal=word=kept")
+            _ = try await sharedCluster.kubectl("delete", "deployment/web", "--ignore-not-found")
+            _ = try await sharedCluster.kubectl("create", "secret", "generic", name, "--from-literal=word=kept")
             let old = "\(harness.folder)/kubeconfig-from-before"
             try FileManager.default.copyItem(atPath: harness.kubeconfig, toPath: old)
 
@@ -600,14 +600,14 @@ struct EndToEndTests {
             try await store.expectHealthy(SharedCluster.name, wait: "8m")
             let plan = try await store.slipway("update", "cluster", SharedCluster.name).expect(0).output
             try check(plan.contains("no changes"), "there is still something to do: \(plan)")
-            let word = try await standing.kubectl("get", "secret", name, "-o", "jsonpath={.data.word}")
+            let word = try await sharedCluster.kubectl("get", "secret", name, "-o", "jsonpath={.data.word}")
             try check(word == Data("kept".utf8).base64EncodedString(), "the Secret has: \(word)")
             let refused = try await harness.run("kubectl", ["--kubeconfig", old, "--context", SharedCluster.name, "get", "nodes"])
             try check(refused.status != 0, "the old kubeconfig still works")
             try refused.expectErrors(contain: "certificate signed by unknown authority")
             // Each value starts with the name of the key that encrypted it.
-            let written = try await standing.on(
-                standing.control,
+            let written = try await sharedCluster.on(
+                sharedCluster.control,
                 HighAvailabilityTests.etcdctl(
                     "get --prefix /registry/secrets/ --print-value-only | grep -ao 'secretbox:v1:key[0-9]*' | sort -u"))
             try check(written == "secretbox:v1:key2\n", "Secrets in etcd are written with: \(written)")
@@ -619,31 +619,31 @@ struct EndToEndTests {
     @Test("after a reboot of the host, update --yes brings the cluster back with its data")
     func clusterSurvivesHostReboot() async throws {
         try await withHarness { harness in
-            let standing = try await harness.standing()
-            let site = WebSite(standing: standing)
+            let sharedCluster = try await harness.sharedCluster()
+            let site = WebSite(sharedCluster: sharedCluster)
             try await site.deploy()
             let name = "kept-\(getpid())"
-            _ = try await standing.kubectl("create", "configmap", name, "--from-literal=word=kept")
+            _ = try await sharedCluster.kubectl("create", "configmap", name, "--from-literal=word=kept")
             func pods() async throws -> String {
-                try await standing.kubectl("get", "pods", "-l", "app=web", "-o", "jsonpath={.items[*].metadata.uid}")
+                try await sharedCluster.kubectl("get", "pods", "-l", "app=web", "-o", "jsonpath={.items[*].metadata.uid}")
             }
             func nodes() async throws -> String {
-                try await standing.kubectl(
+                try await sharedCluster.kubectl(
                     "get", "nodes", "-o", "jsonpath={range .items[*]}{.metadata.name} {.metadata.uid} {.status.addresses}{\"\\n\"}{end}")
             }
             let (podsBefore, nodesBefore) = (try await pods(), try await nodes())
 
-            try await HostMachines(SharedCluster.name, of: standing.store).reboot(harness)
-            try await standing.store.expectProblem(SharedCluster.name, at: "network/\(SharedCluster.name)")
-            let down = try await standing.store.machines(SharedCluster.name)
+            try await HostMachines(SharedCluster.name, of: sharedCluster.store).reboot(harness)
+            try await sharedCluster.store.expectProblem(SharedCluster.name, at: "network/\(SharedCluster.name)")
+            let down = try await sharedCluster.store.machines(SharedCluster.name)
             try check(down.allSatisfy { $0.status == "stopped" }, "after the reboot the machines are \(down.map(\.status))")
-            try await standing.store.slipway("update", "cluster", SharedCluster.name, "--yes").expect(0)
-            try await standing.store.expectHealthy(SharedCluster.name, wait: "8m")
+            try await sharedCluster.store.slipway("update", "cluster", SharedCluster.name, "--yes").expect(0)
+            try await sharedCluster.store.expectHealthy(SharedCluster.name, wait: "8m")
 
-            let machines = try await standing.store.machines(SharedCluster.name)
-            try check(machines.map(\.identity) == standing.machines.map(\.identity), "the machines have changed: \(machines)")
+            let machines = try await sharedCluster.store.machines(SharedCluster.name)
+            try check(machines.map(\.identity) == sharedCluster.machines.map(\.identity), "the machines have changed: \(machines)")
             try check(try await nodes() == nodesBefore, "the nodes have changed")
-            let word = try await standing.kubectl("get", "configmap", name, "-o", "jsonpath={.data.word}")
+            let word = try await sharedCluster.kubectl("get", "configmap", name, "-o", "jsonpath={.data.word}")
             try check(word == "kept", "the ConfigMap has: \(word)")
             try check(try await pods() == podsBefore, "the pods have changed")
             // The pods' containers are new, and must respond.
@@ -654,28 +654,28 @@ struct EndToEndTests {
     @Test("etcd stays down and update exits 77 while its data is missing, and the cluster recovers once the data is back")
     func etcdIsNeverStartedWithoutItsData() async throws {
         try await withHarness { harness in
-            let standing = try await harness.standing()
-            let store = standing.store
-            let control = try standing.control
+            let sharedCluster = try await harness.sharedCluster()
+            let store = sharedCluster.store
+            let control = try sharedCluster.control
             let host = try await HostMachines(SharedCluster.name, of: store)
             let name = "treasure-\(getpid())"
-            _ = try await standing.kubectl("create", "configmap", name)
-            try await standing.on(control, "systemctl stop etcd && mv /var/lib/etcd/member /var/lib/member-away")
+            _ = try await sharedCluster.kubectl("create", "configmap", name)
+            try await sharedCluster.on(control, "systemctl stop etcd && mv /var/lib/etcd/member /var/lib/member-away")
             // Kill the machine. The update that starts it again finds the data missing.
             let leader = try unwrap(host.leaders()[control.name], "\(control.name) has no process 1")
             kill(leader, SIGKILL)
             try await Self.expectStopped(control, of: store)
             try await store.slipway("update", "cluster", SharedCluster.name, "--yes").expect(77)
-            try await Self.expectEtcdDown(standing, control)
+            try await Self.expectEtcdDown(sharedCluster, control)
             try await store.expectProblem(SharedCluster.name, at: "etcd/\(control.name)")
             let refused = try await store.slipway("update", "cluster", SharedCluster.name, "--yes").expect(77)
             try refused.expectErrors(contain: "/var/lib/etcd/member")
-            try await Self.expectEtcdDown(standing, control)
+            try await Self.expectEtcdDown(sharedCluster, control)
 
-            try await standing.on(control, "mv /var/lib/member-away /var/lib/etcd/member")
+            try await sharedCluster.on(control, "mv /var/lib/member-away /var/lib/etcd/member")
             try await store.slipway("update", "cluster", SharedCluster.name, "--yes").expect(0)
             try await store.expectHealthy(SharedCluster.name, wait: "8m")
-            _ = try await standing.kubectl("get", "configmap", name)
+            _ = try await sharedCluster.kubectl("get", "configmap", name)
         }
     }
 
@@ -683,19 +683,19 @@ struct EndToEndTests {
     @Test("users log in at the spec's OIDC issuer, and get the roles of their groups")
     func oidcUsersGetTheirGroupRoles() async throws {
         try await withHarness { harness in
-            let standing = try await harness.standing()
-            try await LoginServer.serving(standing) { issuer in
+            let sharedCluster = try await harness.sharedCluster()
+            try await LoginServer.serving(sharedCluster) { issuer in
                 let authority = issuer.certificate.replacing("\n", with: "\\n")
-                try await standing.store.slipway(
+                try await sharedCluster.store.slipway(
                     "set", "cluster", SharedCluster.name, "access.groups=[{name: web team, role: view}]",
                     "access.oidc={issuer: \"\(issuer.url)\", clientID: \(LoginServer.client), certificateAuthority: \"\(authority)\"}"
                 ).expect(0)
-                try await standing.store.slipway("update", "cluster", SharedCluster.name, "--yes").expect(0)
+                try await sharedCluster.store.slipway("update", "cluster", SharedCluster.name, "--yes").expect(0)
                 let kubeconfig = "\(harness.folder)/team.yaml"
                 let path = "\(issuer.programs):\(Setup.environment["PATH"] ?? "")"
                 try await harness.run(
                     harness.binary, ["export", "kubeconfig", SharedCluster.name, "--oidc"],
-                    environment: standing.store.environment.merging(["KUBECONFIG": kubeconfig]) { $1 }
+                    environment: sharedCluster.store.environment.merging(["KUBECONFIG": kubeconfig]) { $1 }
                 ).expect(0)
                 func mayBen(_ verb: String, _ what: String) async throws -> Bool {
                     let question = ["--kubeconfig", kubeconfig, "auth", "can-i", verb, what]
@@ -716,7 +716,7 @@ struct EndToEndTests {
     @Test("the tutorial's application keeps its data when the database's pod is replaced")
     func tutorialApplicationKeepsItsData() async throws {
         try await withHarness { harness in
-            let tutorial = Tutorial(standing: try await harness.standing())
+            let tutorial = Tutorial(sharedCluster: try await harness.sharedCluster())
             try await tutorial.deploy()
             let first = try await tutorial.request("--data text=First")
             try check(first == #"{"notes": ["First"]}"#, "it answers: \(first)")
@@ -735,10 +735,10 @@ struct EndToEndTests {
     @Test("delete works with a dead API")
     func deleteWorksWithDeadAPI() async throws {
         try await withHarness { harness in
-            let standing = try await harness.standing()
-            let host = try await HostMachines(SharedCluster.name, of: standing.store)
-            try await standing.on(standing.control, "systemctl stop kube-apiserver")
-            try await standing.store.slipway("delete", "cluster", SharedCluster.name, "--delete-volumes", "--yes").expect(0)
+            let sharedCluster = try await harness.sharedCluster()
+            let host = try await HostMachines(SharedCluster.name, of: sharedCluster.store)
+            try await sharedCluster.on(sharedCluster.control, "systemctl stop kube-apiserver")
+            try await sharedCluster.store.slipway("delete", "cluster", SharedCluster.name, "--delete-volumes", "--yes").expect(0)
             try await Self.expectNothing(host, harness)
             try await Self.expectKubeconfig(harness, contexts: ["elsewhere"])
         }
@@ -747,7 +747,7 @@ struct EndToEndTests {
     @Test("a second delete finds nothing and exits 66")
     func secondDeleteFindsNothing() async throws {
         try await withHarness { harness in
-            let store = harness.standingStore
+            let store = harness.sharedStore
             if FileManager.default.fileExists(atPath: store.folder(of: SharedCluster.name)) {
                 try await store.slipway("delete", "cluster", SharedCluster.name, "--yes").expect(0)
             }
@@ -777,7 +777,7 @@ struct EndToEndTests {
     @Test("create converges to the same cluster without duplicates after being killed at nine points")
     func killedCreateConverges() async throws {
         try await withHarness { harness in
-            let store = harness.standingStore
+            let store = harness.sharedStore
             let cluster = "twin"
             var seen: [String: [String?]] = [:]
             var etcdFiles: String?

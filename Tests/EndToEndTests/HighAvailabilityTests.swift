@@ -42,7 +42,7 @@ struct HighAvailabilityTests {
             try check((again.output + again.errors).contains("no changes"), "create left something to do:\(again.outputTail)")
             try await store.expectHealthy(Self.name, wait: "8m")
 
-            let cluster = try await HACluster.standing(on: harness)
+            let cluster = try await HACluster.sharedCluster(on: harness)
             let machines = cluster.machines
             let names = ["control-plane-a-1", "control-plane-b-2", "control-plane-c-3", "heavy-a-1", "nodes-a-1", "nodes-b-2"]
             try check(machines.map(\.name).sorted() == names.map { "\(Self.name)-\($0)" }, "the machines are \(machines.map(\.name))")
@@ -290,6 +290,6 @@ struct HighAvailabilityTests {
     }
 
     private func withHACluster(_ name: String = #function, _ body: (HACluster) async throws -> Void) async throws {
-        try await withHarness(name) { harness in try await body(try await HACluster.standing(on: harness)) }
+        try await withHarness(name) { harness in try await body(try await HACluster.sharedCluster(on: harness)) }
     }
 }

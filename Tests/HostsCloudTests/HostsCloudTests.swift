@@ -15,7 +15,7 @@ private final class HostsHarness: Sendable {
     init(_ cluster: Cluster) { state = Mutex(ClusterState(lineage: "lineage", uid: Sample.identity.uid, desired: cluster)) }
 
     /// Returns a harness with the control plane on host 1 and a worker on host 2.
-    static func standing() async throws -> HostsHarness {
+    static func withTwoHosts() async throws -> HostsHarness {
         let harness = HostsHarness(Sample.cluster())
         let cloud = try harness.cloud()
         try await harness.claim(Sample.design(1, .controlPlane), in: cloud)
@@ -97,7 +97,7 @@ extension HostsCloud {
 
     /// A start or a restore must work while a host that has not joined yet is off.
     @Test func unreachableNewHostBlocksOnlyPlansThatClaimIt() async throws {
-        let harness = try await HostsHarness.standing()
+        let harness = try await HostsHarness.withTwoHosts()
         let grown = Sample.cluster(workers: [2, 3])
         harness.hosts.change(3) { $0.isSilent = true }
         try await harness.cloud(towards: grown).preflight(grown)
@@ -106,7 +106,7 @@ extension HostsCloud {
     }
 
     @Test func onlyFirstObservationReusesPreflightResults() async throws {
-        let harness = try await HostsHarness.standing()
+        let harness = try await HostsHarness.withTwoHosts()
         let cloud = try harness.cloud()
         let before = harness.hosts.addressesThatRan(.survey).count
         let seen = try await cloud.observeRightAfterPreflight(of: Sample.cluster())
@@ -117,7 +117,7 @@ extension HostsCloud {
     }
 
     @Test func wrongClusterAddressIsReportedBeforeHostIsWiped() async throws {
-        let harness = try await HostsHarness.standing()
+        let harness = try await HostsHarness.withTwoHosts()
         var moved = Sample.cluster()
         moved.spec.pools[0].hosts?[0].clusterAddress = Sample.address(99)
         let error = try await failure { try await harness.cloud(towards: moved).preflight(moved) }
@@ -136,7 +136,7 @@ extension HostsCloud {
     }
 
     @Test func hostWithNewLoginAddressIsSameMachine() async throws {
-        let harness = try await HostsHarness.standing()
+        let harness = try await HostsHarness.withTwoHosts()
         let moved = move(in: harness, clusterAddress: 1, has: 1)
         let cloud = try harness.cloud(towards: moved)
         let record = try await cloud.observeRightAfterPreflight(of: moved).machines.first { $0.name == controlPlane }
@@ -147,7 +147,7 @@ extension HostsCloud {
     }
 
     @Test(arguments: [nil, 1, 9]) func onlyControlPlaneHostKeepsItsClusterAddress(listed: Int?) async throws {
-        let harness = try await HostsHarness.standing()
+        let harness = try await HostsHarness.withTwoHosts()
         let moved = move(in: harness, clusterAddress: listed, has: 9)
         let error = try await failure { try await harness.cloud(towards: moved).preflight(moved) }
         #expect(error.code == .refused && error.cause.contains("no longer has that address"))
@@ -156,7 +156,7 @@ extension HostsCloud {
     }
 
     @Test func movedHostIsIdentifiedByKeyAndClaimFile() async throws {
-        let harness = try await HostsHarness.standing()
+        let harness = try await HostsHarness.withTwoHosts()
         _ = move(in: harness, clusterAddress: nil, has: 1)
         let cloud = try harness.cloud()
         let lines = [8, 9].map { HostSpec(address: Sample.address($0)) }
@@ -165,7 +165,7 @@ extension HostsCloud {
     }
 
     @Test func dynamicAddressGetsWarning() async throws {
-        let harness = try await HostsHarness.standing()
+        let harness = try await HostsHarness.withTwoHosts()
         for number in [2, 3] { harness.hosts.change(number) { $0.survey = "address \(Sample.address(number)) dynamic\n" } }
         let grown = Sample.cluster(workers: [2, 3])
         let report = try await harness.cloud(towards: grown).check(grown)
@@ -174,7 +174,7 @@ extension HostsCloud {
     }
 
     @Test func recentlyReachableHostIsNotAbandoned() async throws {
-        let harness = try await HostsHarness.standing()
+        let harness = try await HostsHarness.withTwoHosts()
         let cloud = try harness.cloud(towards: Sample.cluster(workers: []))
         _ = try await cloud.observe(Sample.identity)
         harness.hosts.change(2) { $0.isSilent = true }
@@ -206,7 +206,7 @@ extension HostsCloud {
 
     /// The worker's pods may still be running, so it must be drained.
     @Test(arguments: [true, false]) func unreachableWorkerIsNeverTreatedAsLost(isListed: Bool) async throws {
-        let harness = try await HostsHarness.standing()
+        let harness = try await HostsHarness.withTwoHosts()
         harness.hosts.change(2) { $0.isSilent = true }
         let seen = try await harness.cloud(towards: Sample.cluster(workers: isListed ? [2] : [])).observe(Sample.identity)
         let silent = seen.machines.filter { $0.isSilent == true }.map(\.name)
@@ -215,7 +215,7 @@ extension HostsCloud {
     }
 
     @Test func unreachableControlPlaneHostIsLostOnceUnlisted() async throws {
-        let harness = try await HostsHarness.standing()
+        let harness = try await HostsHarness.withTwoHosts()
         harness.hosts.change(1) { $0.isSilent = true }
         let listed = try await harness.cloud().observe(Sample.identity)
         #expect(listed.machines.map(\.name) == [controlPlane, worker])
@@ -237,14 +237,14 @@ extension HostsCloud {
     }
 
     @Test func reachableHostIsReleased() async throws {
-        let harness = try await HostsHarness.standing()
+        let harness = try await HostsHarness.withTwoHosts()
         try await harness.cloud().deleteMachine(Sample.identity, name: worker)
         #expect(harness.hosts.addressesThatRan(.release) == [Sample.address(2)])
         #expect(harness.messages == ["192.0.2.2 is given back as it was"])
     }
 
     @Test func unreachableHostIsAbandonedOnlyOnRequest() async throws {
-        let harness = try await HostsHarness.standing()
+        let harness = try await HostsHarness.withTwoHosts()
         harness.hosts.change(2) { $0.isSilent = true }
         let error = try await failure { try await harness.cloud().deleteMachine(Sample.identity, name: worker) }
         #expect(error.code == .unreachable)
@@ -256,7 +256,7 @@ extension HostsCloud {
     }
 
     @Test func scriptsRunOnlyOnIntendedMachine() async throws {
-        let harness = try await HostsHarness.standing()
+        let harness = try await HostsHarness.withTwoHosts()
         let machine = HostEndpoint(machine: worker, address: Sample.address(2), acceptedFingerprints: [], identity: Secret("unused"))
         _ = try await harness.cloud().access.run("true", on: machine)
         let precondition = try #require(harness.hosts.lastEndpoint?.precondition)

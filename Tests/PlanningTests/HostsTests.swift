@@ -29,7 +29,7 @@ import Testing
     }
 
     /// Returns a converged cluster with workers on hosts 11 and 12.
-    private func standing(controlPlane: [HostSpec]? = nil) throws -> ModelCluster {
+    private func converged(controlPlane: [HostSpec]? = nil) throws -> ModelCluster {
         var model = ModelCluster(cluster(controlPlane: controlPlane, [pool("nodes", [host(11), host(12)])]))
         try model.converge()
         return model
@@ -120,7 +120,7 @@ import Testing
     }
 
     @Test func removedHostIsDrainedAfterTheSpareJoins() throws {
-        var model = try standing()
+        var model = try converged()
         let old = try machine(on: 11, model).name
         model.desired = cluster([pool("nodes", [host(12), host(13)])])
         let plan = try model.plan()
@@ -135,7 +135,7 @@ import Testing
     }
 
     @Test(arguments: [("nodes", "b"), ("batch", "a")]) func movedHostLeavesBeforeItRejoins(name: String, zone: String) throws {
-        var model = try standing()
+        var model = try converged()
         let old = try machine(on: 12, model).name
         let moved = host(12, zone: zone)
         model.desired = cluster(name == "nodes" ? [pool(name, [host(11), moved])] : [pool("nodes", [host(11)]), pool(name, [moved])])
@@ -151,7 +151,7 @@ import Testing
     }
 
     @Test(arguments: [1, 3]) func controlPlaneHostLeavesAfterItsSuccessorJoins(count: Int) throws {
-        var model = try standing(controlPlane: (1...count).map { host($0) })
+        var model = try converged(controlPlane: (1...count).map { host($0) })
         let old = try machine(on: 1, model).name
         let numbers = Array(2...(count + 1))
         model.desired = cluster(controlPlane: numbers.map { host($0) }, model.desired.spec.pools)
@@ -165,7 +165,7 @@ import Testing
     }
 
     @Test func movingTheOnlyControlPlaneHostIsRefused() throws {
-        var model = try standing()
+        var model = try converged()
         model.desired = cluster(controlPlane: [host(1, zone: "b")], model.desired.spec.pools)
         let error = #expect(throws: SlipwayError.self) { try model.plan() }
         #expect(error?.code == .refused)
@@ -173,7 +173,7 @@ import Testing
     }
 
     @Test func unreachableWorkerIsLeftAloneWithAWarning() throws {
-        var model = try standing()
+        var model = try converged()
         let name = try machine(on: 12, model).name
         makeUnreachable(name, in: &model)
         let plan = try model.plan()
@@ -184,7 +184,7 @@ import Testing
     }
 
     @Test func returningHostIsCleanedBeforeItIsClaimedAgain() throws {
-        var model = try standing()
+        var model = try converged()
         let whole = model.desired
         let old = try machine(on: 12, model)
         let records = model.observation.cloud.machines.filter { $0.name == old.name }
@@ -243,7 +243,7 @@ import Testing
     }
 
     @Test func movedHostsLeaveOneAtATime() throws {
-        var model = try standing()
+        var model = try converged()
         model.desired = cluster([pool("renamed", [host(11), host(12)])])
         #expect(try model.plan().steps.count { $0.action.name == .deleteMachine } == 1)
         try model.converge()
@@ -251,7 +251,7 @@ import Testing
     }
 
     @Test func cordonOfAMovedHostDoesNotWaitForItsSuccessor() throws {
-        var model = try standing()
+        var model = try converged()
         model.desired = cluster([pool("nodes", [host(11), host(12, zone: "b")])])
         #expect(try step(.cordonNode, in: model.plan()).guards == [.poolAvailable(pool: "nodes", least: 1)])
     }
@@ -265,7 +265,7 @@ import Testing
     }
 
     @Test func partlyReleasedControlPlaneHostHasNoServicesToStop() throws {
-        var model = try standing(controlPlane: [host(1), host(2), host(3)])
+        var model = try converged(controlPlane: [host(1), host(2), host(3)])
         let old = try machine(on: 1, model).name
         model.desired = cluster(controlPlane: [host(2), host(3), host(4)], model.desired.spec.pools)
         for step in try model.plan().steps where step.action.name != .deleteMachine { model.perform(step) }
@@ -276,7 +276,7 @@ import Testing
     }
 
     @Test func repairDoesNotRejoinAHostRemovedFromTheSpec() throws {
-        var model = try standing(controlPlane: [host(1), host(2), host(3)])
+        var model = try converged(controlPlane: [host(1), host(2), host(3)])
         model.desired = cluster(controlPlane: [host(2), host(3), host(4)], model.desired.spec.pools)
         for step in try model.plan().steps where step.action.name != .deleteMachine { model.perform(step) }
         let plan = try Planner.repair(model.input)
@@ -285,7 +285,7 @@ import Testing
 
     /// The older copy doesn't list the host that was added later, so no observation would find it.
     @Test func staleStoreIsDetectedByHighWaterTag() throws {
-        var model = try standing()
+        var model = try converged()
         model.observation.cloud.network?.tags[ClusterModel.Tag.highWaterPrefix + "nodes"] = "2"
         try RollbackGuard.check(model.state, secrets: nil, seen: model.observation)
         model.observation.cloud.network?.tags[ClusterModel.Tag.highWaterPrefix + "nodes"] = "3"
@@ -294,7 +294,7 @@ import Testing
     }
 
     @Test func stopSkipsAnUnreachableWorker() throws {
-        var model = try standing()
+        var model = try converged()
         let name = try machine(on: 12, model).name
         makeUnreachable(name, in: &model)
         let plan = try Planner.stop(model.state, observation: model.observation)

@@ -31,9 +31,9 @@ struct AuditLog: Sendable {
     var text: Data
     var entries: [Entry]
 
-    init(_ standing: SharedCluster) async throws {
-        let folder = try await HostMachines(SharedCluster.name, of: standing.store).folder(in: standing.harness)
-        let path = "\(folder)/machines/\(try standing.control.name)/root/upper/var/log/kubernetes/audit.log"
+    init(_ sharedCluster: SharedCluster) async throws {
+        let folder = try await HostMachines(SharedCluster.name, of: sharedCluster.store).folder(in: sharedCluster.harness)
+        let path = "\(folder)/machines/\(try sharedCluster.control.name)/root/upper/var/log/kubernetes/audit.log"
         text = try Self.lines(of: path)
         entries = try text.split(separator: UInt8(ascii: "\n")).map { try JSONDecoder().decode(Entry.self, from: Data($0)) }
     }

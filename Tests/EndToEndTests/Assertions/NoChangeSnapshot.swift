@@ -7,23 +7,23 @@ struct NoChangeSnapshot: Sendable {
     private var facts: [String: String] = [:]
     /// The length of the API server's audit log at the time of the snapshot.
     private var auditEnd = 0
-    private let standing: SharedCluster
+    private let sharedCluster: SharedCluster
     private let auditLog: String
 
-    init(_ standing: SharedCluster) async throws {
-        self.standing = standing
-        let host = try await HostMachines(SharedCluster.name, of: standing.store)
-        let cloud = host.folder(in: standing.harness)
-        auditLog = "\(cloud)/machines/\(try standing.control.name)/root/upper/var/log/kubernetes/audit.log"
+    init(_ sharedCluster: SharedCluster) async throws {
+        self.sharedCluster = sharedCluster
+        let host = try await HostMachines(SharedCluster.name, of: sharedCluster.store)
+        let cloud = host.folder(in: sharedCluster.harness)
+        auditLog = "\(cloud)/machines/\(try sharedCluster.control.name)/root/upper/var/log/kubernetes/audit.log"
         // The lock files are stored beside the state, but aren't part of it.
-        for path in Self.files(under: standing.store.path) where !path.hasSuffix("/lock") && !path.hasSuffix("/lock.owner") {
+        for path in Self.files(under: sharedCluster.store.path) where !path.hasSuffix("/lock") && !path.hasSuffix("/lock.owner") {
             facts[path] = try Self.fingerprint(path)
         }
         for path in Self.files(under: cloud, below: 3) where path.hasSuffix(".json") { facts[path] = try Self.fingerprint(path) }
-        for path in [standing.harness.keyFile] { facts[path] = try Self.fingerprint(path) }
-        for machine in standing.machines {
-            facts["services of \(machine.name)"] = try await standing.on(machine, Self.services)
-            facts["files of \(machine.name)"] = try await standing.on(machine, Self.deliveredFiles)
+        for path in [sharedCluster.harness.keyFile] { facts[path] = try Self.fingerprint(path) }
+        for machine in sharedCluster.machines {
+            facts["services of \(machine.name)"] = try await sharedCluster.on(machine, Self.services)
+            facts["files of \(machine.name)"] = try await sharedCluster.on(machine, Self.deliveredFiles)
             facts["process 1 of \(machine.name)"] = host.leaders()[machine.name].map { "\($0)" }
         }
         auditEnd = try AuditLog.lines(of: auditLog).count

@@ -7,9 +7,9 @@ struct SecretSearch: Sendable {
     private var needles: [(name: String, bytes: Data)] = []
 
     /// Collects the keys in the machines' files, their SSH host keys and the exported kubeconfig's key.
-    init(_ standing: SharedCluster) async throws {
-        for machine in standing.machines {
-            let listing = try await standing.on(
+    init(_ sharedCluster: SharedCluster) async throws {
+        for machine in sharedCluster.machines {
+            let listing = try await sharedCluster.on(
                 machine,
                 """
                 for file in $(find /etc/kubernetes /etc/ssh -type f \\( -name '*.key' -o -name '*_key' \\)); do
@@ -25,16 +25,16 @@ struct SecretSearch: Sendable {
                 }
             }
         }
-        let control = try standing.control
-        let encryption = try await standing.on(control, "cat /etc/kubernetes/encryption.yaml")
+        let control = try sharedCluster.control
+        let encryption = try await sharedCluster.on(control, "cat /etc/kubernetes/encryption.yaml")
         for line in encryption.split(separator: "\n") where line.contains("secret:") {
             add("the key that encrypts Secrets", line.split(separator: " ").last.map(String.init) ?? "")
         }
-        let kubeconfig = try String(contentsOfFile: standing.harness.kubeconfig, encoding: .utf8)
+        let kubeconfig = try String(contentsOfFile: sharedCluster.harness.kubeconfig, encoding: .utf8)
         for line in kubeconfig.split(separator: "\n") where line.contains("client-key-data:") {
             add("the kubeconfig's key", line.split(separator: " ").last.map(String.init) ?? "")
         }
-        let key = try String(contentsOfFile: standing.harness.keyFile, encoding: .utf8)
+        let key = try String(contentsOfFile: sharedCluster.harness.keyFile, encoding: .utf8)
         for line in key.split(separator: "\n") where !line.hasPrefix("#") { add("the key file", String(line)) }
         try check(needles.count > 100, "only \(needles.count) forms of secrets were found to search for")
         // The search depends on recognizing keys, as opposed to certificates.

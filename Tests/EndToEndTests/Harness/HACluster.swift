@@ -10,7 +10,7 @@ struct HACluster: Sendable {
     var harness: Harness { store.harness }
 
     /// Returns the cluster in a healthy state, whatever the previous test did to it.
-    static func standing(on harness: Harness) async throws -> HACluster {
+    static func sharedCluster(on harness: Harness) async throws -> HACluster {
         let store = harness.store("state")
         var cluster = HACluster(store: store, machines: [])
         if !FileManager.default.fileExists(atPath: "\(store.folder(of: name))/state.json") {

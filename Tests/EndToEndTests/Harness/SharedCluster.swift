@@ -53,10 +53,10 @@ struct SharedCluster: Sendable {
 }
 
 extension Harness {
-    var standingStore: Store { store("state") }
+    var sharedStore: Store { store("state") }
 
-    func standing() async throws -> SharedCluster {
-        let store = standingStore
+    func sharedCluster() async throws -> SharedCluster {
+        let store = sharedStore
         let name = SharedCluster.name
         do {
             if !FileManager.default.fileExists(atPath: "\(store.folder(of: name))/state.json") {

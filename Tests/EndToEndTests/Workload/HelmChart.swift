@@ -2,9 +2,9 @@ import Foundation
 
 /// The chart that `helm create` writes, with the test site's image in place of nginx.
 struct HelmChart: Sendable {
-    let standing: SharedCluster
+    let sharedCluster: SharedCluster
 
-    private var harness: Harness { standing.harness }
+    private var harness: Harness { sharedCluster.harness }
     private var folder: String { "\(harness.folder)/starter" }
 
     func installBothWays() async throws {
@@ -13,12 +13,12 @@ struct HelmChart: Sendable {
         try await expectPage(of: "direct-starter")
         try await helm("uninstall", "direct")
 
-        let spec = try await standing.store.slipway("get", "spec", SharedCluster.name).expect(0).output
-        try await standing.update(spec + "  manifests: [{name: chart, files: [\(folder)]}]\n")
+        let spec = try await sharedCluster.store.slipway("get", "spec", SharedCluster.name).expect(0).output
+        try await sharedCluster.update(spec + "  manifests: [{name: chart, files: [\(folder)]}]\n")
         try await expectPage(of: "starter")
-        let hooks = try await standing.kubectl("get", "pod", "starter-test-connection", "--ignore-not-found", "-o", "name")
+        let hooks = try await sharedCluster.kubectl("get", "pod", "starter-test-connection", "--ignore-not-found", "-o", "name")
         try check(hooks.isEmpty, "Slipway installed the chart's test pod")
-        try await standing.update(spec)
+        try await sharedCluster.update(spec)
     }
 
     private func create() async throws {
@@ -42,9 +42,9 @@ struct HelmChart: Sendable {
     }
 
     private func expectPage(of service: String) async throws {
-        let address = try await standing.kubectl("get", "service", service, "-o", "jsonpath={.spec.clusterIP}")
+        let address = try await sharedCluster.kubectl("get", "service", service, "-o", "jsonpath={.spec.clusterIP}")
         _ = try await until("the Service \(service) serves the page") {
-            let page = try? await standing.on(standing.worker, "curl -fsS --max-time 5 http://\(address)/")
+            let page = try? await sharedCluster.on(sharedCluster.worker, "curl -fsS --max-time 5 http://\(address)/")
             return page?.contains(WebSite.page) == true ? true : nil
         }
     }

@@ -12,9 +12,9 @@ struct ImageRegistry: Sendable {
     private static let line = "deploy:$2b$05$abcdefghijklmnopqrstuuHNbAKRhpaujgo33bRWs.NLUTJO3lOy2\n"
 
     /// Serves an empty registry while `body` runs.
-    static func serving(_ standing: SharedCluster, _ body: (ImageRegistry) async throws -> Void) async throws {
-        let harness = standing.harness
-        let registry = ImageRegistry(address: "\(try await standing.hostAddress()):5000")
+    static func serving(_ sharedCluster: SharedCluster, _ body: (ImageRegistry) async throws -> Void) async throws {
+        let harness = sharedCluster.harness
+        let registry = ImageRegistry(address: "\(try await sharedCluster.hostAddress()):5000")
         let folder = "\(harness.folder)/registry"
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         let settings = """

@@ -11,9 +11,9 @@ struct LoginServer: Sendable {
     static let client = "kubernetes"
 
     /// Serves the issuer while `body` runs.
-    static func serving(_ standing: SharedCluster, _ body: (LoginServer) async throws -> Void) async throws {
-        let harness = standing.harness
-        let url = "https://\(try await standing.hostAddress()):5001"
+    static func serving(_ sharedCluster: SharedCluster, _ body: (LoginServer) async throws -> Void) async throws {
+        let harness = sharedCluster.harness
+        let url = "https://\(try await sharedCluster.hostAddress()):5001"
         let folder = "\(harness.folder)/issuer"
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         _ = try await harness.run("python3", ["-c", script, folder, url, client]) { program in

@@ -6,40 +6,40 @@ struct Tutorial: Sendable {
     private static let page = "docs/start/tutorial.md"
     private static let host = "notes.example.com"
 
-    let standing: SharedCluster
+    let sharedCluster: SharedCluster
 
-    private var folder: String { "\(standing.harness.folder)/tutorial" }
+    private var folder: String { "\(sharedCluster.harness.folder)/tutorial" }
 
     func deploy() async throws {
-        let harness = standing.harness
+        let harness = sharedCluster.harness
         let files = FileManager.default
         try files.createDirectory(atPath: folder, withIntermediateDirectories: true)
         try files.copyItem(atPath: Manual.root.appendingPathComponent("examples").path, toPath: "\(folder)/examples")
         // Write directly to the worker's disk, because SSH would be slow for these 230 MB.
-        let worker = try standing.worker
-        let host = try await HostMachines(SharedCluster.name, of: standing.store)
+        let worker = try sharedCluster.worker
+        let host = try await HostMachines(SharedCluster.name, of: sharedCluster.store)
         let archive = "\(host.folder(in: harness))/machines/\(worker.name)/containerd/images.tar"
         try await packImages(into: archive)
-        try await standing.on(worker, "ctr -n k8s.io images import /var/lib/containerd/images.tar >/dev/null")
+        try await sharedCluster.on(worker, "ctr -n k8s.io images import /var/lib/containerd/images.tar >/dev/null")
         try files.removeItem(atPath: archive)
 
         let controller = try await PodImage.ingressController(harness)
-        try await standing.store.slipway("load", "image", SharedCluster.name, controller.archive, "--yes").expect(0)
-        let spec = try await standing.store.slipway("get", "spec", SharedCluster.name).expect(0).output
-        try await standing.update(
+        try await sharedCluster.store.slipway("load", "image", SharedCluster.name, controller.archive, "--yes").expect(0)
+        let spec = try await sharedCluster.store.slipway("get", "spec", SharedCluster.name).expect(0).output
+        try await sharedCluster.update(
             spec.replacing(harness.mirror, with: try await PodImage.mirrorWithAddons(harness)).replacing("  addons: []\n", with: "")
                 + "  addons: [{name: dns}, {name: storage}]\n  manifests: [{name: ingress, files: [\(controller.manifest)]}]\n")
 
         let web = URL(filePath: "\(folder)/examples/notes/deploy/3-web.yaml")
         let text = try String(contentsOf: web, encoding: .utf8)
         try Data(text.replacing("policy/v1\n", with: "\(Setup.budgetVersion)\n").utf8).write(to: web)
-        let access = try await standing.kubectl("config", "view", "--minify", "--flatten")
+        let access = try await sharedCluster.kubectl("config", "view", "--minify", "--flatten")
         try Data(access.utf8).write(to: URL(filePath: "\(folder)/kubeconfig"))
         for commands in try Manual.examples("sh", in: Self.page, under: "Deploy it") { try await run(commands) }
     }
 
     private func run(_ commands: String) async throws {
-        try await standing.harness.run(
+        try await sharedCluster.harness.run(
             "bash", ["-ec", "cd \"$0\"\n" + commands, folder], environment: ["KUBECONFIG": "\(folder)/kubeconfig"]
         ).expect(0)
     }
@@ -63,15 +63,15 @@ struct Tutorial: Sendable {
         let commands = try Manual.examples("sh", in: Self.page, under: "Use it").joined().split(separator: "\n")
         try await run(
             try unwrap(commands.first { $0.contains("create secret tls") }.map(String.init), "no command installs the certificate"))
-        let address = try await standing.kubectl("get", "--namespace", "ingress", "service/ingress", "-o", "jsonpath={.spec.clusterIP}")
+        let address = try await sharedCluster.kubectl("get", "--namespace", "ingress", "service/ingress", "-o", "jsonpath={.spec.clusterIP}")
         let certificate = Array(try Data(contentsOf: URL(filePath: "\(folder)/notes.pem")))
-        try await standing.on(standing.worker, "cat >/tmp/notes.pem", input: certificate)
+        try await sharedCluster.on(sharedCluster.worker, "cat >/tmp/notes.pem", input: certificate)
         return try await answer("--cacert /tmp/notes.pem --connect-to \(Self.host)::\(address) https://\(Self.host)/")
     }
 
     private func answer(_ arguments: String) async throws -> String {
         try await until("the application answers") {
-            let answer = try? await standing.on(standing.worker, "curl -fsS --max-time 60 \(arguments)")
+            let answer = try? await sharedCluster.on(sharedCluster.worker, "curl -fsS --max-time 60 \(arguments)")
             return answer.flatMap { $0.isEmpty ? nil : $0 }
         }
     }
@@ -89,7 +89,7 @@ struct Tutorial: Sendable {
 
     func kubectl(_ arguments: String...) async throws -> String {
         let all = ["--context", SharedCluster.name, "--namespace", "notes"] + arguments
-        return try await standing.harness.run("kubectl", all, environment: standing.store.environment).expect(0).output
+        return try await sharedCluster.harness.run("kubectl", all, environment: sharedCluster.store.environment).expect(0).output
     }
 
     // MARK: Images
@@ -112,7 +112,7 @@ struct Tutorial: Sendable {
         let unused = ["*llvm*", "libz3*", "*perl*", "locales*", "libc-l10n*"]
         try await PodImage.pack(
             root, as: "example.com/notes:1", "docker.io/library/postgres:17", entry: #"["database"]"#,
-            options: packages.flatMap { ["--package", $0] } + unused.flatMap { ["--without", $0] }, into: archive, standing.harness)
+            options: packages.flatMap { ["--package", $0] } + unused.flatMap { ["--without", $0] }, into: archive, sharedCluster.harness)
     }
 
     private static let database = """

@@ -6,19 +6,19 @@ struct WebSite: Sendable {
     static let page = "Hello from a pod on a cluster that Slipway created."
     static let startupMessage = "the web site opens"
 
-    let standing: SharedCluster
+    let sharedCluster: SharedCluster
 
     /// Imports the image, applies the manifests, and waits until the pods are ready.
     func deploy() async throws {
-        let harness = standing.harness
+        let harness = sharedCluster.harness
         let archive = "\(harness.folder)/web.tar"
         if !FileManager.default.fileExists(atPath: archive) {
             try await PodImage.make(Self.image, of: harness.busybox, page: Self.page, into: archive, harness)
         }
-        try await standing.on(
-            standing.worker, "ctr -n k8s.io images import - >/dev/null", input: Array(try Data(contentsOf: URL(filePath: archive))))
-        _ = try await standing.kubectl("apply", "-f", "-", input: Self.manifest)
-        _ = try await standing.kubectl("rollout", "status", "deployment/web", "--timeout=500s")
+        try await sharedCluster.on(
+            sharedCluster.worker, "ctr -n k8s.io images import - >/dev/null", input: Array(try Data(contentsOf: URL(filePath: archive))))
+        _ = try await sharedCluster.kubectl("apply", "-f", "-", input: Self.manifest)
+        _ = try await sharedCluster.kubectl("rollout", "status", "deployment/web", "--timeout=500s")
     }
 
     private static let manifest = """
@@ -56,20 +56,20 @@ struct WebSite: Sendable {
 
     /// Fetches the page from this host, through a machine's node port.
     func fetch(through machine: Store.Machine) async throws {
-        let port = try await standing.kubectl("get", "service", "web", "-o", "jsonpath={.spec.ports[0].nodePort}")
+        let port = try await sharedCluster.kubectl("get", "service", "web", "-o", "jsonpath={.spec.ports[0].nodePort}")
         let address = try unwrap(machine.address, "\(machine.name) has no address")
         try await expectPage("http://\(address):\(port)/") { url in
-            try await standing.harness.run("curl", ["-fsS", "--noproxy", "*", "--max-time", "5", url])
+            try await sharedCluster.harness.run("curl", ["-fsS", "--noproxy", "*", "--max-time", "5", url])
         }
     }
 
     /// Fetches the page on a machine, through the Service's cluster IP.
     func fetch(on machine: Store.Machine) async throws {
-        let address = try await standing.kubectl("get", "service", "web", "-o", "jsonpath={.spec.clusterIP}")
+        let address = try await sharedCluster.kubectl("get", "service", "web", "-o", "jsonpath={.spec.clusterIP}")
         try await expectPage("http://\(address)/") { url in
-            try await standing.harness.run(
-                standing.harness.binary, ["ssh", SharedCluster.name, machine.name, "--", "curl -fsS --max-time 5 \(url)"],
-                environment: standing.store.environment)
+            try await sharedCluster.harness.run(
+                sharedCluster.harness.binary, ["ssh", SharedCluster.name, machine.name, "--", "curl -fsS --max-time 5 \(url)"],
+                environment: sharedCluster.store.environment)
         }
     }
 
