@@ -41,18 +41,18 @@ public struct ScaledPool: Sendable {
     public init(_ spec: PoolSpec) { self.spec = spec }
 
     /// The size including pending machines and excluding those being removed.
-    public var size: Int { stayers(among: shown).count + pending }
+    public var size: Int { remaining(among: shown).count + pending }
 
     /// The `min` reported to the autoscaler. While removals are stuck it must not drain more nodes, because it never uncordons them.
     public var smallestSize: Int { obstacle == nil || leaving.isEmpty ? spec.count : size }
 
     private var shown: [MachineEntry] { members.filter { !hidden.contains($0.design.name) } }
-    private var staying: [MachineEntry] { stayers(among: members) }
+    private var staying: [MachineEntry] { remaining(among: members) }
     /// The `size` including hidden machines.
     private var target: Int { max(requestedSize, staying.count) }
     private var coming: Set<String> { Set(members.filter { isComing($0) }.map { $0.design.name }) }
 
-    private func stayers(among machines: [MachineEntry]) -> [MachineEntry] {
+    private func remaining(among machines: [MachineEntry]) -> [MachineEntry] {
         let replaced = Set(machines.compactMap { $0.design.replaces })
         return machines.filter { !leaving.contains($0.design.name) && !replaced.contains($0.design.name) }
     }
