@@ -44,7 +44,7 @@ public final class PoolScaler: Sendable {
 
     /// - Throws: `.tryAgain` while the autoscaler should do nothing, because it drains nodes before it requests their removal.
     public func checkKeeperIsActive() throws {
-        try checkStaying()
+        try checkNotStopping()
         let status = memory.withLock { $0.status }
         let absent: [KeeperStatus.Phase] = [.paused, .stopped, .standingBy, .ended]
         guard absent.contains(status?.phase ?? .ended) else { return }
@@ -58,13 +58,13 @@ public final class PoolScaler: Sendable {
     }
 
     /// Refuses requests during shutdown. Running steps may take minutes to finish, and a request accepted meanwhile would be lost.
-    private func checkStaying() throws {
+    private func checkNotStopping() throws {
         if stop.isRequested { throw SlipwayError(.tryAgain, doing: "asking the keeper", cause: "it is shutting down") }
     }
 
     /// - Throws: `.notFound`; `.tryAgain` once the keeper is stopping; any error from `change`.
     public func requestChange(_ name: String, _ change: (inout ScaledPool) throws -> Void) throws {
-        try checkStaying()
+        try checkNotStopping()
         try memory.withLock { memory in
             guard var pool = memory.pools[name] else { throw Self.unknown(name) }
             try change(&pool)
