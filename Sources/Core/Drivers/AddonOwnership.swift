@@ -45,7 +45,7 @@ public struct AddonOwnership: Sendable {
             /// Deleting the object also deletes user data.
             case deletedWithData
             /// The object is only deleted if the plan lists it, because the side effects are unknown.
-            case staysUnlessNamed
+            case keptUnlessListed
             /// Kubernetes needs the object, so only the fields that the add-on set are removed.
             case isReleased
         }
@@ -71,7 +71,7 @@ public struct AddonOwnership: Sendable {
             let fate: Leftover.Fate =
                 isReleased
                 ? .isReleased
-                : reference.isCustom && !Addon.isOwn(name) ? .staysUnlessNamed : there.takesClaimsAlong ? .deletedWithData : .deleted
+                : reference.isCustom && !Addon.isOwn(name) ? .keptUnlessListed : there.takesClaimsAlong ? .deletedWithData : .deleted
             return Leftover(reference: reference, fate: fate, object: there)
         }.compactMap(\.self)
     }

@@ -13,7 +13,7 @@ extension ClusterDriver {
         let titles = Set((named ?? []).map(\.title))
         // Delete dependents before their dependencies.
         let leftovers = try await ownership.leftovers(of: references.reversed()).filter { leftover in
-            leftover.fate != .staysUnlessNamed || titles.contains(leftover.reference.title) || leftover.isTerminating
+            leftover.fate != .keptUnlessListed || titles.contains(leftover.reference.title) || leftover.isTerminating
         }
         // The plan lists no deletions if the API was unreachable during planning. The add-on's record keeps the object, so the next plan
         // lists it.

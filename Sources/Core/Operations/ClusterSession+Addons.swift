@@ -29,7 +29,7 @@ extension ClusterSession {
             let leftovers = try await ownership.leftovers(of: left)
             let deleted = leftovers.compactMap { DeletedObject($0, deletesCustomObjects: drain.deletesCustomObjects == true) }
             plan.steps[index].deletes = deleted.isEmpty ? nil : deleted
-            let stays = leftovers.filter { $0.fate == .staysUnlessNamed }.map(\.reference.title)
+            let stays = leftovers.filter { $0.fate == .keptUnlessListed }.map(\.reference.title)
             if !stays.isEmpty, drain.deletesCustomObjects != true {
                 plan.warnings.append(
                     "\(name): these stay in the cluster, because they may hold data, unless you pass --delete-custom-objects: "
@@ -78,8 +78,8 @@ extension DeletedObject {
         switch leftover.fate {
         case .deleted: self.init(leftover.reference.title)
         case .deletedWithData: self.init(leftover.reference.title, holdsData: true)
-        case .staysUnlessNamed where deletesCustomObjects: self.init(leftover.reference.title, holdsData: true)
-        case .staysUnlessNamed, .isReleased: return nil
+        case .keptUnlessListed where deletesCustomObjects: self.init(leftover.reference.title, holdsData: true)
+        case .keptUnlessListed, .isReleased: return nil
         }
     }
 }
