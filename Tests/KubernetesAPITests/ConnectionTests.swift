@@ -68,7 +68,7 @@ import Testing
     }
 
     @Test func serverCertificateFromOtherCAIsRejected() async throws {
-        try await withMockServer(serverIdentity: \.strangeServer) { client, server in
+        try await withMockServer(serverIdentity: \.untrustedServer) { client, server in
             let error = await #expect(throws: SlipwayError.self) { try await client.nodes() }
             expectUnreachable(error, "not signed by the cluster's certificate authority", retry: .permanent)
             #expect(server.script.received.isEmpty)
@@ -84,7 +84,7 @@ import Testing
     }
 
     @Test func clientCertificateFromOtherCAIsRejected() async throws {
-        try await withMockServer(clientIdentity: \.strangeClient) { client, server in
+        try await withMockServer(clientIdentity: \.untrustedClient) { client, server in
             let error = await #expect(throws: SlipwayError.self) { try await client.nodes() }
             expectUnreachable(error, "does not accept the client certificate", retry: .permanent)
             #expect(server.script.received.isEmpty)

@@ -57,7 +57,7 @@ import Testing
     }
 
     @Test func untrustedCertificateIsUnreachable() async throws {
-        try await withMockServer(serverIdentity: \.strangeServer) { client, _ in
+        try await withMockServer(serverIdentity: \.untrustedServer) { client, _ in
             let health = await client.health()
             #expect(health.status == .unreachable)
             #expect(health.details.first?.contains("its certificate is not signed by the cluster's certificate authority") == true)

@@ -10,15 +10,15 @@ struct TestCertificates: Sendable {
 
     /// The cluster's CA, followed by an untrusted one.
     var authority: String
-    var strangeAuthority: String
+    var untrustedAuthority: String
     /// A server certificate for 127.0.0.1 and localhost.
     var server: Leaf
     /// A server certificate for 127.0.0.1 and localhost, signed by the untrusted CA.
-    var strangeServer: Leaf
+    var untrustedServer: Leaf
     /// A server certificate for another address and a machine name, signed by the cluster's CA.
     var otherAddressServer: Leaf
     var client: Leaf
-    var strangeClient: Leaf
+    var untrustedClient: Leaf
 
     static var shared: TestCertificates { get async throws { try await creation.value } }
 
@@ -83,9 +83,9 @@ struct TestCertificates: Sendable {
         func text(_ name: String) throws -> String { try String(contentsOf: folder.appendingPathComponent(name), encoding: .utf8) }
         func leaf(_ name: String) throws -> Leaf { Leaf(certificate: try text("\(name).crt"), key: try text("\(name).key")) }
         return TestCertificates(
-            authority: try text("right.crt"), strangeAuthority: try text("strange.crt"), server: try leaf("server"),
-            strangeServer: try leaf("strange-server"), otherAddressServer: try leaf("displaced"), client: try leaf("client"),
-            strangeClient: try leaf("strange-client"))
+            authority: try text("right.crt"), untrustedAuthority: try text("strange.crt"), server: try leaf("server"),
+            untrustedServer: try leaf("strange-server"), otherAddressServer: try leaf("displaced"), client: try leaf("client"),
+            untrustedClient: try leaf("strange-client"))
     }
 
     func endpoint(port: Int, host: String = "127.0.0.1", as client: Leaf? = nil) -> APIEndpoint {
