@@ -12,7 +12,7 @@ import Testing
     enum MachineFault: CaseIterable {
         case withoutLogin, deadKubelet, silent
 
-        func strike(_ machine: String, _ model: inout ModelCluster) {
+        func inject(_ machine: String, _ model: inout ModelCluster) {
             if self != .deadKubelet { model.observation.hosts[machine] = .unreachable(reason: "no answer") }
             if self != .withoutLogin { model.node(machine) { $0.conditions = [.init(type: "Ready", status: "Unknown")] } }
         }
@@ -45,7 +45,7 @@ import Testing
     /// Stopping through the cloud needs no login, and terminates the containers before Kubernetes starts the same pods elsewhere.
     @Test(arguments: [MachineFault.withoutLogin, .deadKubelet]) func workerIsDrainedAndStoppedThroughTheCloud(_ fault: MachineFault) throws {
         var model = try converged()
-        fault.strike(Self.worker, &model)
+        fault.inject(Self.worker, &model)
         let plan = try Planner.roll(model.input, .machine(Self.worker))
         #expect(
             actions(on: Self.worker, plan) == [
@@ -57,7 +57,7 @@ import Testing
         #expect(try model.plan().isEmpty)
         // The steps are the same when the machine gets no replacement.
         var smaller = try converged()
-        fault.strike(Self.worker, &smaller)
+        fault.inject(Self.worker, &smaller)
         smaller.desired.spec.pools = []
         #expect(
             try actions(on: Self.worker, smaller.plan()) == [
@@ -68,7 +68,7 @@ import Testing
     @Test func controlPlaneNodeIsReplacedWithoutLoggingIn() throws {
         var model = try converged(controlPlane: 3)
         let unhealthy = Self.controlPlane[1]
-        MachineFault.withoutLogin.strike(unhealthy, &model)
+        MachineFault.withoutLogin.inject(unhealthy, &model)
         let plan = try Planner.roll(model.input, .machine(unhealthy))
         #expect(
             actions(on: unhealthy, plan) == [.cordonNode, .drainNode, .leaveEtcd, .stopMachine, .deleteNode, .deleteRoute, .deleteMachine])
@@ -96,7 +96,7 @@ import Testing
 
     @Test(arguments: MachineFault.allCases) func unhealthyMachineDoesNotBlockReplacingAnother(_ fault: MachineFault) throws {
         var model = try converged(workers: 3)
-        fault.strike(Self.worker, &model)
+        fault.inject(Self.worker, &model)
         let other = "demo-nodes-a-2"
         let plan = try Planner.roll(model.input, .machine(other))
         let before = try ancestors(of: "machine/\(other)#delete-machine", plan)
