@@ -142,7 +142,7 @@ final class Faults: Sendable {
     var hit: String? { state.withLock { $0.hit } }
     var count: Int { state.withLock { $0.count } }
 
-    func strikes(_ operation: String) -> Bool {
+    func shouldFail(_ operation: String) -> Bool {
         guard only == nil || only == operation else { return false }
         return state.withLock { state in
             defer { state.count += 1 }
@@ -162,7 +162,7 @@ struct FaultyTransport: AWSTransport {
 
     func send(_ message: HTTPMessage, within time: Duration) async throws -> AWSHTTPResponse {
         let operation = Self.operation(of: message)
-        guard let faults, !AWSCalls.isReadOnly(operation), faults.strikes(operation) else {
+        guard let faults, !AWSCalls.isReadOnly(operation), faults.shouldFail(operation) else {
             return try await base.send(message, within: time)
         }
         switch faults.kind {
