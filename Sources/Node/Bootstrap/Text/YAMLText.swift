@@ -47,13 +47,13 @@ enum YAMLText {
 
         /// Returns a string node, quoted if it would otherwise be read as a number, date or other type.
         private func scalar(_ text: String) -> Node {
-            let isText = Self.isSurelyText(text) || Resolver.default.resolveTag(of: Node(text, open)) == .str
+            let isText = Self.isDefinitelyString(text) || Resolver.default.resolveTag(of: Node(text, open)) == .str
             return Node(text, string, isText || text.contains("\n") ? .any : .singleQuoted)
         }
 
         /// A fast path that avoids the resolver's seven regular expressions. Their only matches that start with a letter are the words for
         /// true, false and null, which are short even with a trailing line break.
-        private static func isSurelyText(_ text: String) -> Bool {
+        private static func isDefinitelyString(_ text: String) -> Bool {
             guard let first = text.utf8.first else { return false }
             let isLower = first >= UInt8(ascii: "a") && first <= UInt8(ascii: "z")
             let isUpper = first >= UInt8(ascii: "A") && first <= UInt8(ascii: "Z")
