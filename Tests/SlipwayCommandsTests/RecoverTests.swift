@@ -65,9 +65,9 @@ import Testing
     @Test func awsIsSearchedOnlyIfARegionIsSet() throws {
         let options = try StoreOptions.parse(["--recover"])
         for (region, places) in [("", [CloudLocation(.local)]), ("eu-central-1", [CloudLocation(.local), CloudLocation(.aws)])] {
-            var surroundings = CommandEnvironment.process
-            surroundings.environment = ["HOME": "/none", "AWS_REGION": region]
-            let request = try CommandEnvironment.$current.withValue(surroundings) { try options.recovery(mayStart: false) }
+            var commandEnvironment = CommandEnvironment.process
+            commandEnvironment.environment = ["HOME": "/none", "AWS_REGION": region]
+            let request = try CommandEnvironment.$current.withValue(commandEnvironment) { try options.recovery(mayStart: false) }
             #expect(request?.places == places)
         }
     }

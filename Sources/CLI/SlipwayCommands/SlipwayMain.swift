@@ -18,11 +18,11 @@ public enum SlipwayMain {
     private static func run(_ overrides: @escaping Overrides.Factory, commit: String?) async -> Never {
         ProcessMemory.keepPrivate()
         // Capture the environment first, then unset the passphrase so that child processes don't inherit it.
-        var surroundings = CommandEnvironment.process
-        surroundings.overrides = overrides
-        surroundings.commit = commit
+        var commandEnvironment = CommandEnvironment.process
+        commandEnvironment.overrides = overrides
+        commandEnvironment.commit = commit
         unsetenv(CommandEnvironment.passphraseVariable)
-        let code = await main(Array(CommandLine.arguments.dropFirst()), in: surroundings)
+        let code = await main(Array(CommandLine.arguments.dropFirst()), in: commandEnvironment)
         // Avoid `exit`, which tears down OpenSSL while another thread may still be closing a connection. All output is either unbuffered or
         // flushed here.
         fflush(nil)
@@ -31,14 +31,14 @@ public enum SlipwayMain {
 
     /// Runs one command line and returns its exit code, without exiting the process.
     static func main(
-        _ arguments: [String], in surroundings: CommandEnvironment,
+        _ arguments: [String], in commandEnvironment: CommandEnvironment,
         parse: ([String]) async throws -> any ParsableCommand = { try await Slipway.asyncParseAsRoot($0) }
     ) async -> Int32 {
         // Don't die in the middle of a write when the reader closes the pipe, as in `slipway get ... | head`.
         signal(SIGPIPE, SIG_IGN)
-        var surroundings = surroundings
-        if JSONLines.isRequested(by: arguments) { surroundings.console.json = JSONLines() }
-        return await CommandEnvironment.$current.withValue(surroundings) {
+        var commandEnvironment = commandEnvironment
+        if JSONLines.isRequested(by: arguments) { commandEnvironment.console.json = JSONLines() }
+        return await CommandEnvironment.$current.withValue(commandEnvironment) {
             do {
                 var command = try await parse(RepeatedOptions.joined(arguments))
                 if var asynchronous = command as? any AsyncParsableCommand {
@@ -47,10 +47,10 @@ public enum SlipwayMain {
                     try command.run()
                 }
                 // Truncated output is a failure, unless the command applied a plan: its changes were still made.
-                let isTruncated = surroundings.console.outputs?.hasTruncatedOutput == true && !arguments.contains("--yes")
+                let isTruncated = commandEnvironment.console.outputs?.hasTruncatedOutput == true && !arguments.contains("--yes")
                 return isTruncated ? SlipwayExit.code(of: .failed) : SlipwayExit.done
             } catch {
-                return report(error, console: surroundings.console)
+                return report(error, console: commandEnvironment.console)
             }
         }
     }

@@ -85,7 +85,7 @@ struct Shell: Sendable {
         let page = Page(width: width, color: color, height: height)
         let typed = Mutex(answers)
         let hidden = Mutex(secretAnswers)
-        let surroundings = CommandEnvironment(
+        let commandEnvironment = CommandEnvironment(
             console: Console(write: { output.add($0) }, writeError: { messages.add($0) }, output: page, messages: page),
             environment: environment, input: { Array(input.utf8) },
             answer: { typed.withLock { $0.isEmpty ? nil : $0.removeFirst() } },
@@ -95,8 +95,8 @@ struct Shell: Sendable {
                 Infrastructure(cloud: simulator, hosts: hosts ?? simulator, assets: { _, _ in simulator.assets }, connect: { simulator.connect($0) })
             }, overrides: { try Simulation.overrides($0, $1) })
         let code =
-            if let parser { await SlipwayMain.main(arguments, in: surroundings, parse: parser.parse) } else {
-                await SlipwayMain.main(arguments, in: surroundings)
+            if let parser { await SlipwayMain.main(arguments, in: commandEnvironment, parse: parser.parse) } else {
+                await SlipwayMain.main(arguments, in: commandEnvironment)
             }
         let run = Run(code: code, output: output.all, messages: messages.all)
         if !color, height == nil {

@@ -51,18 +51,18 @@ struct GetAssets: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let surroundings = CommandEnvironment.current
-        let console = surroundings.console
-        let board = output == .table ? DownloadDisplay(console, page: surroundings.terminal) : nil
+        let commandEnvironment = CommandEnvironment.current
+        let console = commandEnvironment.console
+        let board = output == .table ? DownloadDisplay(console, page: commandEnvironment.terminal) : nil
         let lines = DownloadLog { console.say($0) }
         let source = try AssetSources.resolve(
-            assets ?? surroundings.variable("SLIPWAY_ASSETS") ?? AssetSources.official, architecture: arch ?? .host,
-            cacheRoot: AssetCache.defaultRoot(environment: surroundings.environment), environment: surroundings.environment
+            assets ?? commandEnvironment.variable("SLIPWAY_ASSETS") ?? AssetSources.official, architecture: arch ?? .host,
+            cacheRoot: AssetCache.defaultRoot(environment: commandEnvironment.environment), environment: commandEnvironment.environment
         ) { progress in
             if let board { board.show(progress) } else { lines.show(progress) }
         }
         let interrupt = Interrupt()
-        let signals = surroundings.handlesSignals ? Signals(interrupt) { console.say($0) } : nil
+        let signals = commandEnvironment.handlesSignals ? Signals(interrupt) { console.say($0) } : nil
         defer { signals?.stop() }
         let items: [Item]
         do {

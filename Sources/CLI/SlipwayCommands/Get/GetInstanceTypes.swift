@@ -60,12 +60,12 @@ struct GetInstanceTypes: AsyncParsableCommand {
                 .usage, doing: "reading --cloud", cause: "there is no cloud '\(cloud)'",
                 hint: "one of: \(CloudProvider.offered.map(\.rawValue).joined(separator: ", "))")
         }
-        let surroundings = CommandEnvironment.current
-        let infrastructure = try surroundings.infrastructure(CloudLocation(provider), { surroundings.console.say($0) })
+        let commandEnvironment = CommandEnvironment.current
+        let infrastructure = try commandEnvironment.infrastructure(CloudLocation(provider), { commandEnvironment.console.say($0) })
         let offers = try await infrastructure.cloud.instanceTypes()
         await infrastructure.hosts.close()
         let list = Render.List(items: offers.map { Summary($0, sharesHost: provider.traits.sharesHost) })
-        surroundings.console.print(try Render.text("InstanceTypeList", list, as: output) { Self.table(list.items) })
+        commandEnvironment.console.print(try Render.text("InstanceTypeList", list, as: output) { Self.table(list.items) })
     }
 
     static func table(_ items: [Summary]) -> String {

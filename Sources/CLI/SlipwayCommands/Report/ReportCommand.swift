@@ -41,13 +41,13 @@ struct ReportCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let (console, surroundings) = (Console.current, CommandEnvironment.current)
-        let folder = ReportArchive.name(cluster: name, time: surroundings.run.now())
+        let (console, commandEnvironment) = (Console.current, CommandEnvironment.current)
+        let folder = ReportArchive.name(cluster: name, time: commandEnvironment.run.now())
         let file = ReportFile(path: out ?? "\(folder).tar.gz")
         try file.checkAvailable()
         var limits = CollectReport.Limits()
         limits.journals = maxJournals
-        let credentials = Self.secretVariables.compactMap { surroundings.variable($0) }.map { Secret($0) }
+        let credentials = Self.secretVariables.compactMap { commandEnvironment.variable($0) }.map { Secret($0) }
 
         try await CommandContext.with(store) { context in
             let report = try await CollectReport(context, limits: limits)(name, otherSecrets: credentials)

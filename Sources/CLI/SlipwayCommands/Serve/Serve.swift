@@ -46,15 +46,15 @@ struct ServeRun: AsyncParsableCommand {
     }
 
     func run() async throws {
-        var surroundings = CommandEnvironment.current
-        surroundings.answer = { nil }
-        surroundings.promptSecret = { _ in nil }
-        if output == .json { surroundings.console.json = JSONLines() }
-        try await CommandEnvironment.$current.withValue(surroundings) { try await serve(in: CommandEnvironment.current) }
+        var commandEnvironment = CommandEnvironment.current
+        commandEnvironment.answer = { nil }
+        commandEnvironment.promptSecret = { _ in nil }
+        if output == .json { commandEnvironment.console.json = JSONLines() }
+        try await CommandEnvironment.$current.withValue(commandEnvironment) { try await serve(in: CommandEnvironment.current) }
     }
 
-    private func serve(in surroundings: CommandEnvironment) async throws {
-        let console = surroundings.console
+    private func serve(in commandEnvironment: CommandEnvironment) async throws {
+        let console = commandEnvironment.console
         let lines = EventLines(console: console, json: output == .json, level: logLevel, mentionsCtrlC: false)
         let show: @Sendable (RunEvent) -> Void = { event in
             // The keeper's own messages aren't part of a run, so they have no elapsed time.
@@ -62,20 +62,20 @@ struct ServeRun: AsyncParsableCommand {
             if lines.level >= .info { console.say((event.address.map { "\($0): " } ?? "") + event.message) }
         }
         let stop = Interrupt()
-        let signals = surroundings.handlesSignals ? Signals(stop, outlivesTerminal: yes, say: { console.say($0) }) : nil
+        let signals = commandEnvironment.handlesSignals ? Signals(stop, outlivesTerminal: yes, say: { console.say($0) }) : nil
         defer { signals?.stop() }
         let opened = try store.store()
         if yes, let folder = opened as? FileStateStore { try folder.checkOwner() }
-        let overrides = try surroundings.overrides(opened) { surroundings.variable($0) }
+        let overrides = try commandEnvironment.overrides(opened) { commandEnvironment.variable($0) }
         let isInside = inside
-        var keeper = Keeper(store: overrides.store, run: surroundings.run, acts: yes, stop: stop, emit: show) { interrupt in
+        var keeper = Keeper(store: overrides.store, run: commandEnvironment.run, acts: yes, stop: stop, emit: show) { interrupt in
             let connections = ConnectionScope { (place: CloudLocation) throws -> Infrastructure in
-                var infrastructure = try overrides.infrastructure(place) ?? surroundings.infrastructure(place, { console.say($0) })
+                var infrastructure = try overrides.infrastructure(place) ?? commandEnvironment.infrastructure(place, { console.say($0) })
                 infrastructure.isInside = isInside
                 return infrastructure
             }
             let context = OperationContext(
-                run: surroundings.run, store: overrides.store, infrastructure: { try connections.infrastructure($0) }, interrupt: interrupt, emit: show
+                run: commandEnvironment.run, store: overrides.store, infrastructure: { try connections.infrastructure($0) }, interrupt: interrupt, emit: show
             )
             return Keeper.ConnectionScope(context) { await connections.close() }
         }

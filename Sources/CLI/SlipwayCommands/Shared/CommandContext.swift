@@ -13,17 +13,17 @@ enum CommandContext {
         _ work: (OperationContext) async throws -> Result
     ) async throws -> Result {
         let store = try options.store(successor: successor)
-        let surroundings = CommandEnvironment.current
-        let console = surroundings.console
+        let commandEnvironment = CommandEnvironment.current
+        let console = commandEnvironment.console
         let lines = EventLines(console: console, json: run?.output == .json, level: options.logLevel)
         // Use the live tree if the terminal supports it, but plain lines if the user has to answer prompts.
         let live =
-            run?.output == .table && options.logLevel == .info && !interactive ? LiveDisplay(console, page: surroundings.terminal) : nil
+            run?.output == .table && options.logLevel == .info && !interactive ? LiveDisplay(console, page: commandEnvironment.terminal) : nil
         defer { live?.stop() }
         let show: @Sendable (RunEvent) -> Void = { event in if live?.show(event) != true { lines.show(event) } }
         let speak: @Sendable (String) -> Void = { text in if let live { live.say(text) } else { console.say(text) } }
         let interrupt = Interrupt()
-        let signals = surroundings.handlesSignals ? Signals(interrupt, outlivesTerminal: run?.yes ?? false, say: speak) : nil
+        let signals = commandEnvironment.handlesSignals ? Signals(interrupt, outlivesTerminal: run?.yes ?? false, say: speak) : nil
         defer { signals?.stop() }
         let deadline = options.timeout.map { Deadline($0, interrupt, say: speak) }
         defer { deadline?.stop() }
@@ -31,16 +31,16 @@ enum CommandContext {
         let say: @Sendable (String) -> Void = { message in
             show(RunEvent(time: Date(), elapsed: Date().timeIntervalSince(start), kind: .message, message: message))
         }
-        let overrides = try surroundings.overrides(store) { surroundings.variable($0) }
-        let opened = ConnectionScope { try overrides.infrastructure($0) ?? surroundings.infrastructure($0, say) }
+        let overrides = try commandEnvironment.overrides(store) { commandEnvironment.variable($0) }
+        let opened = ConnectionScope { try overrides.infrastructure($0) ?? commandEnvironment.infrastructure($0, say) }
         var context = OperationContext(
-            run: surroundings.run, store: overrides.store,
+            run: commandEnvironment.run, store: overrides.store,
             infrastructure: { try opened.infrastructure($0) }, interrupt: interrupt, emit: show,
             lockTimeout: (run?.lockTimeout ?? lockTimeout).duration,
             parallelism: run?.parallelism)
         context.recovery = try options.recovery(mayStart: run?.yes ?? false)
         context.announce = { live?.begin($0) }
-        if interactive { context.approve = { await Self.ask($0, surroundings) } }
+        if interactive { context.approve = { await Self.ask($0, commandEnvironment) } }
         do {
             let result = try await Interrupt.$current.withValue(interrupt) { try await work(context) }
             await opened.close()
@@ -52,13 +52,13 @@ enum CommandContext {
     }
 
     /// Prompts for confirmation. Reads on a dedicated thread, because other steps keep running meanwhile.
-    private static func ask(_ question: String, _ surroundings: CommandEnvironment) async -> Bool {
-        surroundings.console.say("\(question) [y/N]")
+    private static func ask(_ question: String, _ commandEnvironment: CommandEnvironment) async -> Bool {
+        commandEnvironment.console.say("\(question) [y/N]")
         let answer = await withCheckedContinuation { continuation in
-            Thread.detachNewThread { continuation.resume(returning: surroundings.answer()) }
+            Thread.detachNewThread { continuation.resume(returning: commandEnvironment.answer()) }
         }
         guard let answer else {
-            surroundings.console.say("can't prompt for confirmation: --interactive needs a terminal")
+            commandEnvironment.console.say("can't prompt for confirmation: --interactive needs a terminal")
             return false
         }
         return ["y", "yes"].contains(answer.trimmingCharacters(in: .whitespaces).lowercased())

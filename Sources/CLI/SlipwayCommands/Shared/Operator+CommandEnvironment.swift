@@ -5,21 +5,21 @@ import StateStore
 
 extension Operator {
     /// Creates the operator for the current user, with OpenSSH's default files.
-    init(_ surroundings: CommandEnvironment) {
-        let home = surroundings.variable("HOME")
+    init(_ commandEnvironment: CommandEnvironment) {
+        let home = commandEnvironment.variable("HOME")
         self.init(
-            home: home, agent: surroundings.variable("SSH_AUTH_SOCK"),
+            home: home, agent: commandEnvironment.variable("SSH_AUTH_SOCK"),
             knownHosts: [home.map { "\($0)/.ssh/known_hosts" }, "/etc/ssh/ssh_known_hosts"].compactMap(\.self),
-            readKey: { try PrivateKeyFile.read($0) }, sudoPassword: { try await Self.sudoPassword(surroundings) })
+            readKey: { try PrivateKeyFile.read($0) }, sudoPassword: { try await Self.sudoPassword(commandEnvironment) })
     }
 
-    private static func sudoPassword(_ surroundings: CommandEnvironment) async throws -> Secret? {
-        guard let path = surroundings.variable(sudoPasswordVariable) else {
+    private static func sudoPassword(_ commandEnvironment: CommandEnvironment) async throws -> Secret? {
+        guard let path = commandEnvironment.variable(sudoPasswordVariable) else {
             // Prompt on a dedicated thread, because work on other hosts continues meanwhile.
             return try await withCheckedThrowingContinuation { continuation in
                 Thread.detachNewThread {
                     continuation.resume(
-                        with: Result { try surroundings.promptSecret("Password for sudo on the hosts: ").map { Secret($0) } })
+                        with: Result { try commandEnvironment.promptSecret("Password for sudo on the hosts: ").map { Secret($0) } })
                 }
             }
         }

@@ -5,10 +5,10 @@ import StateStore
 extension StoreAccess {
     /// - Throws: `.usage` if the KMS key's name is invalid.
     func key() throws -> SecretsKey {
-        let surroundings = CommandEnvironment.current
+        let commandEnvironment = CommandEnvironment.current
         let file = try UserPaths.current.key(keyFile)
-        let given = givenPassphrase(surroundings)
-        let kms = try (kmsKey ?? surroundings.variable("SLIPWAY_KMS_KEY")).map { try Self.kms($0) }
+        let given = givenPassphrase(commandEnvironment)
+        let kms = try (kmsKey ?? commandEnvironment.variable("SLIPWAY_KMS_KEY")).map { try Self.kms($0) }
         // Existing secrets record which kind of key they need, so this applies only to new ones. Flags override the environment.
         let preferred: SecretsKey.Kind =
             if kmsKey == nil, passphraseFile != nil { .passphrase } else if kms != nil { .kms } else if given != nil { .passphrase } else {
@@ -16,14 +16,14 @@ extension StoreAccess {
             }
         // Existing secrets may need a passphrase even if none was given, so fall back to a prompt.
         return SecretsKey(
-            keyFile: file, passphrase: given ?? Self.prompted("Passphrase", surroundings), kms: kms, preferred: preferred)
+            keyFile: file, passphrase: given ?? Self.prompted("Passphrase", commandEnvironment), kms: kms, preferred: preferred)
     }
 
-    private func givenPassphrase(_ surroundings: CommandEnvironment) -> Passphrase? {
-        if let path = passphraseFile ?? surroundings.variable("SLIPWAY_PASSPHRASE_FILE") {
+    private func givenPassphrase(_ commandEnvironment: CommandEnvironment) -> Passphrase? {
+        if let path = passphraseFile ?? commandEnvironment.variable("SLIPWAY_PASSPHRASE_FILE") {
             return Self.passphrase(in: path, asking: "Passphrase")
         }
-        return surroundings.variable(CommandEnvironment.passphraseVariable).map { text in
+        return commandEnvironment.variable(CommandEnvironment.passphraseVariable).map { text in
             Passphrase(from: "$\(CommandEnvironment.passphraseVariable)") { _ in Secret(text) }
         }
     }
@@ -36,15 +36,15 @@ extension StoreAccess {
         return prompted(question, CommandEnvironment.current)
     }
 
-    private static func prompted(_ question: String, _ surroundings: CommandEnvironment) -> Passphrase {
+    private static func prompted(_ question: String, _ commandEnvironment: CommandEnvironment) -> Passphrase {
         Passphrase(from: "the passphrase that was typed") { isNew in
-            guard let typed = try surroundings.promptSecret("\(question): ") else {
+            guard let typed = try commandEnvironment.promptSecret("\(question): ") else {
                 throw SlipwayError(
                     .notFound, doing: "asking for the passphrase",
                     cause: "the secrets need a passphrase, and there is no terminal to prompt on",
                     hint: "pass it with --passphrase-file FILE or $SLIPWAY_PASSPHRASE, or run this on a terminal")
             }
-            if isNew, try surroundings.promptSecret("Confirm passphrase: ") != typed {
+            if isNew, try commandEnvironment.promptSecret("Confirm passphrase: ") != typed {
                 throw SlipwayError(
                     .usage, doing: "asking for the passphrase", cause: "the passphrases don't match", hint: "run the same command again")
             }

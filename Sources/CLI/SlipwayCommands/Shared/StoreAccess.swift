@@ -45,12 +45,12 @@ struct StoreAccess: ParsableArguments {
 
     /// Returns arguments that select the same store and key regardless of working directory and environment. They contain no secrets.
     func portableArguments() throws -> [String] {
-        let (places, surroundings) = (UserPaths.current, CommandEnvironment.current)
+        let (places, commandEnvironment) = (UserPaths.current, CommandEnvironment.current)
         var options = ["--state", try places.store(state).url, "--key-file", try places.key(keyFile).path]
-        if let path = passphraseFile ?? surroundings.variable("SLIPWAY_PASSPHRASE_FILE"), path != "-" {
+        if let path = passphraseFile ?? commandEnvironment.variable("SLIPWAY_PASSPHRASE_FILE"), path != "-" {
             options += ["--passphrase-file", UserFile.absolute(path)]
         }
-        if let key = kmsKey ?? surroundings.variable("SLIPWAY_KMS_KEY") { options += ["--kms-key", key] }
+        if let key = kmsKey ?? commandEnvironment.variable("SLIPWAY_KMS_KEY") { options += ["--kms-key", key] }
         return options
     }
 }

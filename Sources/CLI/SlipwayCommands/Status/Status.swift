@@ -29,13 +29,13 @@ struct StatusCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let surroundings = CommandEnvironment.current
-        let console = surroundings.console
+        let commandEnvironment = CommandEnvironment.current
+        let console = commandEnvironment.console
         try await CommandContext.with(store) { context in
             let read = ReadStatus(context)
             let cluster = if let name { name } else { try await read.onlyCluster() }
             if watch {
-                var screen = StatusWatch(console: console, output: output, terminal: surroundings.terminal)
+                var screen = StatusWatch(console: console, output: output, terminal: commandEnvironment.terminal)
                 return try await read.watch(cluster, every: interval?.duration ?? .seconds(5)) { try screen.show($0) }
             }
             let status = try await read(cluster)
