@@ -145,7 +145,7 @@ import Testing
         for turn in 1...2 {
             let unpacked = try await unpack("one")
             #expect(unpacked.status == 0, "\(unpacked.errors)")
-            #expect(try await run(EtcdBackup.takeScript("one")).status == 0)
+            #expect(try await run(EtcdBackup.activateRestoreScript("one")).status == 0)
             #expect(folder.read("data/member/db") == (turn == 1 ? "the copy" : "written since"))
             #expect(try await run(EtcdBackup.isInPlaceScript("one")).status == 0)
             try folder.write("written since", to: "data/member/db")
@@ -153,7 +153,7 @@ import Testing
         #expect(try await run(EtcdBackup.isInPlaceScript("two")).status == 1)
         // A second restore deliberately uses the same backup.
         _ = try await unpack("two")
-        #expect(try await run(EtcdBackup.takeScript("two")).status == 0)
+        #expect(try await run(EtcdBackup.activateRestoreScript("two")).status == 0)
         #expect(folder.read("data/member/db") == "the copy")
         #expect(folder.read("data/before-two/member/db") == "written since")
         #expect(folder.read("data/before-one/member/snap/db") == "old data")

@@ -75,7 +75,7 @@ import Testing
             try await session.record(.moving(to: other.store.location))
             await session.release()
             try await harness.store.backups.copy(files, of: "demo", to: "demo", in: other.store.backups)
-            try await MoveState.takeBack("demo", harness.context) { _ in other.store }
+            try await MoveState.undoMove("demo", harness.context) { _ in other.store }
             #expect(try await other.store.backups.list("demo") == ["demo/20260101T000000Z-1/backup.json"], "it was there before")
             #expect(try await harness.store.backups.list("demo") == files)
             #expect(try await harness.update().plan.isEmpty)

@@ -61,7 +61,7 @@ extension EtcdDriver {
             try await onAll(members, EtcdBackup.stopScript, state: state, doing: "stopping the control plane")
             try await onAll(
                 members.filter { $0 != target }, EtcdBackup.setAsideScript(note.id), state: state, doing: "moving etcd's old data aside")
-            try await login.run(EtcdBackup.takeScript(note.id), on: target, state: state, doing: "putting the snapshot in place")
+            try await login.run(EtcdBackup.activateRestoreScript(note.id), on: target, state: state, doing: "putting the snapshot in place")
         }
         try await start(on: target, state: state, context: context)
         try await login.run(

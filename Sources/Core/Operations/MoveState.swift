@@ -35,7 +35,7 @@ public struct MoveState: Sendable {
 
     /// Undoes a move whose state hasn't reached the destination yet.
     /// - Parameter open: opens the store at a URL.
-    public static func takeBack(
+    public static func undoMove(
         _ name: String, _ context: OperationContext, open: (_ location: String) throws -> any StateStore
     ) async throws {
         try await context.locked(name, "move", whileMoving: true) { session in

@@ -137,7 +137,7 @@ public enum EtcdBackup {
     public static func setAsideScript(_ restore: String) -> String { inData(restore, "") }
 
     /// Returns a script that moves the unpacked data into place, at most once per restore.
-    public static func takeScript(_ restore: String) -> String {
+    public static func activateRestoreScript(_ restore: String) -> String {
         inData(restore, "mv restored/member member\nsync .\n") + "rm -rf restored\n"
     }
 

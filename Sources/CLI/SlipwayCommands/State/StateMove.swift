@@ -24,7 +24,7 @@ struct StateMove: AsyncParsableCommand {
         let destination = try store.access.store(at: to)
         try await CommandContext.with(store, lockTimeout: lockTimeout) { context in
             if destination.location == context.store.location, try await Inspect(context).state(name, serial: nil).movingTo != nil {
-                try await MoveState.takeBack(name, context) { try store.access.store(at: $0) }
+                try await MoveState.undoMove(name, context) { try store.access.store(at: $0) }
                 console.say("cancelled the move; cluster \(name) is in \(destination.location)")
                 return
             }

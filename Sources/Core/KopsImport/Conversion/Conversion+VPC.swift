@@ -77,16 +77,16 @@ extension Conversion {
             throw ImportError(.usage, "the cluster is in \(named), not in \(given)", hint: "leave out --vpc")
         }
         if let vpc = given ?? named {
-            if shareSubnets() || takeFreePart() {
+            if shareSubnets() || useFreeRange() {
                 aws.vpcID = vpc
                 if named != nil { ledger.record(old["networkID"], .carried("aws.vpcID")) } else { warnAboutSharedVPC(vpc) }
             } else {
-                takeNewVPC()
+                useNewVPC()
                 let note = "the files show no free range in \(vpc), so the VPC is new: peer the two, or set aws.vpcID and aws.vpcCIDR"
                 if named != nil { ledger.record(old["networkID"], .lost(note)) } else { notes.append(note) }
             }
         } else {
-            takeNewVPC()
+            useNewVPC()
             notes.append("the cluster gets a new VPC. To put it beside the old one and its databases, pass that VPC's id with --vpc")
         }
         recordSubnets()
@@ -138,7 +138,7 @@ extension Conversion {
     }
 
     /// Picks the largest range in the VPC that the old cluster's subnets don't use. Returns false if there is none.
-    private mutating func takeFreePart() -> Bool {
+    private mutating func useFreeRange() -> Bool {
         let used = allSubnets.compactMap(\.range)
         // A subnet without a range could be anywhere.
         guard used.count == allSubnets.count else { return false }
@@ -160,7 +160,7 @@ extension Conversion {
     }
 
     /// Picks a range for a new VPC that can be peered with the old one.
-    private mutating func takeNewVPC() {
+    private mutating func useNewVPC() {
         let others = ["172.21.0.0/16", "10.20.0.0/16", "192.168.0.0/16"].compactMap { IPv4CIDR($0) }
         aws.vpcCIDR = Self.first(of: [SpecDefaults.vpcCIDR] + others, outside: oldRanges)
     }
