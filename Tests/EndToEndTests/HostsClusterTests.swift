@@ -16,7 +16,7 @@ struct HostsClusterTests {
                 try await found.expectUnchanged(mock.hosts)
 
                 try await createWithAKill(cluster)
-                try await expectTakenInOrder(cluster)
+                try await expectClaimedInOrder(cluster)
                 try await found.expectUnchanged([.w3])
                 try await cluster.expectNothingToDo()
                 try await expectOthersRefused(cluster)
@@ -114,7 +114,7 @@ struct HostsClusterTests {
         try await cluster.expectHealthy(workers: [.w1, .w2])
     }
 
-    private func expectTakenInOrder(_ cluster: HostsCluster) async throws {
+    private func expectClaimedInOrder(_ cluster: HostsCluster) async throws {
         let machines = try await cluster.machines().sorted { $0.name < $1.name }
         let pools: [(String, [HostsMock.Host])] = [("control-plane", HostsMock.Host.controlPlane), ("nodes", [.w1, .w2])]
         for (pool, hosts) in pools {

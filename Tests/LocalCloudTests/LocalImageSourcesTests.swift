@@ -40,7 +40,7 @@ import Testing
         return result.standardOutput.split(separator: "|", omittingEmptySubsequences: false).dropLast().map(String.init)
     }
 
-    private static let taken = """
+    private static let expectedSources = """
         deb http://deb.example/debian bookworm main
         deb http://deb.example/debian bookworm-updates main
         Types: deb
@@ -68,11 +68,11 @@ import Testing
     }
 
     @Test func onlyDistributionArchivesAreUsed() async throws {
-        #expect(try await tries(on: "bookworm", Self.files(of: "bookworm")) == [Self.taken])
+        #expect(try await tries(on: "bookworm", Self.files(of: "bookworm")) == [Self.expectedSources])
     }
 
     /// Without sources, mmdebstrap uses Debian's own servers, which this host may not be able to reach.
     @Test func hostOnAnotherReleaseTriesItsOwnMirrorFirst() async throws {
-        #expect(try await tries(on: "trixie", Self.files(of: "trixie")) == [Self.taken, ""])
+        #expect(try await tries(on: "trixie", Self.files(of: "trixie")) == [Self.expectedSources, ""])
     }
 }

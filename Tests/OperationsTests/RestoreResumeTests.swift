@@ -28,7 +28,7 @@ import Testing
     }
 
     /// Returns the id of the backup that a restore used.
-    private func taken(_ results: [OperationResult]) -> String? {
+    private func restoredBackup(_ results: [OperationResult]) -> String? {
         results.flatMap(\.plan.steps).lazy.compactMap { step in
             guard case .etcd(.restoreEtcd(let backup, _, _)) = step.action else { return nil }
             return backup
@@ -88,14 +88,14 @@ import Testing
             let uid = try await harness.uid
             harness.simulator.network(uid) { $0.objects["ConfigMap/default/written-since"] = ["kind": "ConfigMap"] }
             let preview = try await restore(harness, copy.id, yes: false)
-            #expect(taken(preview) == nil && preview.count == 1)
+            #expect(restoredBackup(preview) == nil && preview.count == 1)
             _ = try await harness.update()
             #expect(try await harness.state().restoring == nil)
             #expect(harness.simulator.with { $0.networks[uid]?.objects["ConfigMap/default/written-since"] } != nil)
 
             // The first restore is complete, so this starts a new one.
             let before = try await revision(harness)
-            #expect(taken(try await restore(harness, copy.id)) == copy.id)
+            #expect(restoredBackup(try await restore(harness, copy.id)) == copy.id)
             #expect(harness.simulator.with { $0.networks[uid]?.objects["ConfigMap/default/written-since"] } == nil)
             #expect(oldDataFolders(harness)[Self.controlPlane[0]] == 2)
             #expect(try await revision(harness) > before)
@@ -132,11 +132,11 @@ import Testing
                 machine.files["/etc/systemd/system/etcd.service"] = SimulatedFile("of an earlier Slipway")
             }
             let preview = try await restore(harness, yes: false)
-            #expect(taken(preview) == "taken now from what \(Self.controlPlane[2]) has")
+            #expect(restoredBackup(preview) == "taken now from what \(Self.controlPlane[2]) has")
             let made = try await BackupCluster(harness.context)("demo")
             #expect(BackupID.revision(made.id) == BackupID.revision(copy.id) + 500)
             #expect(harness.events.all.contains { $0.message.contains("etcd has no leader") })
-            let restored = try #require(taken(try await restore(harness)))
+            let restored = try #require(restoredBackup(try await restore(harness)))
             #expect(BackupID.revision(restored) == BackupID.revision(made.id))
             #expect(try await harness.validate() == [:])
         }
@@ -154,7 +154,7 @@ import Testing
                 }
             }
             let results = try await restore(harness)
-            #expect(taken(results).map(BackupID.revision) == 5000)
+            #expect(restoredBackup(results).map(BackupID.revision) == 5000)
             #expect(
                 results.first?.plan.steps.contains { $0.address.name == "demo" && "\($0.action)".contains(Self.controlPlane[1]) } == true)
         }
@@ -186,7 +186,7 @@ import Testing
                 contents.machines["demo-control-plane-a-1"] = nil
                 for name in contents.machines.keys { contents.machines[name]?.record.status = .stopped }
             }
-            #expect(taken(try await restore(harness, yes: false)) == copy.id)
+            #expect(restoredBackup(try await restore(harness, yes: false)) == copy.id)
         }
     }
 
@@ -219,7 +219,7 @@ import Testing
             let made = try await BackupCluster(harness.context)("demo", keep: 1)
             #expect(try await backupStore.records(uid: nil).map(\.id) == [made.id])
             try await backupStore.save(early, secrets: [1])
-            #expect(taken(try await restore(harness, yes: false)) == made.id)
+            #expect(restoredBackup(try await restore(harness, yes: false)) == made.id)
         }
     }
 

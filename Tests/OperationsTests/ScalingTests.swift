@@ -38,7 +38,7 @@ import Testing
     private static func cluster(onHosts: Bool) -> CreatedCluster { onHosts ? hosts : created }
 
     /// Returns the workers' host numbers, oldest worker first.
-    private func taken(_ harness: Harness) async throws -> [Int] {
+    private func workerHosts(_ harness: Harness) async throws -> [Int] {
         let desiredMachines: [DesiredMachine] = try await harness.state().machines.values.map(\.design)
         let workers = desiredMachines.filter { $0.role == .worker }.sorted { $0.ordinal < $1.ordinal }
         return workers.compactMap(\.host).map { Int($0.address.rawValue & 255) }
@@ -340,13 +340,13 @@ import Testing
             let oldest = try ids(keeper)[0]
             try keeper.scaler.requestChange("nodes") { try $0.remove([oldest]) }
             #expect(try await harness.turn(keeper) == .watching, "\(keeper.status.detail)")
-            #expect(try await taken(harness) == [12])
+            #expect(try await workerHosts(harness) == [12])
             let drains: [RunEvent] = harness.events.all.filter { $0.kind == .stepStarted && $0.action == .drainNode }
             let drained: [String] = drains.compactMap { $0.address?.name }
             #expect(drained == [Harness.worker])
             try keeper.scaler.requestChange("nodes") { try $0.grow(by: 2) }
             #expect(try await harness.turn(keeper) == .watching, "\(keeper.status.detail)")
-            #expect(try await taken(harness) == [12, 11, 13])
+            #expect(try await workerHosts(harness) == [12, 11, 13])
             #expect(try await harness.validate() == [:])
             #expect(try await harness.update().plan.isEmpty)
         }
@@ -358,7 +358,7 @@ import Testing
             harness.simulator.with { $0.unfitHosts = [unfit] }
             try keeper.scaler.requestChange("nodes") { try $0.grow(by: 2) }
             #expect(try await harness.turn(keeper, times: 2) == .waiting, "\(keeper.status.detail)")
-            #expect(try await taken(harness) == [11, 12, 14])
+            #expect(try await workerHosts(harness) == [11, 12, 14])
             let last = try #require(try keeper.scaler.pool("nodes").instances.last)
             var lacksCapacity = false
             if case .failed(let failure) = last.status { lacksCapacity = failure.lacksCapacity }
@@ -375,7 +375,7 @@ import Testing
             }
             try keeper.scaler.requestChange("nodes") { try $0.grow(by: 1) }
             try await harness.turn(keeper)
-            #expect(try await taken(harness) == [11, 12, 13], "\(keeper.status.detail)")
+            #expect(try await workerHosts(harness) == [11, 12, 13], "\(keeper.status.detail)")
             let lost = try failed(keeper)
             try keeper.scaler.requestChange("nodes") { try $0.remove(lost) }
             try await harness.turn(keeper)
@@ -383,7 +383,7 @@ import Testing
             try await harness.turn(next, after: 3600)
             try next.scaler.requestChange("nodes") { try $0.grow(by: 2) }
             #expect(try await harness.turn(next) == .watching, "\(next.status.detail)")
-            #expect(try await taken(harness) == [11, 12, 14, 13])
+            #expect(try await workerHosts(harness) == [11, 12, 14, 13])
         }
     }
 
@@ -393,7 +393,7 @@ import Testing
             harness.simulator.with { $0.clonedHosts = copies }
             try keeper.scaler.requestChange("nodes") { try $0.grow(by: 2) }
             try await harness.turn(keeper)
-            #expect(try await taken(harness) == [11, 12, 13], "\(keeper.status.detail)")
+            #expect(try await workerHosts(harness) == [11, 12, 13], "\(keeper.status.detail)")
         }
     }
 
@@ -411,7 +411,7 @@ import Testing
             #expect(harness.simulator.changes.all.isEmpty)
             try keeper.scaler.requestChange("nodes") { try $0.grow(by: 1) }
             try await harness.turn(keeper)
-            #expect(try await taken(harness) == [11, 12, 13], "\(keeper.status.detail)")
+            #expect(try await workerHosts(harness) == [11, 12, 13], "\(keeper.status.detail)")
         }
     }
 
@@ -421,11 +421,11 @@ import Testing
             #expect(try await harness.turn(keeper, times: 2) == .needsPerson)
             try keeper.scaler.requestChange("nodes") { try $0.grow(by: 1) }
             try await harness.turn(keeper)
-            let grown = try await taken(harness)
+            let grown = try await workerHosts(harness)
             #expect(grown == [11, 12, 13], "\(keeper.status.detail)")
             #expect(try await harness.turn(keeper) == .needsPerson)
             _ = try await harness.update()
-            let updated = try await taken(harness)
+            let updated = try await workerHosts(harness)
             #expect(updated == [12, 13, 11])
         }
     }

@@ -52,7 +52,7 @@ import Testing
     }
 
     /// Returns the workers' host numbers, oldest worker first.
-    private func taken(_ harness: Harness) async throws -> [Int] {
+    private func workerHosts(_ harness: Harness) async throws -> [Int] {
         let desiredMachines: [DesiredMachine] = try await harness.state().machines.values.map(\.design)
         let workers = desiredMachines.filter { $0.role == .worker }.sorted { $0.name < $1.name }
         return workers.compactMap(\.host).map { Int($0.address.rawValue & 255) }
@@ -69,7 +69,7 @@ import Testing
             let releases: [String] = harness.simulator.with { $0.machines.values.compactMap(\.kubeletRelease) }
             #expect(releases == ["1.36.3", "1.36.3", "1.36.3"])
             #expect(drained(harness) == [Harness.controlPlaneNode, Harness.worker, Self.otherWorker])
-            #expect(try await taken(harness) == [13, 11])
+            #expect(try await workerHosts(harness) == [13, 11])
             #expect(try await harness.validate() == [:])
         }
     }
@@ -78,7 +78,7 @@ import Testing
         try await Self.hosts.copy { harness in
             try await roll(harness, .all)
             #expect(drained(harness) == [Harness.controlPlaneNode, Harness.worker, Self.otherWorker])
-            #expect(try await taken(harness) == [13, 11])
+            #expect(try await workerHosts(harness) == [13, 11])
             #expect(try await harness.state().rolling == nil)
         }
     }
@@ -97,11 +97,11 @@ import Testing
     @Test func reconcileClaimsNoHostRemovedFromSpec() async throws {
         try await Self.hosts.copy { harness in
             await fail(harness, at: "createMachine") { _ = try await harness.update(Self.cluster(count: 3)) }
-            #expect(try await taken(harness) == [11, 12, 13])
+            #expect(try await workerHosts(harness) == [11, 12, 13])
             _ = try await ReplaceSpec(harness.context)(Self.cluster(on: [11, 12]))
             _ = try await reconcile(harness)
             #expect(harness.simulator.with { $0.made.count } == 3)
-            #expect(try await taken(harness) == [11, 12])
+            #expect(try await workerHosts(harness) == [11, 12])
         }
     }
 
@@ -110,7 +110,7 @@ import Testing
             await fail(harness, at: "deleteMachine") { try await roll(harness, .machine(Harness.worker)) }
             let intents: [Plan.Intent] = try await reconcile(harness).map(\.intent)
             #expect(intents == [.update])
-            #expect(try await taken(harness) == [12, 13])
+            #expect(try await workerHosts(harness) == [12, 13])
             #expect(try await harness.validate() == [:])
         }
     }

@@ -35,7 +35,7 @@ import Testing
         return model
     }
 
-    private func taken(_ model: ModelCluster, by pool: String) -> [Int] {
+    private func claimedHosts(_ model: ModelCluster, by pool: String) -> [Int] {
         let machines = model.state.machines.values.filter { $0.design.pool == pool }.sorted { $0.design.ordinal < $1.design.ordinal }
         return machines.compactMap { $0.design.host }.map { Int($0.address.rawValue & 255) }
     }
@@ -72,7 +72,7 @@ import Testing
     @Test func hostsAreClaimedInOrderAndSparesStayFree() throws {
         var model = ModelCluster(cluster([pool("nodes", [host(13), host(11), host(12)], count: 2)]))
         try model.converge()
-        #expect(taken(model, by: "nodes") == [13, 11])
+        #expect(claimedHosts(model, by: "nodes") == [13, 11])
         model.desired = cluster([pool("nodes", [host(12), host(13), host(11)], count: 2)])
         let next = try model.plan()
         #expect(next.steps.isEmpty, "a new order moves no machine")
@@ -106,9 +106,9 @@ import Testing
         model.desired = cluster([nodes])
         let first = try model.plan()
         for done in first.steps where !done.address.name.hasPrefix(old) { model.perform(done) }
-        #expect(taken(model, by: "nodes") == [11, 12])
+        #expect(claimedHosts(model, by: "nodes") == [11, 12])
         try model.converge()
-        #expect(taken(model, by: "nodes") == [12])
+        #expect(claimedHosts(model, by: "nodes") == [12])
     }
 
     @Test func onlyANewNetworkHasASummary() throws {
@@ -131,7 +131,7 @@ import Testing
         #expect(before.contains(admit.id))
         #expect(plan.givesHostsBack == true)
         try model.converge()
-        #expect(taken(model, by: "nodes") == [12, 13])
+        #expect(claimedHosts(model, by: "nodes") == [12, 13])
     }
 
     @Test(arguments: [("nodes", "b"), ("batch", "a")]) func movedHostLeavesBeforeItRejoins(name: String, zone: String) throws {
@@ -160,7 +160,7 @@ import Testing
         let before = ancestors(of: try step(.leaveEtcd, old, in: plan), in: plan)
         #expect(before.contains(join.id))
         try model.converge()
-        #expect(taken(model, by: MachineRole.controlPlanePool) == numbers)
+        #expect(claimedHosts(model, by: MachineRole.controlPlanePool) == numbers)
         #expect(model.etcdMembers.count == count)
     }
 
@@ -211,7 +211,7 @@ import Testing
             parts.append(plan.isDeferred)
         } while parts.last == true && parts.count < 3
         #expect(parts == [true, false])
-        #expect(taken(model, by: "nodes") == [13, 11])
+        #expect(claimedHosts(model, by: "nodes") == [13, 11])
     }
 
     /// Returns a cluster at the start of a roll of all workers, with host 13 as a spare.
@@ -247,7 +247,7 @@ import Testing
         model.desired = cluster([pool("renamed", [host(11), host(12)])])
         #expect(try model.plan().steps.count { $0.action.name == .deleteMachine } == 1)
         try model.converge()
-        #expect(taken(model, by: "renamed") == [11, 12])
+        #expect(claimedHosts(model, by: "renamed") == [11, 12])
     }
 
     @Test func cordonOfAMovedHostDoesNotWaitForItsSuccessor() throws {
