@@ -74,7 +74,7 @@ import Testing
     }
 
     /// Every command that takes a spec. The `Bool` stands for `--open-to-simulator`.
-    private static let takers: [(String, @Sendable (OperationContext, Cluster, Bool) async throws -> Void)] = [
+    private static let specCommands: [(String, @Sendable (OperationContext, Cluster, Bool) async throws -> Void)] = [
         ("update", { _ = try await UpdateCluster($0)("demo", spec: $1, opensToWorld: $2, yes: false) { _ in } }),
         ("rolling-update", { _ = try await RollCluster($0)("demo", spec: $1, opensToWorld: $2, yes: false) { _ in } }),
         (
@@ -98,7 +98,7 @@ import Testing
 
     @Test func openingToWorldRequiresFlag() async throws {
         let open = Self.cloudSpec(["0.0.0.0/0"])
-        for (verb, take) in Self.takers {
+        for (verb, take) in Self.specCommands {
             try await withPlanned(["10.0.0.0/8"]) { harness in
                 let error = try await expectError(.invalidSpec) { try await take(harness.context, open, false) }
                 #expect(error.cause.contains("access.api") && error.hint?.contains("--open-to-world") == true, "\(verb): \(error)")
@@ -109,7 +109,7 @@ import Testing
     }
 
     @Test func alreadyOpenClusterNeedsNoFlag() async throws {
-        for (_, take) in Self.takers {
+        for (_, take) in Self.specCommands {
             try await withPlanned(["0.0.0.0/0"]) { try await take($0.context, Self.cloudSpec(["0.0.0.0/0"]), false) }
         }
     }
