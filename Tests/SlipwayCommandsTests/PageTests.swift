@@ -11,7 +11,7 @@ import Testing
             (true, ["TERM": "dumb"], false), (true, ["TERM": "xterm"], true), (false, ["TERM": "xterm"], false),
         ] as [(Bool, [String: String], Bool)])
     func colorDependsOnTerminalAndEnvironment(_ isTerminal: Bool, _ environment: [String: String], _ wanted: Bool) {
-        #expect(Page.takesColor(isTerminal: isTerminal, environment: environment) == wanted)
+        #expect(Page.supportsColor(isTerminal: isTerminal, environment: environment) == wanted)
     }
 
     @Test func pipeIsPlainAnd80ColumnsWide() throws {

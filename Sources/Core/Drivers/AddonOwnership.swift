@@ -71,7 +71,7 @@ public struct AddonOwnership: Sendable {
             let fate: Leftover.Fate =
                 isReleased
                 ? .isReleased
-                : reference.isCustom && !Addon.isOwn(name) ? .keptUnlessListed : there.takesClaimsAlong ? .deletedWithData : .deleted
+                : reference.isCustom && !Addon.isOwn(name) ? .keptUnlessListed : there.deletesClaims ? .deletedWithData : .deleted
             return Leftover(reference: reference, fate: fate, object: there)
         }.compactMap(\.self)
     }
@@ -89,7 +89,7 @@ extension JSONValue {
     fileprivate var addon: String? { self["metadata"]?["labels"]?[Addon.label]?.text }
 
     /// Whether this is a StatefulSet whose volumes are deleted with it.
-    fileprivate var takesClaimsAlong: Bool { self["spec"]?["persistentVolumeClaimRetentionPolicy"]?["whenDeleted"] == "Delete" }
+    fileprivate var deletesClaims: Bool { self["spec"]?["persistentVolumeClaimRetentionPolicy"]?["whenDeleted"] == "Delete" }
 }
 
 extension AddonRecord.Reference {

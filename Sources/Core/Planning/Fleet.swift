@@ -12,7 +12,7 @@ struct Fleet: Equatable {
     var workers: [DesiredMachine] { machines.filter { $0.role == .worker } }
 
     /// Whether any existing machine is deleted or temporarily stopped.
-    var takesAway: Bool {
+    var disruptsMachines: Bool {
         !controlPlaneChanges.leaving.isEmpty || !controlPlaneChanges.swaps.isEmpty || !controlPlaneChanges.changes.isEmpty
             // This machine may only be temporarily unreachable.
             || controlPlaneChanges.dead.contains { $0.condition != .dead }

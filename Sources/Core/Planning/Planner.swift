@@ -56,7 +56,7 @@ public enum Planner {
         let stoppedEtcdMachines = ControlPlaneRules.stoppedEtcdMachines(input)
         var fleet = try Fleet(input, scope: stoppedEtcdMachines.isEmpty ? scope : .start)
         // Don't remove machines whose workload is unknown, because they may be in use.
-        let isBlocked = !input.knowsWorkload && fleet.takesAway
+        let isBlocked = !input.knowsWorkload && fleet.disruptsMachines
         if isBlocked { fleet = try Fleet(input, scope: .grow) }
         // An update also completes an interrupted restore. Only the API knows which nodes the backup brought back.
         let isRestoring = input.state.restoring != nil

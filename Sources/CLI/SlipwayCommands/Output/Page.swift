@@ -31,10 +31,10 @@ extension Page {
         let size = Page.terminalSize(descriptor)
         width = requested ?? size?.width ?? 80
         height = isTerminal && environment["TERM"] != "dumb" ? size?.height : nil
-        color = Page.takesColor(isTerminal: isTerminal, environment: environment)
+        color = Page.supportsColor(isTerminal: isTerminal, environment: environment)
     }
 
-    static func takesColor(isTerminal: Bool, environment: [String: String]) -> Bool {
+    static func supportsColor(isTerminal: Bool, environment: [String: String]) -> Bool {
         isTerminal && (environment["NO_COLOR"] ?? "").isEmpty && environment["TERM"] != "dumb"
     }
 

@@ -33,7 +33,7 @@ public final class FakeHosts: HostAccess {
         var rules: [Rule] = []
         var calls: [Call] = []
         var uploads: [Upload] = []
-        var takesUploads = false
+        var allowsUploads = false
     }
 
     public let log: CallLog
@@ -51,7 +51,7 @@ public final class FakeHosts: HostAccess {
         on(fragment, times: times) { _ in HostResult(exitStatus: status, output: Array(text.utf8), errorOutput: Array(error.utf8)) }
     }
 
-    public func allowUploads() { contents.withLock { $0.takesUploads = true } }
+    public func allowUploads() { contents.withLock { $0.allowsUploads = true } }
 
     public var calls: [Call] { contents.withLock { $0.calls } }
     public var uploads: [Upload] { contents.withLock { $0.uploads } }
@@ -75,10 +75,10 @@ public final class FakeHosts: HostAccess {
     public func upload(_ content: HostFileContent, to path: String, mode: UInt16, on host: HostEndpoint, timeout: Duration) async throws {
         log.add("\(host.machine): upload \(path)")
         let taken = contents.withLock { contents in
-            if contents.takesUploads {
+            if contents.allowsUploads {
                 contents.uploads.append(Upload(machine: host.machine, path: path, mode: mode, content: content))
             }
-            return contents.takesUploads
+            return contents.allowsUploads
         }
         guard taken else { throw UnexpectedCall("\(host.machine): upload \(path)") }
     }
