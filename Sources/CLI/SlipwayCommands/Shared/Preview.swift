@@ -27,12 +27,12 @@ struct Preview: Sendable {
     func show(_ plan: Plan) {
         do {
             // Previews go to stdout; with --yes the table goes to stderr.
-            let isTalk = isApplied && output == .table
-            let page = isTalk ? console.messages : console.output
+            let isMessage = isApplied && output == .table
+            let page = isMessage ? console.messages : console.output
             let text = try Render.text("Plan", plan, as: output) {
                 isVerbose ? PlanText(plan: plan, page: page).text : PlanOutline(plan: plan, page: page).text
             }
-            if isTalk { console.say(text) } else { console.print(text) }
+            if isMessage { console.say(text) } else { console.print(text) }
         } catch {
             console.say("the plan cannot be shown: \(error)")
         }
