@@ -63,10 +63,10 @@ extension HostsCloud {
 
     /// Surveys the hosts that haven't been surveyed yet.
     func surveyOnce() async throws {
-        try await surveying.run { try await self.surveyTheRest() }
+        try await surveying.run { try await self.surveyRemaining() }
     }
 
-    private func surveyTheRest() async throws {
+    private func surveyRemaining() async throws {
         guard !isSurveyed else { return }
         try await survey(allHosts.values.filter { surveys[$0.address] == nil })
         isSurveyed = true
