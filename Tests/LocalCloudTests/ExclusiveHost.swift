@@ -9,7 +9,7 @@ struct ExclusiveHost: SuiteTrait, TestTrait, TestScoping {
         for test: Test, testCase: Test.Case?, performing function: @Sendable () async throws -> Void
     ) async throws {
         try await HostLock.with {
-            await LocalHarness.removeThoseOfTheDead()
+            await LocalHarness.removeStaleLeftovers()
             try await function()
         }
     }

@@ -50,7 +50,7 @@ final class LocalHarness: Sendable {
 
     /// Removes clusters left behind by killed test processes, which hold ranges and names that other tests need. The caller must have
     /// exclusive use of the host.
-    static func removeThoseOfTheDead() async {
+    static func removeStaleLeftovers() async {
         for name in (try? disk.list("/var/tmp")) ?? [] where name.hasPrefix("slipway-test-") {
             let folder = "/var/tmp/\(name)"
             guard disk.exists("\(folder)/login") else { continue }

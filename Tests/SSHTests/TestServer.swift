@@ -182,7 +182,7 @@ struct TestNamespace: Sendable {
 
     static func with<Value>(_ body: (TestNamespace) async throws -> Value) async throws -> Value {
         let namespace = TestNamespace()
-        await removeThoseOfTheDead()
+        await removeStaleLeftovers()
         do {
             try await namespace.make()
             let value = try await body(namespace)
@@ -209,7 +209,7 @@ struct TestNamespace: Sendable {
     }
 
     /// Removes namespaces left behind by killed test processes.
-    private static func removeThoseOfTheDead() async {
+    private static func removeStaleLeftovers() async {
         for name in (try? FileManager.default.contentsOfDirectory(atPath: "/run/netns")) ?? [] where name.hasPrefix(mark) {
             guard let owner = pid_t(name.dropFirst(mark.count)), !isAlive(owner) else { continue }
             try? await TestNamespace(name: name).remove()
