@@ -14,7 +14,7 @@ final class FakeTransport: AWSTransport {
 
     var messages: [HTTPMessage] { log.withLock { $0 } }
     /// The timeout of each request.
-    var times: [Duration] { given.withLock { $0 } }
+    var timeouts: [Duration] { given.withLock { $0 } }
 
     func send(_ message: HTTPMessage, within time: Duration) async throws -> AWSHTTPResponse {
         given.withLock { $0.append(time) }

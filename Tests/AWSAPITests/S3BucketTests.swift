@@ -48,8 +48,8 @@ import Testing
 
         _ = try await bucket.get("k", from: 0, count: 8 << 20)
         _ = try await bucket.put("k", [UInt8](repeating: 0, count: 8 << 20))
-        #expect(transport.times.prefix(3).allSatisfy { $0 == S3Bucket.timeout })
-        #expect(transport.times.suffix(2).allSatisfy { $0 > .seconds(80) })
+        #expect(transport.timeouts.prefix(3).allSatisfy { $0 == S3Bucket.timeout })
+        #expect(transport.timeouts.suffix(2).allSatisfy { $0 > .seconds(80) })
     }
 
     @Test func transientErrorsAreRetried() async throws {
