@@ -16,5 +16,5 @@ struct ExclusiveHost: SuiteTrait, TestTrait, TestScoping {
 }
 
 extension Trait where Self == ExclusiveHost {
-    static var hostToItself: Self { Self() }
+    static var exclusiveHost: Self { Self() }
 }

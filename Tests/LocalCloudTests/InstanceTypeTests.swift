@@ -123,7 +123,7 @@ import Testing
     }
 
     /// The kernel accepts the written limits and keeps them until the cgroup is removed.
-    @Test(.hostToItself) func kernelAcceptsLimits() throws {
+    @Test(.exclusiveHost) func kernelAcceptsLimits() throws {
         let cgroups = try Cgroups.current()
         let name = "slw-limits-test"
         // One CPU is fewer than any host that can run the tests has.

@@ -8,7 +8,7 @@ import Testing
 @testable import LocalCloud
 
 /// Runs real machines on this host, which needs root. The tests are serialized because they compare the host before and after.
-@Suite(.serialized, .hostToItself, .timeLimit(.minutes(30))) struct MachineTests {
+@Suite(.serialized, .exclusiveHost, .timeLimit(.minutes(30))) struct MachineTests {
     @Test func twoMachinesRunAndLeaveNoTrace() async throws {
         let before = try await HostSnapshot.settled()
         _ = try await LocalImage.ensure(cacheRoot: LocalCloud().cacheRoot, progress: { print($0) })
