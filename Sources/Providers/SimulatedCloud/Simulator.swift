@@ -145,7 +145,7 @@ public final class Simulator: Sendable {
     func read<Result: Sendable>(_ work: SimulatedWork, _ subject: String, _ query: (inout Contents) throws -> Result) async throws -> Result
     {
         try failpoints?.checkAlive()
-        if let fault = try await travel(work, subject) { throw fault.error(subject) }
+        if let fault = try await simulateLatency(work, subject) { throw fault.error(subject) }
         reads.add(String(subject.prefix(80)))
         return try transaction(query)
     }
@@ -155,7 +155,7 @@ public final class Simulator: Sendable {
         _ work: SimulatedWork, _ what: String, _ act: (inout Contents) throws -> Result
     ) async throws -> Result {
         try failpoints?.checkAlive()
-        let fault = try await travel(work, what)
+        let fault = try await simulateLatency(work, what)
         if let fault, fault != .lostAnswer { throw fault.error(what) }
         let decide = failure.withLock { $0 }
         if let error = decide?(what, false) { throw error }
@@ -179,7 +179,7 @@ public final class Simulator: Sendable {
     public func fail(_ decide: (@Sendable (String, Bool) -> (any Error)?)?) { failure.withLock { $0 = decide } }
 
     /// Counts the call, waits for its latency and returns its fault, if any.
-    private func travel(_ work: SimulatedWork, _ what: String) async throws -> Fault? {
+    private func simulateLatency(_ work: SimulatedWork, _ what: String) async throws -> Fault? {
         // Omit the script, which may contain digests of random values.
         let subject = what.text(beforeAnyOf: ":")
         counts.withLock { $0[work, default: 0] += 1 }
