@@ -8,7 +8,7 @@ import Testing
     /// Runs the image script on a host with these apt files, until the mmdebstrap stub fails.
     /// - Parameter release: The host's own Debian release.
     /// - Returns: The sources that mmdebstrap got on each attempt.
-    private func tries(on release: String, _ files: [String: String]) async throws -> [String] {
+    private func attemptedSources(on release: String, _ files: [String: String]) async throws -> [String] {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent("slipway-sources-\(UUID().uuidString)").path
         defer { try? FileManager.default.removeItem(atPath: folder) }
         for name in ["bin", "parts", "work"] {
@@ -68,11 +68,11 @@ import Testing
     }
 
     @Test func onlyDistributionArchivesAreUsed() async throws {
-        #expect(try await tries(on: "bookworm", Self.files(of: "bookworm")) == [Self.expectedSources])
+        #expect(try await attemptedSources(on: "bookworm", Self.files(of: "bookworm")) == [Self.expectedSources])
     }
 
     /// Without sources, mmdebstrap uses Debian's own servers, which this host may not be able to reach.
     @Test func hostOnAnotherReleaseTriesItsOwnMirrorFirst() async throws {
-        #expect(try await tries(on: "trixie", Self.files(of: "trixie")) == [Self.expectedSources, ""])
+        #expect(try await attemptedSources(on: "trixie", Self.files(of: "trixie")) == [Self.expectedSources, ""])
     }
 }

@@ -65,7 +65,7 @@ struct Download {
 
     /// Receives the whole file, whether or not its digest matches.
     private mutating func receive() async throws {
-        var tries = RetryBackoff()
+        var backoff = RetryBackoff()
         var best = (size: file.size, at: ContinuousClock.now)
         while file.size == 0 || file.digest != digest {
             do {
@@ -77,10 +77,10 @@ struct Download {
                 // Reset the retries only after real progress, or a few bytes per attempt would go on forever.
                 if file.size > best.size, TransferRateMonitor.isEnough(file.size - best.size, in: best.at.duration(to: .now)) {
                     best = (file.size, .now)
-                    tries.reset()
+                    backoff.reset()
                 }
                 if failure.retry == .transient { progress(.retrying(failure.cause), file.size, total) }
-                try await tries.wait(after: failure, requests.context)
+                try await backoff.wait(after: failure, requests.context)
             }
         }
     }

@@ -37,12 +37,12 @@ final class Requests: Sendable {
 
     /// Returns the content of a small file of at most `limit` bytes.
     func bytes(_ url: String, accept: [String] = [], token: String? = nil, limit: Int) async throws -> [UInt8] {
-        var tries = RetryBackoff()
+        var backoff = RetryBackoff()
         while true {
             do {
                 return try await collect(get(url, Self.headers(accept, token: token)).body, from: url, limit: limit)
             } catch {
-                try await tries.wait(after: RequestFailure.of(error, url: url), context)
+                try await backoff.wait(after: RequestFailure.of(error, url: url), context)
             }
         }
     }
