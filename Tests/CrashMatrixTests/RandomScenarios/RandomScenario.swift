@@ -76,12 +76,12 @@ struct RandomScenario {
         case other(Command)
     }
 
-    private mutating func perform(_ command: Command, spec: Cluster?, _ trouble: Interference = .nothing) async throws {
+    private mutating func perform(_ command: Command, spec: Cluster?, _ interference: Interference = .nothing) async throws {
         let there = Mutex<Simulator?>(nil)
         var (inWorld, inStore): (Failpoints?, Failpoints?)
         var other: Command?
         var line = "\(command)"
-        switch trouble {
+        switch interference {
         case .nothing: break
         case .kill(let last):
             inWorld = Failpoints(last: last)
