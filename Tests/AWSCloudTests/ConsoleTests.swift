@@ -10,7 +10,7 @@ import Testing
 struct ConsoleTests {
     @Test func `The latest output is read if the instance type supports it`() async throws {
         let account = try await Account()
-        try await account.turn("early-console")
+        try await account.setSwitch("early-console")
         let cloud = try account.cloud()
         _ = try await cloud.ensureNetwork(Sample.network())
         for (name, type, isLatest) in [("demo-nodes-1a-1", "t3.medium", true), ("demo-nodes-1a-2", "t2.medium", false)] {

@@ -24,7 +24,7 @@ struct EnterpriseAccountTests {
         _ = try await aws.send(EC2.AttachInternetGatewayRequest(internetGatewayId: gateway, vpcId: vpc))
         let lines = try await account.company("prepare", vpc)
         try #require(lines.count == 8)
-        try await account.turn("company", to: "team")
+        try await account.setSwitch("company", to: "team")
         return Company(vpc: vpc, policies: Array(lines[0..<3]), groups: Array(lines[3..<6]), list: lines[6], key: lines[7])
     }
 

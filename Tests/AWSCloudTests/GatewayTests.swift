@@ -11,8 +11,8 @@ import Testing
 struct GatewayTests {
     @Test func `NAT gateways and routes wait for the internet gateway`() async throws {
         let account = try await Account()
-        try await account.turn("new-gateway", to: "6")
-        try await account.turn("new-attachment", to: "1")
+        try await account.setSwitch("new-gateway", to: "6")
+        try await account.setSwitch("new-attachment", to: "1")
         let cloud = try account.cloud()
         let spec = PrivateNetworkTests.spec(.one)
         _ = try await cloud.ensureNetwork(Sample.network(spec))

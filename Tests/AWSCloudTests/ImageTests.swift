@@ -21,7 +21,7 @@ struct ImageTests {
         #expect(try await image(of: "demo-nodes-1a-1").hasPrefix("ami-0deb13"))
         let workers = record.ids?["security group nodes"] ?? ""
         // An older cluster must not be rejected because an image that it doesn't use is unavailable.
-        try await account.turn("allowed-amis", to: "debian-12")
+        try await account.setSwitch("allowed-amis", to: "debian-12")
         var spec = Sample.spec()
         spec.cloud.aws?.image = nil
         let cluster = Cluster(name: "demo", spec: spec)
@@ -34,7 +34,7 @@ struct ImageTests {
 
     @Test func `An image hidden by Allowed AMIs is reported as hidden`() async throws {
         let account = try await Account()
-        try await account.turn("allowed-amis")
+        try await account.setSwitch("allowed-amis")
         let cluster = Cluster(name: "demo", spec: Sample.spec())
         let refused = await #expect(throws: SlipwayError.self) { try await account.cloud().preflight(cluster) }
         #expect(refused?.cause.contains("Allowed AMIs hide it") == true)

@@ -71,10 +71,10 @@ struct LaunchTests {
         let cloud = try account.cloud()
         _ = try await cloud.ensureNetwork(Sample.network())
         for (name, advice) in [("unverified", "wait for AWS's email"), ("free-plan", "free-tier-eligible")] {
-            try await account.turn(name)
+            try await account.setSwitch(name)
             let refused = await #expect(throws: SlipwayError.self) { try await cloud.createMachine(request) }
             #expect(refused?.hint?.contains(advice) == true)
-            try await account.turn(name, to: "")
+            try await account.setSwitch(name, to: "")
         }
         #expect(try await cloud.createMachine(request).status == .running)
     }

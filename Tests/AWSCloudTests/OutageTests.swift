@@ -14,7 +14,7 @@ struct OutageTests {
         _ = try await cloud.ensureNetwork(Sample.network())
         let inside = try await cloud.createMachine(Sample.machine(Sample.controlPlaneNode, .controlPlane))
         let outside = try await cloud.createMachine(Sample.machine(Sample.worker, .worker, zone: "us-east-1b"))
-        try await account.turn("outage", to: "us-east-1a")
+        try await account.setSwitch("outage", to: "us-east-1a")
         let seen = try await account.cloud().observe(Sample.identity).machines
         #expect(seen.map(\.status) == [.unknown, .running])
         #expect(seen.map(\.providerID) == [inside.providerID, outside.providerID])

@@ -13,7 +13,7 @@ struct QuotaTests {
         let cloud = try account.cloud()
         let cluster = Cluster(name: "demo", spec: Sample.spec())
         #expect(await cloud.quotaWarnings(cluster).isEmpty)
-        try await account.turn("no-applied-quotas")
+        try await account.setSwitch("no-applied-quotas")
         try await cloud.preflight(cluster)
         let warnings = try await cloud.warnings(on: cluster)
         #expect(warnings.contains { $0.hasPrefix("the cluster needs 6 vCPUs") && $0.hasSuffix("the default is 5 (quota L-1216C47A)") })
@@ -53,10 +53,10 @@ struct QuotaTests {
         let cluster = Cluster(name: "demo", spec: Sample.spec(access: (1...30).map { "10.\($0).0.0/16" }))
         let refused = await #expect(throws: SlipwayError.self) { try await cloud.preflight(cluster) }
         #expect(refused?.cause.contains("inbound rules in a security group, and of 60") == true)
-        try await account.turn("no-applied-quotas")
+        try await account.setSwitch("no-applied-quotas")
         await #expect(throws: SlipwayError.self) { try await cloud.preflight(cluster) }
-        try await account.turn("no-applied-quotas", to: "")
-        try await account.turn("closed-quotas")
+        try await account.setSwitch("no-applied-quotas", to: "")
+        try await account.setSwitch("closed-quotas")
         try await cloud.preflight(cluster)
     }
 }

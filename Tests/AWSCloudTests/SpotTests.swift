@@ -32,7 +32,7 @@ struct SpotLifecycleTests {
         let account = try await Account()
         let cloud = try account.cloud()
         _ = try await cloud.ensureNetwork(Sample.network())
-        try await account.turn("sold-out", to: "t3.medium@us-east-1b t3.large@us-east-1a")
+        try await account.setSwitch("sold-out", to: "t3.medium@us-east-1b t3.large@us-east-1a")
         var first = Sample.machine(Sample.worker, .worker, zone: "us-east-1b")
         first.design.market = .spot
         var second = first

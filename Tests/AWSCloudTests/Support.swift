@@ -41,7 +41,7 @@ struct Account: Sendable {
     }
 
     /// Sets one of the mock's switches (Tests/Mocks/moto_limits/switches.py). An empty value turns it off.
-    func turn(_ name: String, to value: String = "on") async throws {
+    func setSwitch(_ name: String, to value: String = "on") async throws {
         let aws = try owner()
         let home = try await aws.send(EC2.DescribeVpcsRequest()).vpcs.filter { $0.isDefault == true }.compactMap(\.vpcId)
         _ = try await aws.send(EC2.CreateTagsRequest(resources: home, tags: [EC2.Tag(key: "double/\(name)", value: value)]))

@@ -16,21 +16,21 @@ struct VolumeKeyTests {
         let cluster = Cluster(name: "demo", spec: Sample.spec())
         #expect(try await !cloud.warnings(on: cluster).joined().contains("default key"))
         let key = "arn:aws:kms:us-east-1:123456789012:key/11111111-2222-3333-4444-555555555555"
-        try await account.turn("ebs-key", to: key)
+        try await account.setSwitch("ebs-key", to: key)
         #expect(try await cloud.warnings(on: cluster).joined().contains("default key \(key)"))
 
         _ = try await cloud.ensureNetwork(Sample.network())
         let request = Sample.machine(Sample.worker, .worker)
-        try await account.turn("ebs-key-closed")
+        try await account.setSwitch("ebs-key-closed")
         let ended = await #expect(throws: SlipwayError.self) { try await cloud.createMachine(request) }
         #expect(ended?.cause.contains("Client.InternalError") == true && ended?.hint?.contains("kms:CreateGrant") == true)
         // The documented policy is enough.
-        try await account.turn("ebs-key-closed", to: "")
+        try await account.setSwitch("ebs-key-closed", to: "")
         try await cloud.preflight([request.design], of: cluster)
         _ = try await cloud.createMachine(request)
         #expect(try await cloud.existing(Sample.identity, Sample.worker).status == .running)
 
-        try await account.turn("ebs-key-state", to: "Disabled")
+        try await account.setSwitch("ebs-key-state", to: "Disabled")
         let refused = await #expect(throws: SlipwayError.self) { try await cloud.preflight([request.design], of: cluster) }
         #expect(refused?.code == .refused && refused?.cause.hasSuffix("is Disabled") == true)
     }

@@ -27,9 +27,9 @@ import Testing
             let keeper = harness.keeper()
             #expect(try await Inspect(harness.context).cluster("demo").keeper == nil)
             harness.remove(Harness.worker)
-            #expect(try await harness.turn(keeper) == .waiting)
+            #expect(try await harness.runRound(keeper) == .waiting)
             #expect(harness.simulator.changes.all.isEmpty)
-            #expect(try await harness.turn(keeper) == .watching, "\(keeper.status.detail)")
+            #expect(try await harness.runRound(keeper) == .watching, "\(keeper.status.detail)")
             #expect(try await harness.workers == ["demo-nodes-a-2", "demo-nodes-a-3", Self.successor])
             #expect(try await harness.validate() == [:])
             #expect(try await Inspect(harness.context).cluster("demo").keeper?.phase == "watching")
@@ -44,7 +44,7 @@ import Testing
         try await withCluster { harness throws in
             let keeper = harness.keeper(acts: false)
             harness.remove(Harness.worker)
-            #expect(try await harness.turn(keeper, times: 2) == .wouldRepair)
+            #expect(try await harness.runRound(keeper, times: 2) == .wouldRepair)
             #expect(keeper.status.detail == "replace \(Harness.worker) (gone)")
             #expect(harness.simulator.changes.all.isEmpty)
             #expect(try await harness.store.keepers.list("demo") == ["demo/notes.json"])
@@ -55,7 +55,7 @@ import Testing
         try await withCluster { harness throws in
             let keeper = harness.keeper()
             try await harness.halt(Harness.worker)
-            #expect(try await harness.turn(keeper, times: 2) == .watching, "\(keeper.status.detail)")
+            #expect(try await harness.runRound(keeper, times: 2) == .watching, "\(keeper.status.detail)")
             #expect(harness.simulator.changes.all("startMachine") == ["startMachine \(Harness.worker)"])
             #expect(try await harness.validate() == [:])
         }
@@ -65,10 +65,10 @@ import Testing
         try await withCluster { harness throws in
             let keeper = harness.keeper()
             harness.freeze(Harness.worker)
-            try await harness.turn(keeper)
-            #expect(try await harness.turn(keeper, after: 570) == .waiting)
+            try await harness.runRound(keeper)
+            #expect(try await harness.runRound(keeper, after: 570) == .waiting)
             #expect(harness.simulator.changes.all.isEmpty)
-            #expect(try await harness.turn(keeper, after: 30) == .watching, "\(keeper.status.detail)")
+            #expect(try await harness.runRound(keeper, after: 30) == .watching, "\(keeper.status.detail)")
             #expect(try await harness.workers == ["demo-nodes-a-2", "demo-nodes-a-3", Self.successor])
             #expect(try await harness.validate() == [:])
         }
@@ -79,14 +79,14 @@ import Testing
             let keeper = harness.keeper()
             harness.freeze(Harness.worker)
             harness.simulator.fail { what, _ in what.hasPrefix("createMachine") ? SlipwayError(.failed, doing: what, cause: "no room") : nil }
-            #expect(try await harness.turn(keeper, times: 2, after: 600) == .waiting, "\(keeper.status.detail)")
+            #expect(try await harness.runRound(keeper, times: 2, after: 600) == .waiting, "\(keeper.status.detail)")
             #expect(try await harness.workers.contains(Self.successor))
             harness.simulator.fail(nil)
             harness.simulator.machine(Harness.worker) { thawed in
                 thawed.hangs = false
                 thawed.services[.kubelet] = "active"
             }
-            #expect(try await harness.turn(keeper, times: 2, after: 600) == .watching, "\(keeper.status.detail)")
+            #expect(try await harness.runRound(keeper, times: 2, after: 600) == .watching, "\(keeper.status.detail)")
             #expect(try await harness.workers == [Harness.worker, "demo-nodes-a-2", "demo-nodes-a-3"])
             #expect(try await harness.validate() == [:])
         }
@@ -103,7 +103,7 @@ import Testing
                 simulator.machine(Harness.worker) { ($0.hangs, $0.services[.kubelet]) = (false, "active") }
                 return nil
             }
-            #expect(try await harness.turn(keeper, times: 2, after: 600) == .watching, "\(keeper.status.detail)")
+            #expect(try await harness.runRound(keeper, times: 2, after: 600) == .watching, "\(keeper.status.detail)")
             #expect(pods > 0 && harness.simulator.changes.all("api evict").count == pods)
             #expect(try await harness.validate() == [:])
         }
@@ -115,7 +115,7 @@ import Testing
             harness.simulator.machine("demo-nodes-a-2") { $0.damagedFiles = ["/etc/kubernetes/kubelet.yaml"] }
             harness.remove(Harness.worker)
             let keeper = harness.keeper()
-            #expect(try await harness.turn(keeper, times: 2) == .watching, "\(keeper.status.detail)")
+            #expect(try await harness.runRound(keeper, times: 2) == .watching, "\(keeper.status.detail)")
             let left = try await harness.update(yes: false).plan.steps
             #expect(!left.isEmpty && left.allSatisfy { $0.address.name.hasPrefix("demo-nodes-a-2") })
         }
@@ -126,10 +126,10 @@ import Testing
             try await harness.update(Fixtures.cluster(workers: 4))
             let keeper = harness.keeper()
             harness.freeze(Harness.worker)
-            try await harness.turn(keeper)
-            try await harness.turn(keeper, after: 570)
+            try await harness.runRound(keeper)
+            try await harness.runRound(keeper, after: 570)
             harness.remove("demo-nodes-a-2")
-            try await harness.turn(keeper, times: 3, after: 30)
+            try await harness.runRound(keeper, times: 3, after: 30)
             let replaced: [String] = try await harness.state().machines.values.compactMap { $0.design.replaces }
             #expect(replaced.sorted() == [Harness.worker, "demo-nodes-a-2"], "\(keeper.status.detail)")
         }
@@ -174,7 +174,7 @@ import Testing
             }
             try await harness.halt(Harness.worker)
             let keeper = harness.keeper()
-            #expect(try await harness.turn(keeper, times: 2, after: 700) == wanted, "\(keeper.status.detail)")
+            #expect(try await harness.runRound(keeper, times: 2, after: 700) == wanted, "\(keeper.status.detail)")
             #expect(harness.simulator.changes.all.isEmpty && !keeper.status.detail.isEmpty)
         }
     }
@@ -184,7 +184,7 @@ import Testing
             harness.simulator.machine(Harness.controlPlaneNode) { $0.release = "9.1.0" }
             let keeper = harness.keeper()
             harness.remove(Harness.worker)
-            let phase = try await harness.turn(keeper, times: 3)
+            let phase = try await harness.runRound(keeper, times: 3)
             #expect(phase == .needsPerson && keeper.status.detail.contains("Slipway 9.1.0"), "\(keeper.status.detail)")
             #expect(harness.simulator.changes.all.isEmpty)
         }
@@ -196,7 +196,7 @@ import Testing
             harness.simulator.machine(Harness.controlPlaneNode) { $0.specDigest = "0123abcd" }
             let keeper = harness.keeper()
             harness.remove(Harness.worker)
-            let phase = try await harness.turn(keeper, times: 2)
+            let phase = try await harness.runRound(keeper, times: 2)
             #expect(phase == .watching, "\(keeper.status.detail)")
             #expect(harness.simulator.changes.all("createMachine").count == 1)
             #expect(harness.simulator.with { $0.machines[Harness.controlPlaneNode]?.specDigest } == "0123abcd")
@@ -207,11 +207,11 @@ import Testing
         try await withCluster { harness throws in
             let (keeper, pause) = (harness.keeper(), PauseKeeper(harness.context))
             _ = try await pause("demo", for: Seconds(100))
-            #expect(try await harness.turn(keeper) == .paused)
-            #expect(try await harness.turn(keeper, after: 100) == .watching)
+            #expect(try await harness.runRound(keeper) == .paused)
+            #expect(try await harness.runRound(keeper, after: 100) == .watching)
             _ = try await pause("demo", for: Seconds(100))
             try await pause.resume("demo")
-            #expect(try await harness.turn(keeper) == .watching)
+            #expect(try await harness.runRound(keeper) == .watching)
         }
     }
 
@@ -220,18 +220,18 @@ import Testing
             let (first, second) = (harness.keeper(), harness.keeper())
             for _ in 1...3 {
                 try await harness.halt(Harness.worker)
-                try await harness.turn(first)
-                #expect(try await harness.turn(second, after: 0) == .standingBy)
-                #expect(try await harness.turn(first) == .watching, "\(first.status.detail)")
-                try await harness.turn(first)
+                try await harness.runRound(first)
+                #expect(try await harness.runRound(second, after: 0) == .standingBy)
+                #expect(try await harness.runRound(first) == .watching, "\(first.status.detail)")
+                try await harness.runRound(first)
             }
             try await harness.pass(200)
             #expect(try await harness.validate()["keeper"]?.first?.contains("silent") == true)
             #expect(try await Inspect(harness.context).cluster("demo").keeper?.phase == "silent")
             try await harness.halt(Harness.worker)
-            #expect(try await harness.turn(second, times: 2) == .held)
+            #expect(try await harness.runRound(second, times: 2) == .held)
             #expect(try await harness.validate()["keeper"]?.first?.contains("after 3 starts") == true)
-            #expect(try await harness.turn(first) == .standingBy)
+            #expect(try await harness.runRound(first) == .standingBy)
             #expect(harness.simulator.changes.all.isEmpty)
         }
     }
@@ -253,10 +253,10 @@ import Testing
                 }
             }
             harness.remove(Harness.worker)
-            try await harness.turn(keeper)
+            try await harness.runRound(keeper)
             async let phase: KeeperStatus.Phase = {
                 defer { signal.finish() }
-                return try await harness.turn(keeper)
+                return try await harness.runRound(keeper)
             }()
             for await _ in made { break }
             #expect(harness.context.lockTimeout == .zero)
@@ -266,7 +266,7 @@ import Testing
             harness.simulator.fail(nil)
             harness.simulator.machine(Self.successor) { $0.hangs = false }
             let next = harness.keeper()
-            #expect(try await harness.turn(next, after: 200) == .watching, "\(next.status.detail)")
+            #expect(try await harness.runRound(next, after: 200) == .watching, "\(next.status.detail)")
             #expect(try await harness.validate() == [:])
         }
     }
@@ -277,9 +277,9 @@ import Testing
                 context.infrastructure = { _ in throw SlipwayError(.unreachable, doing: "asking the cloud", cause: "no route") }
             }
             let second = harness.keeper()
-            #expect(try await harness.turn(first) == .held)
-            #expect(try await harness.turn(second) == .watching)
-            #expect(try await harness.turn(first) == .standingBy)
+            #expect(try await harness.runRound(first) == .held)
+            #expect(try await harness.runRound(second) == .watching)
+            #expect(try await harness.runRound(first) == .standingBy)
         }
     }
 
@@ -290,8 +290,8 @@ import Testing
                 time: harness.clock.context.now().addingTimeInterval(86400), phase: .watching, detail: "")
             try await KeeperFiles("demo", in: harness.store).save(word)
             let keeper = harness.keeper()
-            #expect(try await harness.turn(keeper) == .standingBy)
-            #expect(try await harness.turn(keeper, after: 200) == .watching)
+            #expect(try await harness.runRound(keeper) == .standingBy)
+            #expect(try await harness.runRound(keeper, after: 200) == .watching)
         }
     }
 
@@ -299,7 +299,7 @@ import Testing
         try await withCluster { harness throws in
             let keeper = harness.keeper()
             harness.remove(Harness.worker)
-            let phase = try await harness.context.locked("demo", "update") { _ in try await harness.turn(keeper, times: 2) }
+            let phase = try await harness.context.locked("demo", "update") { _ in try await harness.runRound(keeper, times: 2) }
             #expect(phase == .waiting && harness.simulator.changes.all.isEmpty)
         }
     }
@@ -313,11 +313,11 @@ import Testing
                 if hangs { harness.freeze(Harness.worker) } else { harness.remove(Harness.worker) }
                 let simulator = Simulator(copying: harness.simulator, failpoints: failpoints)
                 let dying = Harness(folder: harness.folder, simulator: simulator, store: "state", clock: harness.clock)
-                try await dying.turn(dying.keeper(store: FailpointStore(harness.store, failpoints: failpoints)), times: 2, after: 600)
+                try await dying.runRound(dying.keeper(store: FailpointStore(harness.store, failpoints: failpoints)), times: 2, after: 600)
                 let next = Harness(folder: harness.folder, simulator: Simulator(copying: simulator), store: "state", clock: harness.clock)
                 let keeper = next.keeper()
                 for _ in 1...5 {
-                    if try await next.turn(keeper, after: 600) == .watching, keeper.status.detail.isEmpty { break }
+                    if try await next.runRound(keeper, after: 600) == .watching, keeper.status.detail.isEmpty { break }
                 }
                 #expect(try await next.validate() == [:], "killed at \(failpoints.names.last ?? ""): \(keeper.status.detail)")
                 #expect(try await next.workers == ["demo-nodes-a-2", "demo-nodes-a-3", Self.successor])
@@ -356,8 +356,8 @@ import Testing
                 default: try await harness.halt(victim)
                 }
                 if random.chance(30) { keeper = harness.keeper() }
-                try await harness.turn(keeper, after: 11 * 3600)
-                try await harness.turn(keeper, times: 3, after: 1200)
+                try await harness.runRound(keeper, after: 11 * 3600)
+                try await harness.runRound(keeper, times: 3, after: 1200)
                 #expect(try await harness.validate() == [:], "\(keeper.status.detail)")
                 let after = try await harness.workers
                 #expect(Set(before).subtracting(after).isSubset(of: [victim]))
@@ -375,7 +375,7 @@ import Testing
             }
             for round in 1...10000 {
                 if round % 1000 == 500 { try await harness.halt(Harness.worker) }
-                try await harness.turn(keeper)
+                try await harness.runRound(keeper)
                 harness.simulator.reads.clear()
             }
             #expect(counter.count == 0 && keeper.status.phase == .watching)
@@ -434,7 +434,7 @@ extension Harness {
 
     /// Runs `times` rounds, advancing the clock by `seconds` before each, and returns the final phase.
     @discardableResult
-    func turn(_ keeper: KeptCluster, times: Int = 1, after seconds: Int = 15) async throws -> KeeperStatus.Phase {
+    func runRound(_ keeper: KeptCluster, times: Int = 1, after seconds: Int = 15) async throws -> KeeperStatus.Phase {
         for _ in 0..<times {
             try await pass(seconds)
             await keeper.round()

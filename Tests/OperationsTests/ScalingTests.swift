@@ -47,7 +47,7 @@ import Testing
     private func withKeeper(onHosts: Bool = false, _ body: (Harness, KeptCluster) async throws -> Void) async throws {
         try await Self.cluster(onHosts: onHosts).copy { harness in
             let keeper = harness.keeper()
-            try await harness.turn(keeper, after: 3600)
+            try await harness.runRound(keeper, after: 3600)
             try await body(harness, keeper)
         }
     }
@@ -69,7 +69,7 @@ import Testing
             #expect(try keeper.scaler.pool("nodes").size == 4)
             #expect(bell.isRequested)
             try await expectError(.refused) { try keeper.scaler.requestChange("nodes") { try $0.grow(by: 1) } }
-            #expect(try await harness.turn(keeper, after: 0) == .watching, "\(keeper.status.detail)")
+            #expect(try await harness.runRound(keeper, after: 0) == .watching, "\(keeper.status.detail)")
             #expect(try await ordinals(harness) == [1, 2, 3, 4])
             let statuses: [ScaledPool.Status] = try keeper.scaler.pool("nodes").instances.map(\.status)
             #expect(statuses == [.running, .running, .running, .running])
@@ -146,7 +146,7 @@ import Testing
         try await withKeeper { harness, keeper in
             for ordinal in 1...3 {
                 harness.simulator.with { $0.machines["demo-nodes-a-\(ordinal)"] = nil }
-                try await harness.turn(keeper, times: 2)
+                try await harness.runRound(keeper, times: 2)
             }
             #expect(try await ordinals(harness) == [4, 5])
         }
@@ -160,7 +160,7 @@ import Testing
             try await expectError(.refused) { try keeper.scaler.requestChange("nodes") { try $0.remove(["local:///other"]) } }
             for _ in 1...2 { try keeper.scaler.requestChange("nodes") { try $0.remove([all[0]]) } }
             #expect(try keeper.scaler.pool("nodes").size == 1)
-            #expect(try await harness.turn(keeper) == .watching, "\(keeper.status.detail)")
+            #expect(try await harness.runRound(keeper) == .watching, "\(keeper.status.detail)")
             #expect(try await ordinals(harness) == [2])
             #expect(try await harness.validate() == [:])
         }
@@ -169,7 +169,7 @@ import Testing
     @Test func rollAndRepairKeepSize() async throws {
         try await withKeeper { harness, keeper in
             harness.simulator.with { $0.machines[Harness.worker] = nil }
-            #expect(try await harness.turn(keeper, times: 2) == .watching, "\(keeper.status.detail)")
+            #expect(try await harness.runRound(keeper, times: 2) == .watching, "\(keeper.status.detail)")
             _ = try await RollCluster(harness.context)("demo", options: RollCluster.Options(selection: .machine("demo-nodes-a-2")), yes: true)
             { _ in }
             #expect(try await ordinals(harness) == [3, 4])
@@ -182,11 +182,11 @@ import Testing
                 !isAfter && what == "createMachine demo-nodes-a-3" ? SlipwayError(.failed, doing: what, cause: "no room") : nil
             }
             try keeper.scaler.requestChange("nodes") { try $0.grow(by: 1) }
-            #expect(try await harness.turn(keeper) == .waiting)
+            #expect(try await harness.runRound(keeper) == .waiting)
             let lost = try failed(keeper)
             try #require(lost.count == 1)
             try keeper.scaler.requestChange("nodes") { try $0.remove(lost) }
-            #expect(try await harness.turn(keeper, after: 0) == .watching, "\(keeper.status.detail)")
+            #expect(try await harness.runRound(keeper, after: 0) == .watching, "\(keeper.status.detail)")
             #expect(try await ordinals(harness) == [1, 2])
             #expect(try keeper.scaler.pool("nodes").size == 2)
         }
@@ -198,7 +198,7 @@ import Testing
             harness.simulator.fail { what, isAfter in
                 !isAfter && what == "createMachine demo-nodes-a-3" ? SlipwayError(.failed, doing: what, cause: "no room") : nil
             }
-            #expect(try await harness.turn(keeper, times: 2) == .waiting)
+            #expect(try await harness.runRound(keeper, times: 2) == .waiting)
             let lost = try failed(keeper)
             try #require(lost.count == 1)
             try keeper.scaler.requestChange("nodes") { try $0.remove(lost) }
@@ -210,7 +210,7 @@ import Testing
             try #require(requested.count == 1)
             try keeper.scaler.requestChange("nodes") { try $0.remove(requested) }
             harness.simulator.fail(nil)
-            #expect(try await harness.turn(keeper, after: 60) == .watching, "\(keeper.status.detail)")
+            #expect(try await harness.runRound(keeper, after: 60) == .watching, "\(keeper.status.detail)")
             #expect(try await ordinals(harness) == [2, 3])
             #expect(try keeper.scaler.pool("nodes").size == 2)
         }
@@ -226,17 +226,17 @@ import Testing
             } else {
                 harness.simulator.with { $0.machines[Harness.worker] = nil }
             }
-            try await harness.turn(keeper, times: 2)
+            try await harness.runRound(keeper, times: 2)
             var farewell: KeeperStatus = keeper.status
             farewell.phase = .ended
             try await KeeperFiles("demo", in: harness.store).save(farewell)
             harness.simulator.fail(nil)
             let next = harness.keeper()
-            #expect(try await harness.turn(next, after: 0) == .waiting, "\(next.status.detail)")
+            #expect(try await harness.runRound(next, after: 0) == .waiting, "\(next.status.detail)")
             let lost = try failed(next)
             try #require(lost.count == 1)
             try next.scaler.requestChange("nodes") { try $0.remove(lost) }
-            #expect(try await harness.turn(next, after: 60) == .watching, "\(next.status.detail)")
+            #expect(try await harness.runRound(next, after: 60) == .watching, "\(next.status.detail)")
             let wanted: [Int] = grows ? [1, 2] : [2, 3]
             #expect(try await ordinals(harness) == wanted)
         }
@@ -247,16 +247,16 @@ import Testing
             try keeper.scaler.checkKeeperIsActive()
             try keeper.scaler.requestChange("nodes") { try $0.grow(by: 1) }
             _ = try await PauseKeeper(harness.context)("demo", for: Seconds(100))
-            #expect(try await harness.turn(keeper) == .paused)
+            #expect(try await harness.runRound(keeper) == .paused)
             try await expectError(.tryAgain) { try keeper.scaler.checkKeeperIsActive() }
             var spec = Self.spec()
             spec.spec.pools[0].labels = ["tier": "web"]
             _ = try await ReplaceSpec(harness.context)(spec)
-            #expect(try await harness.turn(keeper, after: 100) == .needsPerson)
+            #expect(try await harness.runRound(keeper, after: 100) == .needsPerson)
             let lost = try failed(keeper)
             #expect(lost.count == 1 && harness.simulator.changes.all.isEmpty)
             try keeper.scaler.requestChange("nodes") { try $0.remove(lost) }
-            #expect(try await harness.turn(keeper) == .watching)
+            #expect(try await harness.runRound(keeper) == .watching)
         }
     }
 
@@ -294,17 +294,17 @@ import Testing
             harness.simulator.network(uid) { $0.deploy("web", replicas: 2, minAvailable: 2) }
             let oldest = try ids(keeper)[0]
             try keeper.scaler.requestChange("nodes") { try $0.remove([oldest]) }
-            #expect(try await harness.turn(keeper) == .waiting)
+            #expect(try await harness.runRound(keeper) == .waiting)
             #expect(keeper.status.detail.contains("timed out after 2m"), "\(keeper.status.detail)")
             try keeper.scaler.requestChange("nodes") { try $0.grow(by: 1) }
-            try await harness.turn(keeper, after: 0)
+            try await harness.runRound(keeper, after: 0)
             #expect(try await ordinals(harness) == [1, 2, 3], "\(keeper.status.detail)")
             harness.simulator.with { $0.machines["demo-nodes-a-2"] = nil }
-            try await harness.turn(keeper, times: 2)
+            try await harness.runRound(keeper, times: 2)
             #expect(try await ordinals(harness) == [1, 3, 4], "\(keeper.status.detail)")
             // The removal is in the store, so a keeper that never received the request finishes it.
             harness.simulator.network(uid) { $0.budgets = [] }
-            try await harness.turn(harness.keeper(), after: 3600)
+            try await harness.runRound(harness.keeper(), after: 3600)
             #expect(try await ordinals(harness) == [3, 4])
         }
     }
@@ -321,8 +321,8 @@ import Testing
             var door = AutoscalerListener(cluster: "demo", scaler: kept.scaler, keeper: keeper)
             await door.open()
             #expect(!closed.isRequested)
-            #expect(try await harness.turn(harness.keeper(), after: 200) == .watching)
-            #expect(try await harness.turn(kept, after: 0) == .standingBy)
+            #expect(try await harness.runRound(harness.keeper(), after: 200) == .watching)
+            #expect(try await harness.runRound(kept, after: 0) == .standingBy)
             await door.open()
             #expect(closed.isRequested)
         }
@@ -339,13 +339,13 @@ import Testing
         try await withKeeper(onHosts: true) { harness, keeper in
             let oldest = try ids(keeper)[0]
             try keeper.scaler.requestChange("nodes") { try $0.remove([oldest]) }
-            #expect(try await harness.turn(keeper) == .watching, "\(keeper.status.detail)")
+            #expect(try await harness.runRound(keeper) == .watching, "\(keeper.status.detail)")
             #expect(try await workerHosts(harness) == [12])
             let drains: [RunEvent] = harness.events.all.filter { $0.kind == .stepStarted && $0.action == .drainNode }
             let drained: [String] = drains.compactMap { $0.address?.name }
             #expect(drained == [Harness.worker])
             try keeper.scaler.requestChange("nodes") { try $0.grow(by: 2) }
-            #expect(try await harness.turn(keeper) == .watching, "\(keeper.status.detail)")
+            #expect(try await harness.runRound(keeper) == .watching, "\(keeper.status.detail)")
             #expect(try await workerHosts(harness) == [12, 11, 13])
             #expect(try await harness.validate() == [:])
             #expect(try await harness.update().plan.isEmpty)
@@ -357,14 +357,14 @@ import Testing
             let unfit: IPv4Address = Self.host(13).address
             harness.simulator.with { $0.unfitHosts = [unfit] }
             try keeper.scaler.requestChange("nodes") { try $0.grow(by: 2) }
-            #expect(try await harness.turn(keeper, times: 2) == .waiting, "\(keeper.status.detail)")
+            #expect(try await harness.runRound(keeper, times: 2) == .waiting, "\(keeper.status.detail)")
             #expect(try await workerHosts(harness) == [11, 12, 14])
             let last = try #require(try keeper.scaler.pool("nodes").instances.last)
             var lacksCapacity = false
             if case .failed(let failure) = last.status { lacksCapacity = failure.lacksCapacity }
             #expect(lacksCapacity, "\(last)")
             try keeper.scaler.requestChange("nodes") { try $0.remove([last.id]) }
-            #expect(try await harness.turn(keeper) == .watching, "\(keeper.status.detail)")
+            #expect(try await harness.runRound(keeper) == .watching, "\(keeper.status.detail)")
         }
     }
 
@@ -374,15 +374,15 @@ import Testing
                 !isAfter && what == "createMachine demo-nodes-a-3" ? SlipwayError(.failed, doing: what, cause: "disk full") : nil
             }
             try keeper.scaler.requestChange("nodes") { try $0.grow(by: 1) }
-            try await harness.turn(keeper)
+            try await harness.runRound(keeper)
             #expect(try await workerHosts(harness) == [11, 12, 13], "\(keeper.status.detail)")
             let lost = try failed(keeper)
             try keeper.scaler.requestChange("nodes") { try $0.remove(lost) }
-            try await harness.turn(keeper)
+            try await harness.runRound(keeper)
             let next = harness.keeper()
-            try await harness.turn(next, after: 3600)
+            try await harness.runRound(next, after: 3600)
             try next.scaler.requestChange("nodes") { try $0.grow(by: 2) }
-            #expect(try await harness.turn(next) == .watching, "\(next.status.detail)")
+            #expect(try await harness.runRound(next) == .watching, "\(next.status.detail)")
             #expect(try await workerHosts(harness) == [11, 12, 14, 13])
         }
     }
@@ -392,7 +392,7 @@ import Testing
             let copies: [IPv4Address] = [Self.host(13).address, Self.host(14).address]
             harness.simulator.with { $0.clonedHosts = copies }
             try keeper.scaler.requestChange("nodes") { try $0.grow(by: 2) }
-            try await harness.turn(keeper)
+            try await harness.runRound(keeper)
             #expect(try await workerHosts(harness) == [11, 12, 13], "\(keeper.status.detail)")
         }
     }
@@ -404,13 +404,13 @@ import Testing
                 machine.record.isSilent = true
                 machine.services[.kubelet] = "failed"
             }
-            #expect(try await harness.turn(keeper, times: 2, after: 3600) == .needsPerson)
+            #expect(try await harness.runRound(keeper, times: 2, after: 3600) == .needsPerson)
             let oldest = try ids(keeper)[0]
             try keeper.scaler.requestChange("nodes") { try $0.remove([oldest]) }
-            #expect(try await harness.turn(keeper) == .needsPerson)
+            #expect(try await harness.runRound(keeper) == .needsPerson)
             #expect(harness.simulator.changes.all.isEmpty)
             try keeper.scaler.requestChange("nodes") { try $0.grow(by: 1) }
-            try await harness.turn(keeper)
+            try await harness.runRound(keeper)
             #expect(try await workerHosts(harness) == [11, 12, 13], "\(keeper.status.detail)")
         }
     }
@@ -418,12 +418,12 @@ import Testing
     @Test func poolGrowsWhileHostLacksClaimFile() async throws {
         try await withKeeper(onHosts: true) { harness, keeper in
             harness.simulator.with { $0.machines[Harness.worker] = nil }
-            #expect(try await harness.turn(keeper, times: 2) == .needsPerson)
+            #expect(try await harness.runRound(keeper, times: 2) == .needsPerson)
             try keeper.scaler.requestChange("nodes") { try $0.grow(by: 1) }
-            try await harness.turn(keeper)
+            try await harness.runRound(keeper)
             let grown = try await workerHosts(harness)
             #expect(grown == [11, 12, 13], "\(keeper.status.detail)")
-            #expect(try await harness.turn(keeper) == .needsPerson)
+            #expect(try await harness.runRound(keeper) == .needsPerson)
             _ = try await harness.update()
             let updated = try await workerHosts(harness)
             #expect(updated == [12, 13, 11])
@@ -444,10 +444,10 @@ import Testing
                 try first.scaler.requestChange("nodes") { pool in
                     if grows { try pool.grow(by: 1) } else { try pool.remove([oldest]) }
                 }
-                try await dying.turn(first, after: 3600)
+                try await dying.runRound(first, after: 3600)
                 let next = Harness(folder: harness.folder, simulator: Simulator(copying: simulator), store: "state", clock: harness.clock)
                 let keeper = next.keeper()
-                try await next.turn(keeper, times: 3, after: 600)
+                try await next.runRound(keeper, times: 3, after: 600)
                 let place = "killed at \(failpoints.names.last ?? ""): \(keeper.status.detail)"
                 #expect(try await next.validate() == [:], "\(place)")
                 let left = try await ordinals(next)
