@@ -195,7 +195,7 @@ import Testing
     }
 
     /// Returns the endpoint leaves, service restarts and endpoint joins in the order they happened.
-    private func turns(_ harness: Harness) -> [String] {
+    private func restartSequence(_ harness: Harness) -> [String] {
         harness.simulator.changes.all.compactMap { change -> String? in
             if change.contains("try-restart") { return String(change.prefix { $0 != ":" }) }
             return change.hasPrefix("leaveEndpoint") || change.hasPrefix("joinEndpoint") ? change : nil
@@ -207,7 +207,7 @@ import Testing
             harness.simulator.changes.clear()
             try await harness.update(Self.restarting())
             let expected: [String] = Self.controlPlane.flatMap { ["leaveEndpoint \($0)", "run on \($0)", "joinEndpoint \($0)"] }
-            #expect(turns(harness) == expected)
+            #expect(restartSequence(harness) == expected)
         }
     }
 
@@ -216,7 +216,7 @@ import Testing
             try await harness.update(Self.spec(controlPlane: 1))
             harness.simulator.changes.clear()
             try await harness.update(Self.restarting(controlPlane: 1))
-            let seen = turns(harness)
+            let seen = restartSequence(harness)
             #expect(seen.count == 1 && seen.first?.hasPrefix("run on") == true, "\(seen)")
         }
     }
