@@ -443,18 +443,18 @@ import Testing
 
     /// Load balancers route to cordoned nodes too.
     @Test func releasedNodeRejoinsLoadBalancers() {
-        let label = DesiredNode.unbalancedLabel
+        let label = DesiredNode.excludeFromLoadBalancersLabel
         var node = NodeObservation(name: "n", unschedulable: true, resourceVersion: "5")
         #expect(
-            NodePatch.cordoned(node, run: "r", isUnbalanced: true) == [
+            NodePatch.cordoned(node, run: "r", isExcludedFromLoadBalancers: true) == [
                 "metadata": ["labels": [label: "leaving"], "resourceVersion": "5"]
             ], "a foreign cordon is not taken over")
-        #expect(NodePatch.cordoned(node, run: "r", isUnbalanced: false) == nil)
+        #expect(NodePatch.cordoned(node, run: "r", isExcludedFromLoadBalancers: false) == nil)
         node.labels[label] = "leaving"
         #expect(NodePatch.released(node) == ["metadata": ["labels": [label: .null], "resourceVersion": "5"]])
         node.labels[label] = ""
         #expect(NodePatch.released(node) == nil, "Slipway didn't set this label")
-        #expect(NodePatch.cordoned(node, run: "r", isUnbalanced: true) == nil)
+        #expect(NodePatch.cordoned(node, run: "r", isExcludedFromLoadBalancers: true) == nil)
     }
 
     @Test func foreignTaintsAreKept() {

@@ -53,20 +53,20 @@ import Testing
             return [Sample.worker: .registered, Self.other: time < 60 ? .initial : .registered]
         }
         #expect((60...65).contains(done.seconds), "\(done.seconds)")
-        #expect(done.patches.map { $0["metadata"]?["labels"] } == [[DesiredNode.unbalancedLabel: "leaving"]])
+        #expect(done.patches.map { $0["metadata"]?["labels"] } == [[DesiredNode.excludeFromLoadBalancersLabel: "leaving"]])
         #expect(harness.progress == ["waiting until load balancers route to demo-nodes-a-2"])
     }
 
     /// The only other node is a control plane node, which is permanently excluded.
     @Test func lastTargetIsNotExcludedWhenCordoned() async throws {
-        let nodes = [Self.node(Sample.worker), Self.node(Sample.controlPlaneNode, [DesiredNode.unbalancedLabel: ""])]
+        let nodes = [Self.node(Sample.worker), Self.node(Sample.controlPlaneNode, [DesiredNode.excludeFromLoadBalancersLabel: ""])]
         let done = try await perform(.cordonNode, nodes: nodes) { _ in [Sample.worker: .registered] }
         #expect(
             done.patches.count == 1 && done.patches[0]["metadata"]?["labels"] == nil && done.patches[0]["spec"]?["unschedulable"] == true)
     }
 
     @Test(arguments: [true, false]) func drainWaitsForDeregistration(runsController: Bool) async throws {
-        let leaving = Self.node(Sample.worker, [DesiredNode.unbalancedLabel: DesiredNode.leavingValue])
+        let leaving = Self.node(Sample.worker, [DesiredNode.excludeFromLoadBalancersLabel: DesiredNode.leavingValue])
         let done = try await perform(.drainNode(options: DrainOptions(timeout: Seconds(60))), nodes: [leaving]) { time in
             guard runsController, time > 10 else { return [Sample.worker: .registered] }
             return time < 310 ? [Sample.worker: .draining] : [:]
@@ -88,7 +88,7 @@ import Testing
     }
 
     @Test func deregistrationStartingDuringEvictionsIsAwaited() async throws {
-        let leaving = Self.node(Sample.worker, [DesiredNode.unbalancedLabel: DesiredNode.leavingValue])
+        let leaving = Self.node(Sample.worker, [DesiredNode.excludeFromLoadBalancersLabel: DesiredNode.leavingValue])
         let done = try await perform(.drainNode(options: DrainOptions(timeout: Seconds(60))), nodes: [leaving]) { [harness] time in
             guard harness.progress.contains(where: { $0.hasPrefix("nothing deregisters") }) else { return [Sample.worker: .registered] }
             return time < 400 ? [Sample.worker: .draining] : [:]

@@ -38,7 +38,7 @@ extension ClusterDriver {
             // If there is no other node, load balancers route to this one until its pods have moved.
             let hasOthers = await watch.hasBalancedNode(besides: name)
             try await update(name, cluster: cluster, context: context) { [runID] in
-                NodePatch.cordoned($0, run: runID, isUnbalanced: hasOthers)
+                NodePatch.cordoned($0, run: runID, isExcludedFromLoadBalancers: hasOthers)
             }
             await watch.recordCordoned(name)
         }
@@ -76,8 +76,8 @@ extension ClusterDriver {
             if options.deletesVolumes != true { try await refuseVolumes(on: name, state: state, cluster: cluster) }
             if options.isForced != true { try await waitUntilPodsCanMove(from: name, state: state, context: context) }
             // A control plane node waits later, when it is removed from the API endpoint.
-            let isUnbalanced = state.machines[name]?.role == .worker ? try await find(name, cluster)?.isUnbalanced == true : false
-            let targets = TargetWait(isUnbalanced ? cloud?.loadBalancerService : nil)
+            let isExcludedFromLoadBalancers = state.machines[name]?.role == .worker ? try await find(name, cluster)?.isExcludedFromLoadBalancers == true : false
+            let targets = TargetWait(isExcludedFromLoadBalancers ? cloud?.loadBalancerService : nil)
             try await targets.untilDraining(name, state: state, context: context)
             let moved = options.awaitsPods == true ? try await podsToMove(from: name, cluster: cluster, context: context) : []
             var evicted = moved

@@ -52,16 +52,16 @@ enum NodePatch {
     }
 
     /// Cordons the node. An existing cordon isn't marked as Slipway's, so that Slipway never lifts it.
-    /// - Parameter isUnbalanced: Whether to also exclude the node from load balancers.
-    static func cordoned(_ node: NodeObservation, run: String, isUnbalanced: Bool) -> JSONValue? {
+    /// - Parameter isExcludedFromLoadBalancers: Whether to also exclude the node from load balancers.
+    static func cordoned(_ node: NodeObservation, run: String, isExcludedFromLoadBalancers: Bool) -> JSONValue? {
         var metadata: [String: JSONValue] = [:]
         var spec: [String: JSONValue] = [:]
         if !node.unschedulable {
             metadata["annotations"] = .object([DesiredNode.cordonAnnotation: .string(run)])
             spec["unschedulable"] = true
         }
-        if isUnbalanced, node.labels[DesiredNode.unbalancedLabel] == nil {
-            metadata["labels"] = .object([DesiredNode.unbalancedLabel: .string(DesiredNode.leavingValue)])
+        if isExcludedFromLoadBalancers, node.labels[DesiredNode.excludeFromLoadBalancersLabel] == nil {
+            metadata["labels"] = .object([DesiredNode.excludeFromLoadBalancersLabel: .string(DesiredNode.leavingValue)])
         }
         return patch(node, metadata: metadata, spec: spec)
     }
@@ -76,7 +76,7 @@ enum NodePatch {
         let notes = [DesiredNode.cordonAnnotation, MovedPods.annotation].filter { node.annotations[$0] != nil }
         if !notes.isEmpty { metadata["annotations"] = .object(Dictionary(uniqueKeysWithValues: notes.map { ($0, .null) })) }
         if node.annotations[DesiredNode.cordonAnnotation] != nil { spec["unschedulable"] = false }
-        if node.isUnbalanced { metadata["labels"] = .object([DesiredNode.unbalancedLabel: .null]) }
+        if node.isExcludedFromLoadBalancers { metadata["labels"] = .object([DesiredNode.excludeFromLoadBalancersLabel: .null]) }
         let left = node.taints.filter { !unwanted.contains($0) }
         if left.count < node.taints.count { spec["taints"] = taints(left) }
         return patch(node, metadata: metadata, spec: spec)

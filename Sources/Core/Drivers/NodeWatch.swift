@@ -26,7 +26,7 @@ actor NodeWatch {
         }
         for node in changes?.changed ?? [] {
             forget(node.name)
-            if node.isReady, node.labels[DesiredNode.unbalancedLabel] == nil { balanced.insert(node.name) }
+            if node.isReady, node.labels[DesiredNode.excludeFromLoadBalancersLabel] == nil { balanced.insert(node.name) }
             guard node.takesPods else { continue }
             if let pool = state.machines[node.name]?.pool { available[pool, default: []].insert(node.name) }
             if node.annotations[MovedPods.returningAnnotation] != nil { returned.insert(node.name) }

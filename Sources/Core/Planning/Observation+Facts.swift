@@ -91,7 +91,7 @@ extension NodeObservation {
             conditions: conditions.filter { $0.type == "Ready" }.prefix(1).map { .init(type: $0.type, status: $0.status) })
         // Planning doesn't care which run cordoned the node.
         if annotations[DesiredNode.cordonAnnotation] != nil { facts.annotations[DesiredNode.cordonAnnotation] = "" }
-        if isUnbalanced { facts.labels[DesiredNode.unbalancedLabel] = DesiredNode.leavingValue }
+        if isExcludedFromLoadBalancers { facts.labels[DesiredNode.excludeFromLoadBalancersLabel] = DesiredNode.leavingValue }
         return facts
     }
 

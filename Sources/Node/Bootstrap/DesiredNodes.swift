@@ -38,7 +38,7 @@ public enum DesiredNodes {
         let pool = machine.role == .worker ? spec.pools.first { $0.name == machine.pool } : nil
         var node = node(for: machine, pool: pool, version: version, region: region)
         if machine.role == .controlPlane, spec.cloud.provider.traits.cloudController != nil, spec.pools.contains(where: { $0.count > 0 }) {
-            node.labels[DesiredNode.unbalancedLabel] = ""
+            node.labels[DesiredNode.excludeFromLoadBalancersLabel] = ""
         }
         return node
     }

@@ -59,7 +59,7 @@ import Testing
         let name = "demo-nodes-a-1"
         let index = try #require(model.observation.cluster.nodes.firstIndex { $0.name == name })
         model.observation.cluster.nodes[index].unschedulable = true
-        model.observation.cluster.nodes[index].labels[DesiredNode.unbalancedLabel] = DesiredNode.spotNoticeValue
+        model.observation.cluster.nodes[index].labels[DesiredNode.excludeFromLoadBalancersLabel] = DesiredNode.spotNoticeValue
         #expect(try model.plan().isEmpty)
         #expect(model.input.customMetadata(on: name) == nil)
     }

@@ -39,7 +39,7 @@ import Testing
         model.node("demo-nodes-a-1") { node in
             node.labels["disk"] = "ssd"
             node.labels["kubernetes.io/hostname"] = node.name
-            node.labels[DesiredNode.unbalancedLabel] = DesiredNode.leavingValue
+            node.labels[DesiredNode.excludeFromLoadBalancersLabel] = DesiredNode.leavingValue
             node.taints.append(taint)
         }
         let plan = try Planner.roll(model.input, .differing)
@@ -286,7 +286,7 @@ import Testing
         model.node("demo-nodes-a-2") { $0.unschedulable = true }
         let plan = try model.plan()
         #expect(plan.steps.map(\.id) == ["node/demo-nodes-a-1#uncordon-node"])
-        model.node("demo-nodes-a-2") { $0.labels[DesiredNode.unbalancedLabel] = DesiredNode.leavingValue }
+        model.node("demo-nodes-a-2") { $0.labels[DesiredNode.excludeFromLoadBalancersLabel] = DesiredNode.leavingValue }
         #expect(try model.plan().steps.map(\.id) == ["node/demo-nodes-a-1#uncordon-node", "node/demo-nodes-a-2#uncordon-node"])
     }
 

@@ -20,7 +20,7 @@ extension CustomNodeMetadata: CustomStringConvertible {
 
 extension NodeObservation {
     /// Whether Slipway has excluded the node from Service load balancers because it is about to be removed.
-    public var isUnbalanced: Bool { labels[DesiredNode.unbalancedLabel] == DesiredNode.leavingValue }
+    public var isExcludedFromLoadBalancers: Bool { labels[DesiredNode.excludeFromLoadBalancersLabel] == DesiredNode.leavingValue }
 
     /// Returns the labels and taints that neither Slipway nor Kubernetes set.
     /// - Parameter design: the desired node, which identifies Slipway's labels and taints if the annotations don't.
@@ -32,7 +32,7 @@ extension NodeObservation {
         return CustomNodeMetadata(
             labels: labels.filter {
                 !ownLabels.contains($0.key) && !Self.isOfKubernetes(label: $0.key)
-                    && !($0.key == DesiredNode.unbalancedLabel && (isUnbalanced || $0.value == DesiredNode.spotNoticeValue))
+                    && !($0.key == DesiredNode.excludeFromLoadBalancersLabel && (isExcludedFromLoadBalancers || $0.value == DesiredNode.spotNoticeValue))
             },
             taints: taints.filter { !ownTaints.contains($0.description) && !Self.isOfKubernetes(taint: $0.key) })
     }

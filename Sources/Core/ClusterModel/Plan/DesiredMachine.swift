@@ -42,10 +42,10 @@ public struct DesiredNode: Codable, Sendable, Equatable {
     /// Records which run of Slipway cordoned the node.
     public static let cordonAnnotation = "slipway.dev/cordoned-by"
     /// Excludes a node from Service load balancers, whatever the label's value. A cordon doesn't do that.
-    public static let unbalancedLabel = "node.kubernetes.io/exclude-from-external-load-balancers"
-    /// The value of `unbalancedLabel` on nodes that are about to be removed. Any other value is permanent.
+    public static let excludeFromLoadBalancersLabel = "node.kubernetes.io/exclude-from-external-load-balancers"
+    /// The value of `excludeFromLoadBalancersLabel` on nodes that are about to be removed. Any other value is permanent.
     public static let leavingValue = "leaving"
-    /// The value of `unbalancedLabel` on spot instances that AWS is about to reclaim. The machine sets it (`node-spot-notice.sh`).
+    /// The value of `excludeFromLoadBalancersLabel` on spot instances that AWS is about to reclaim. The machine sets it (`node-spot-notice.sh`).
     public static let spotNoticeValue = "spot-notice"
 
     /// These annotations list the label keys and the taints that Slipway set on a node. Slipway removes those when the spec drops them, and

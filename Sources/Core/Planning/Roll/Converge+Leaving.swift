@@ -235,7 +235,7 @@ extension Converge {
                 + control.swaps.map(\.old.entry.name)
         ).union(changedInPlace).union(unfinishedUpgrades.map(\.name))
         for node in input.observation.cluster.nodes.sorted(by: { $0.name < $1.name })
-        where (node.isMarkedByRoll || node.isUnbalanced) && !leaving.contains(node.name) && input.state.machines[node.name] != nil {
+        where (node.isMarkedByRoll || node.isExcludedFromLoadBalancers) && !leaving.contains(node.name) && input.state.machines[node.name] != nil {
             builder.add(
                 Address(.node, node.name), .cluster(.uncordonNode), after: [lastStep(of: node.name)],
                 reason: Reason("spec.unschedulable", old: "set by a run that did not reach its end", new: "reverted"))

@@ -7,7 +7,7 @@ extension Planner {
         var builder = PlanBuilder()
         let going = Set(made).intersection(input.state.machines.keys)
         for node in input.observation.cluster.nodes.sorted(by: { $0.name < $1.name })
-        where (node.isMarkedByRoll || node.isUnbalanced) && !going.contains(node.name) {
+        where (node.isMarkedByRoll || node.isExcludedFromLoadBalancers) && !going.contains(node.name) {
             builder.add(
                 Address(.node, node.name), .cluster(.uncordonNode), reason: Reason("spec.unschedulable", old: "set", new: "reverted"))
         }
