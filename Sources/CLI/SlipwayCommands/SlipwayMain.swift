@@ -92,9 +92,9 @@ public enum SlipwayMain {
                 if let reason = isSystemError ? "\(error)" : SystemErrorText.text(error) {
                     return report(SlipwayError(.failed, doing: "reading and writing files", cause: reason), console: console)
                 }
-                let unforeseen = SlipwayError(
+                let unexpected = SlipwayError(
                     .bug, doing: "running the command", cause: "\(error)", hint: "this is a bug in Slipway; please report it")
-                return report(unforeseen, console: console)
+                return report(unexpected, console: console)
             }
         }
     }
