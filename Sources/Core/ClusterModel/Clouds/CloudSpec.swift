@@ -35,7 +35,7 @@ public struct CloudSpec: Codable, Sendable, Equatable {
     }
 
     /// A copy without a custom DNS name or address for the API.
-    public var unnamed: CloudSpec {
+    public var withoutCustomAPIName: CloudSpec {
         var copy = self
         switch provider {
         case .aws:

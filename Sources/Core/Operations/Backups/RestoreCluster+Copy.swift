@@ -50,7 +50,7 @@ extension RestoreCluster {
         desired.metadata.name = name
         // Two clusters cannot share a DNS name, so the original keeps it.
         if let dnsName = desired.spec.cloud.settings.dnsName {
-            desired.spec.cloud = desired.spec.cloud.unnamed
+            desired.spec.cloud = desired.spec.cloud.withoutCustomAPIName
             context.say("\(dnsName) still points to \(original.record.cluster.name): the copy's API has no name yet")
         }
         _ = try SpecValidation.check(desired)
