@@ -35,7 +35,7 @@ func withMockServer(
     }
     await server.stop()
     #expect(script.unexpected == [], sourceLocation: sourceLocation)
-    #expect(script.unplayed == [], sourceLocation: sourceLocation)
+    #expect(script.unused == [], sourceLocation: sourceLocation)
 }
 
 extension KubernetesClient.Limits {

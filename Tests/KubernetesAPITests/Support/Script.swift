@@ -40,5 +40,5 @@ final class Script: Sendable {
     var received: [ReceivedRequest] { state.withLock { $0.received } }
     var unexpected: [String] { state.withLock { $0.unexpected } }
     /// The requests that still have unused responses.
-    var unplayed: [String] { state.withLock { state in state.planned.filter { !$0.value.isEmpty }.keys.sorted() } }
+    var unused: [String] { state.withLock { state in state.planned.filter { !$0.value.isEmpty }.keys.sorted() } }
 }
