@@ -82,9 +82,9 @@ enum StepText {
             .publishIssuer, .withdrawIssuers:
             return " (\(old))"
         case .installBinaries, .installContent:
-            if old == StepText.unseen { return " (compared once the machine is reachable)" }
+            if old == StepText.unknownValue { return " (compared once the machine is reachable)" }
             return old.hasPrefix("changed on the machine") ? " (\(old))" : " (\(step.reason))"
-        case .keepRecoveryKit: return old == StepText.unseen ? " (compared once the machine is reachable)" : nil
+        case .keepRecoveryKit: return old == StepText.unknownValue ? " (compared once the machine is reachable)" : nil
         case .ensureNetwork, .createMachine, .resizeMachine, .setRoute, .connect, .startServices, .stopServices, .applyManifests,
             .applyAddon,
             .admitNode, .cordonNode,
@@ -94,7 +94,7 @@ enum StepText {
     }
 
     /// The old value that a plan records for a stopped or unreachable machine.
-    private static let unseen = "not known"
+    private static let unknownValue = "not known"
 
     private static func list(_ services: [NodeService]) -> String { services.map(\.rawValue).joined(separator: ", ") }
 
