@@ -146,7 +146,7 @@ public struct RotateCluster: Sendable {
             let state = try await session.known()
             // Also in the second stage, where authorities that weren't valid yet may just have been replaced.
             if [.introduced, .keysUsed].contains(rotation.stage), rotation.kinds.contains(.authorities) {
-                try await waitUntilPodsLearn(secrets, state)
+                try await waitForCABundle(secrets, state)
             }
             if rotation.stage == .keysUsed, rotation.kinds.contains(.encryptionKey) {
                 try await withAPI(state, secrets) { try await $0.rewriteSecrets() }
@@ -243,7 +243,7 @@ public struct RotateCluster: Sendable {
 
     /// Waits until the controller manager has written the new CA bundle to every namespace. A pod that starts earlier trusts only the old
     /// CA.
-    private func waitUntilPodsLearn(_ secrets: ClusterSecrets, _ state: ClusterState) async throws {
+    private func waitForCABundle(_ secrets: ClusterSecrets, _ state: ClusterState) async throws {
         let trusted = secrets.trusted(.kubernetes)
         let encoded = Data(trusted.utf8).base64EncodedString()
         let known = try await withAPI(state, secrets) { api in
