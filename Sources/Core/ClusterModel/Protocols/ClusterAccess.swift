@@ -150,10 +150,10 @@ public struct APIHealth: Codable, Sendable, Equatable {
     /// `[+]name ok` or `[-]name failed: why`.
     public static func failures(in report: String) -> [String] {
         // The reason is only in the server's log, so this suffix adds nothing.
-        let untold = ": reason withheld"
+        let withheldSuffix = ": reason withheld"
         return report.split(whereSeparator: \.isNewline).filter { $0.hasPrefix("[-]") }.map { line in
             let failure = line.dropFirst(3).drop { $0 == " " }
-            return String(failure.hasSuffix(untold) ? failure.dropLast(untold.count) : failure)
+            return String(failure.hasSuffix(withheldSuffix) ? failure.dropLast(withheldSuffix.count) : failure)
         }
     }
 }
