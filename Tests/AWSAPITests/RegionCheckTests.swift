@@ -6,7 +6,7 @@ import Testing
 @testable import AWSAPI
 
 @Suite struct RegionCheckTests {
-    private static let usual = "check that the credentials are correct and belong to this endpoint"
+    private static let defaultHint = "check that the credentials are correct and belong to this endpoint"
 
     private static func regions(_ status: String) -> AWSHTTPResponse {
         FakeTransport.xml(
@@ -49,14 +49,14 @@ import Testing
 
     @Test func wrongCredentialsAreNotBlamedOnRegion() async throws {
         let said = try await hint(Self.aws(home: FakeTransport.error(401, "AuthFailure")))
-        #expect(said == Self.usual)
+        #expect(said == Self.defaultHint)
     }
 
     @Test(arguments: ["eu-west-1", "cn-north-1", "us-gov-east-1"])
     func alwaysEnabledRegionsAreNotChecked(_ region: String) async throws {
         let transport = Self.aws(home: Self.regions("not-opted-in"))
         let said = try await hint(transport, in: region)
-        #expect(said == Self.usual)
+        #expect(said == Self.defaultHint)
         #expect(transport.messages.count == 1)
     }
 
@@ -71,7 +71,7 @@ import Testing
             let account = try AWSAccount(
                 settings: AWSSettings(environment), region: "eu-south-1", transport: transport, context: TestClock().context)
             let error = await #expect(throws: SlipwayError.self) { try await account.send(DescribeVpcs()) }
-            let start = hasOwnServer ? Self.usual : "region eu-south-1 is not enabled"
+            let start = hasOwnServer ? Self.defaultHint : "region eu-south-1 is not enabled"
             #expect(error?.hint?.hasPrefix(start) == true)
         }
         let requests = hasOwnServer ? 1 : 2
