@@ -25,15 +25,15 @@ struct Registry {
     func archive(of repository: String, tag: String, _ architecture: Architecture, named name: String) async throws -> [UInt8] {
         let base = "\(url)/v2/\(repository)"
         let accepted = Self.indexes + Self.manifests
-        var visitor = self
+        var client = self
         let top: Document
         do {
             top = try await document(Document.self, "\(base)/manifests/\(tag)", accept: accepted)
         } catch let failure as RequestFailure where failure.status == 401 {
-            visitor.token = try await self.token(for: failure)
-            top = try await visitor.document(Document.self, "\(base)/manifests/\(tag)", accept: accepted)
+            client.token = try await self.token(for: failure)
+            top = try await client.document(Document.self, "\(base)/manifests/\(tag)", accept: accepted)
         }
-        return try await visitor.archive(of: top, at: base, tag, architecture, named: name)
+        return try await client.archive(of: top, at: base, tag, architecture, named: name)
     }
 
     /// Fetches an anonymous token, which some registries require even for public images.
