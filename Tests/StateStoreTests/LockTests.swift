@@ -179,7 +179,7 @@ private actor Counter {
 
     @Test func waiterAcquiresLockAfterRelease() async throws {
         try await Fixture.with { fixture in
-            try await StoreContract.waitingEndsWithTheRelease(fixture.store, try await fixture.lock())
+            try await StoreContract.checkWaiterAcquiresLock(fixture.store, try await fixture.lock())
         }
     }
 

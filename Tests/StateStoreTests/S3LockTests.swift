@@ -294,7 +294,7 @@ import Testing
     @Test(arguments: S3Fixture.Kind.available)
     func waiterAcquiresLockAfterRelease(_ kind: S3Fixture.Kind) async throws {
         try await S3Fixture.with(kind) { fixture in
-            try await StoreContract.waitingEndsWithTheRelease(fixture.store, try await fixture.lock())
+            try await StoreContract.checkWaiterAcquiresLock(fixture.store, try await fixture.lock())
         }
     }
 

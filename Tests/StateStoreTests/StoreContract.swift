@@ -5,7 +5,7 @@ import Testing
 
 /// Checks that every kind of store must pass. Each takes a session that has just locked "demo".
 enum StoreContract {
-    static func waitingEndsWithTheRelease(_ store: any StateStore, _ first: any StateSession) async throws {
+    static func checkWaiterAcquiresLock(_ store: any StateStore, _ first: any StateSession) async throws {
         let seen = Shared<[String?]>([])
         let (released, signal) = AsyncStream<Void>.makeStream()
         async let release: Void = {
