@@ -93,7 +93,7 @@ public struct RestoreCluster: Sendable {
         {
             context.say("the restore of backup \(note.backup) was interrupted: resuming it")
             chosen = note.backup
-        } else if wanted == nil, let created = try await snapshotWhatIsLeft(machines, yes: yes) {
+        } else if wanted == nil, let created = try await snapshotRemainingData(machines, yes: yes) {
             guard yes else { return created }
             snapshots = try await machines.backups()
         }
@@ -135,7 +135,7 @@ public struct RestoreCluster: Sendable {
 
     /// Takes snapshots first if etcd has no leader, because the machines may have writes that are newer than the last backup.
     /// - Returns: the newest snapshot, or a placeholder for it without `yes`. Nil if etcd has a leader or no machine has data.
-    private func snapshotWhatIsLeft(_ machines: ControlPlaneMachines, yes: Bool) async throws -> LocatedBackup? {
+    private func snapshotRemainingData(_ machines: ControlPlaneMachines, yes: Bool) async throws -> LocatedBackup? {
         let facts = try await machines.facts()
         guard ControlPlaneMachines.leader(facts) == nil else { return nil }
         let name = machines.state.name
