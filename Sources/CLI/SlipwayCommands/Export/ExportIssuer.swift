@@ -31,7 +31,7 @@ struct ExportIssuer: AsyncParsableCommand {
                 try UserFile.write(try document.bytes(), to: file)
             } catch {
                 throw SlipwayError(
-                    .failed, doing: "writing \(file)", cause: (error as? UserFile.Problem)?.whenWriting ?? SystemErrorText.of(error),
+                    .failed, doing: "writing \(file)", cause: (error as? UserFile.Problem)?.writeMessage ?? SystemErrorText.of(error),
                     hint: "choose another folder with --out")
             }
             console.say("wrote \(file): serve it at \(issuer.url)/\(document.path)")

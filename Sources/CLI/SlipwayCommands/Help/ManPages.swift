@@ -21,7 +21,7 @@ struct ManPages: AsyncParsableCommand {
         } catch {
             throw SlipwayError(
                 .failed, doing: "writing the manual pages to \(folder)",
-                cause: (error as? UserFile.Problem)?.whenWriting ?? SystemErrorText.of(error))
+                cause: (error as? UserFile.Problem)?.writeMessage ?? SystemErrorText.of(error))
         }
         Console.current.say("wrote \(pages.count) manual pages to \(folder)")
     }

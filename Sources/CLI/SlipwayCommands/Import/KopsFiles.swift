@@ -37,7 +37,7 @@ enum KopsFiles {
             return try read()
         } catch let problem as UserFile.Problem {
             throw SlipwayError(
-                .notFound, doing: "reading \(name)", cause: problem.whenReading,
+                .notFound, doing: "reading \(name)", cause: problem.readMessage,
                 hint: "specify a file or a folder on this host, or - for standard input")
         }
     }

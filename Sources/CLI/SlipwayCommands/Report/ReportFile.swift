@@ -34,7 +34,7 @@ struct ReportFile {
     private func failure(_ number: Int32) -> SlipwayError {
         SlipwayError(
             number == EEXIST ? .exists : .failed, doing: "writing the report to \(path)",
-            cause: number == EEXIST ? "it already exists" : UserFile.Problem(number: number).whenWriting,
+            cause: number == EEXIST ? "it already exists" : UserFile.Problem(number: number).writeMessage,
             hint: "choose another file with --out")
     }
 }

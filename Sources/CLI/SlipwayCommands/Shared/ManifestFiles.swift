@@ -75,7 +75,7 @@ struct ManifestFiles: Sendable {
         do {
             return try text(UserFile.read(file), of: path)
         } catch let problem as UserFile.Problem {
-            throw refusal(path, problem.whenReading)
+            throw refusal(path, problem.readMessage)
         }
     }
 

@@ -17,7 +17,7 @@ enum SpecFile {
             bytes = try path == "-" ? CommandEnvironment.current.input() : UserFile.read(path)
         } catch let problem as UserFile.Problem {
             throw SlipwayError(
-                .notFound, doing: "reading the spec \(path)", cause: problem.whenReading,
+                .notFound, doing: "reading the spec \(path)", cause: problem.readMessage,
                 hint: "specify a file with -f, or - for standard input")
         }
         let beside =

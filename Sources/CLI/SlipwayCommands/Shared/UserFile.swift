@@ -15,13 +15,13 @@ enum UserFile {
         var errorDescription: String? { description }
 
         /// The message for a failed read.
-        var whenReading: String {
+        var readMessage: String {
             if isMissing { return "there is no such file" }
             return number == EFBIG ? "the file has more than \(maximumBytes >> 20) MiB" : "the file cannot be read: \(description)"
         }
 
         /// The message for a failed write.
-        var whenWriting: String {
+        var writeMessage: String {
             if isMissing { return "its parent folder does not exist" }
             return number == EISDIR ? "the path is a folder" : "the file cannot be written: \(description)"
         }

@@ -24,7 +24,7 @@ struct Apply: AsyncParsableCommand {
             data = try UserFile.read(file)
         } catch {
             throw SlipwayError(
-                .notFound, doing: "reading the plan \(file)", cause: error.whenReading,
+                .notFound, doing: "reading the plan \(file)", cause: error.readMessage,
                 hint: "create one with: slipway plan cluster NAME --out FILE")
         }
         let planned = try PlanFile.decode(Data(data), from: file)

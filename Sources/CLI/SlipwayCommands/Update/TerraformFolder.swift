@@ -28,7 +28,7 @@ struct TerraformFolder {
         } catch {
             throw SlipwayError(
                 .failed, doing: "writing the network to \(file)",
-                cause: (error as? UserFile.Problem)?.whenWriting ?? SystemErrorText.of(error), hint: "choose another folder with --out")
+                cause: (error as? UserFile.Problem)?.writeMessage ?? SystemErrorText.of(error), hint: "choose another folder with --out")
         }
         let terraform = "terraform -chdir=\(path.shellWord)"
         console.say(
