@@ -45,7 +45,7 @@ import Testing
         await mirror.close()
     }
 
-    func expectWhole(_ mirror: HTTPMirror, sourceLocation: SourceLocation = #_sourceLocation) async throws {
+    func expectCompleteDownload(_ mirror: HTTPMirror, sourceLocation: SourceLocation = #_sourceLocation) async throws {
         let file = try await mirror.binary(.kubelet, version: Sample.version)
         #expect(try [UInt8](Data(contentsOf: URL(fileURLWithPath: file.path))) == Self.body, sourceLocation: sourceLocation)
         #expect(cache.names(in: "downloads") == [Self.digest], sourceLocation: sourceLocation)
@@ -75,7 +75,7 @@ import Testing
             return request.count < 4 ? answer.cut(after: 700_000, byReset ? .reset : .close) : answer
         }
         try await withMirror(cut) { (mirror, server, seen) async throws -> Void in
-            try await expectWhole(mirror)
+            try await expectCompleteDownload(mirror)
             let starts = starts(server)
             #expect(starts.count == 4 && zip(starts, starts.dropFirst()).allSatisfy { $0 < $1 && $1 <= $0 + 700_000 }, "\(starts)")
             #expect(server.requests.compactMap { $0.headers["if-range"] } == [Self.tag, Self.tag, Self.tag])
@@ -90,7 +90,7 @@ import Testing
     /// There are more disconnects than allowed attempts, but attempts that make progress don't count.
     @Test func attemptsWithProgressDoNotCount() async throws {
         try await withMirror({ Self.good($0).cut(after: 300_000) }) { (mirror, server, _) async throws -> Void in
-            try await expectWhole(mirror)
+            try await expectCompleteDownload(mirror)
             let starts = starts(server)
             #expect(starts.count >= 11 && starts == starts.sorted(), "\(starts)")
         }
@@ -99,7 +99,7 @@ import Testing
     @Test func partialFileOfAnotherProcessIsResumed() async throws {
         try cache.write(Array(Self.body.prefix(1_000_000)), to: "downloads/\(Self.digest).part")
         try await withMirror(Self.good) { (mirror, server, _) async throws -> Void in
-            try await expectWhole(mirror)
+            try await expectCompleteDownload(mirror)
             #expect(ranges(server) == ["bytes=1000000-"])
         }
     }
@@ -107,7 +107,7 @@ import Testing
     @Test func completePartialFileIsUsedWithoutDownload() async throws {
         try cache.write(Self.body, to: "downloads/\(Self.digest).part")
         try await withMirror(Self.good) { (mirror, server, _) async throws -> Void in
-            try await expectWhole(mirror)
+            try await expectCompleteDownload(mirror)
             #expect(ranges(server) == [])
         }
     }
@@ -115,7 +115,7 @@ import Testing
     @Test(arguments: [1_000_000, 3_000_001, 4_000_000]) func corruptPartialFileIsReplaced(_ size: Int) async throws {
         try cache.write([UInt8](repeating: 7, count: size), to: "downloads/\(Self.digest).part")
         try await withMirror(Self.good) { (mirror, server, _) async throws -> Void in
-            try await expectWhole(mirror)
+            try await expectCompleteDownload(mirror)
             #expect(ranges(server) == ["bytes=\(size)-", "all"])
         }
     }
@@ -125,7 +125,7 @@ import Testing
             request.count < 3 ? LoopbackServer.Response.ok(Self.body).cut(after: 2_000_000) : .ok(Self.body)
         }
         try await withMirror(ignoring) { (mirror, server, _) async throws -> Void in
-            try await expectWhole(mirror)
+            try await expectCompleteDownload(mirror)
             #expect(starts(server).count == 3 && starts(server).dropFirst().allSatisfy { $0 > 0 })
         }
     }
@@ -142,7 +142,7 @@ import Testing
                 body: rest)
         }
         try await withMirror(shifted) { (mirror, server, _) async throws -> Void in
-            try await expectWhole(mirror)
+            try await expectCompleteDownload(mirror)
             let starts = starts(server)
             #expect(starts.count == 3 && starts[1] > 0 && starts[2] == 0, "\(starts)")
         }
@@ -158,7 +158,7 @@ import Testing
             return Self.good(request)
         }
         try await withMirror(changing) { (mirror, server, _) async throws -> Void in
-            try await expectWhole(mirror)
+            try await expectCompleteDownload(mirror)
             let starts = starts(server)
             #expect(starts.count == (heedsIfRange ? 2 : 3) && starts[1] > 0 && (heedsIfRange || starts[2] == 0), "\(starts)")
         }
@@ -172,7 +172,7 @@ import Testing
             return plain ?? .file(Self.body, tag: "W/\"x\"", to: request)
         }
         try await withMirror(changing) { (mirror, server, _) async throws -> Void in
-            try await expectWhole(mirror)
+            try await expectCompleteDownload(mirror)
             let starts = starts(server)
             #expect(starts.count == 3 && starts[1] > 0 && starts[2] == 0, "\(starts)")
             #expect(server.requests.allSatisfy { $0.headers["if-range"] == nil }, "a weak ETag can't validate a range")
@@ -184,7 +184,7 @@ import Testing
             request.count == 1 ? .ok(Self.body, length: Self.body.count + 10) : Self.good(request)
         }
         try await withMirror(boasting) { (mirror, _, _) async throws -> Void in
-            try await expectWhole(mirror)
+            try await expectCompleteDownload(mirror)
         }
     }
 
@@ -246,7 +246,7 @@ import Testing
             }
         }
         try await withMirror(busy, context: context) { (mirror, _, _) async throws -> Void in
-            try await expectWhole(mirror)
+            try await expectCompleteDownload(mirror)
             #expect(slept.withLock { $0 } == [.seconds(7), .seconds(120), .seconds(2)])
         }
     }
@@ -270,7 +270,7 @@ import Testing
             return answer
         }
         try await withMirror(trickle) { (mirror, server, seen) async throws -> Void in
-            try await expectWhole(mirror)
+            try await expectCompleteDownload(mirror)
             #expect(ranges(server) == ["all"])
             #expect(seen().count > 4, "progress is reported before a full chunk arrives")
         }
@@ -283,7 +283,7 @@ import Testing
             return answer
         }
         try await withMirror(stingy, slowTimeout: .seconds(5)) { (mirror, server, seen) async throws -> Void in
-            try await expectWhole(mirror)
+            try await expectCompleteDownload(mirror)
             #expect(starts(server).count >= 2 && starts(server)[1] > 0, "the download resumes")
             #expect(seen().contains { if case .retrying(let cause) = $0.kind { cause.contains("the server is too slow") } else { false } })
         }
@@ -318,7 +318,7 @@ import Testing
             request.count == 1 ? Self.good(request).cut(after: 1_200_000, .stall) : Self.good(request)
         }
         try await withMirror(silent, idle: .seconds(5)) { (mirror, server, _) async throws -> Void in
-            try await expectWhole(mirror)
+            try await expectCompleteDownload(mirror)
             #expect(starts(server).count >= 2 && starts(server)[1] > 0)
         }
     }
@@ -347,7 +347,7 @@ import Testing
             #expect(error?.code == .unreachable && error?.retry == .transient)
             let kept = try #require(cache.size("downloads/\(Self.digest).part"))
             #expect(kept > 0 && kept <= 900_000)
-            try await expectWhole(mirror)
+            try await expectCompleteDownload(mirror)
             #expect(ranges(server).last == "bytes=\(kept)-")
         }
     }

@@ -55,7 +55,7 @@ import Testing
     }
 
     /// Expects the state to match `before` except for its serial, and the cluster to validate, grow and be deleted normally.
-    private func expectWhole(_ harness: Harness, like before: ClusterState, sourceLocation: SourceLocation = #_sourceLocation) async throws {
+    private func expectRecovered(_ harness: Harness, like before: ClusterState, sourceLocation: SourceLocation = #_sourceLocation) async throws {
         var after = try await harness.state()
         #expect(after.serial > before.serial, sourceLocation: sourceLocation)
         after.serial = before.serial
@@ -90,7 +90,7 @@ import Testing
                     $0.message == "rebuilt the state of cluster demo: 5 machines by their tags, the spec from its control plane"
                 })
             #expect(try await harness.store.runs("demo").contains { $0.hasSuffix("-recover") })
-            try await expectWhole(harness, like: before)
+            try await expectRecovered(harness, like: before)
         }
     }
 
@@ -151,7 +151,7 @@ import Testing
             _ = try await harness.update()
             var expected = before
             expected.lineage = try await harness.state().lineage
-            try await expectWhole(harness, like: expected)
+            try await expectRecovered(harness, like: expected)
         }
     }
 
@@ -180,7 +180,7 @@ import Testing
             _ = try await recover(harness, key: Self.operatorKey)
             #expect(harness.events.all.contains { $0.message.hasPrefix("created the key \(harness.store.key.keyFile.path)") == true })
             #expect(try await harness.store.readSecrets("demo") == secrets, "no secret was regenerated")
-            try await expectWhole(harness, like: before)
+            try await expectRecovered(harness, like: before)
         }
     }
 
@@ -325,7 +325,7 @@ import Testing
             #expect(error.hint == "add --yes to bring up the network and start the control plane, so that it can be read")
             #expect(harness.simulator.changes.all.isEmpty)
             _ = try await recover(harness, key: Self.operatorKey, yes: true)
-            try await expectWhole(harness, like: before)
+            try await expectRecovered(harness, like: before)
         }
     }
 

@@ -64,11 +64,11 @@ public enum Planner {
         var converge = try Converge(input, fleet: fleet)
         if stoppedEtcdMachines.isEmpty {
             // A repair only replaces what was lost, and a start changes nothing.
-            let isWhole = [.create, .update, .roll, .restore].contains(intent)
+            let isFullUpdate = [.create, .update, .roll, .restore].contains(intent)
             try converge.build(
-                updatesRecoveryBundles: isWhole,
+                updatesRecoveryBundles: isFullUpdate,
                 // Also without a recorded restore, because an older copy of the store doesn't know about it.
-                forgetsNodes: isWhole || isRestoring,
+                forgetsNodes: isFullUpdate || isRestoring,
                 // The next plan will see which add-ons are installed.
                 removesAddons: intent != .start && !isBlind)
         } else {

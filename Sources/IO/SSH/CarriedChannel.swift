@@ -87,7 +87,7 @@ final class CarriedChannel {
                 return false
             }
             if count == 0 {
-                let status = try carrier.whole { Int(libssh2_channel_send_eof(channel)) }
+                let status = try carrier.completingSend { Int(libssh2_channel_send_eof(channel)) }
                 isOutgoingEnded = try succeeded(status, carrier)
                 return false
             }
@@ -95,7 +95,7 @@ final class CarriedChannel {
         }
         while !outgoing.isEmpty {
             let rest = outgoing.rest
-            let count = try carrier.whole { libssh2_channel_write_ex(channel, 0, rest.bindMemory(to: CChar.self).baseAddress, rest.count) }
+            let count = try carrier.completingSend { libssh2_channel_write_ex(channel, 0, rest.bindMemory(to: CChar.self).baseAddress, rest.count) }
             guard try succeeded(count, carrier), count > 0 else { return false }
             outgoing.pass(count)
         }
@@ -106,7 +106,7 @@ final class CarriedChannel {
         let channel = handle
         if wantsIncoming {
             let memory = incoming.memory
-            let count = try carrier.whole {
+            let count = try carrier.completingSend {
                 libssh2_channel_read_ex(channel, 0, memory.bindMemory(to: CChar.self).baseAddress, memory.count)
             }
             guard try succeeded(count, carrier) else { return }

@@ -50,7 +50,7 @@ final class ChannelCarrier {
     private func carry() throws {
         try waiter.check()
         closing = try closing.filter { channel in
-            try whole { Int(libssh2_channel_free(channel)) } == Int(LIBSSH2_ERROR_EAGAIN)
+            try completingSend { Int(libssh2_channel_free(channel)) } == Int(LIBSSH2_ERROR_EAGAIN)
         }
         for channel in channels { try channel.move(by: self) }
         let ended = channels.filter { $0.isEnded }
@@ -73,7 +73,7 @@ final class ChannelCarrier {
         guard let request = opening?.request else { return false }
         let handle = session.handle
         var opened: OpaquePointer?
-        let status = try whole {
+        let status = try completingSend {
             // The originator address appears only in the host's log.
             opened = libssh2_channel_direct_tcpip_ex(handle, request.address.description, Int32(request.port), "127.0.0.1", 0)
             return opened == nil ? Int(libssh2_session_last_errno(handle)) : 0
@@ -95,7 +95,7 @@ final class ChannelCarrier {
 
     /// Repeats a call until its packet is fully sent, because libssh2 allows no other call before that. This waits only for the gateway's
     /// sshd, which keeps reading even if a channel is slow.
-    func whole(_ call: () -> Int) throws -> Int {
+    func completingSend(_ call: () -> Int) throws -> Int {
         while true {
             let status = call()
             guard status == Int(LIBSSH2_ERROR_EAGAIN), session.isSendUnfinished else { return status }

@@ -17,7 +17,7 @@ extension OperationContext {
             let isRotating = secrets?.rotation != nil
             var seen = try await RunContext.waiting { try await clients.machinesAndNodes(state) }
             var observation = KeeperObservation(state, seen: seen, isRotating: isRotating, recoveryDigest: digest, scaleRequests: scaleRequests)
-            if !observation.isWhole, observation.observationProblem == nil, observation.begun == nil {
+            if !observation.isSettled, observation.observationProblem == nil, observation.begun == nil {
                 let concerned = observation.machines.filter { $0.role == .controlPlane || $0.condition != .healthy }.map(\.name)
                 seen.hosts = try await clients.observe(state, only: Set(concerned)).hosts
                 observation = KeeperObservation(state, seen: seen, isRotating: isRotating, recoveryDigest: digest, scaleRequests: scaleRequests)

@@ -75,7 +75,7 @@ public struct KeeperHistory: Codable, Sendable, Equatable {
         guard observation.observationProblem == nil else { return self }
         var history = self
         history.unfinished.removeAll { !observation.isOpen($0) }
-        history.tries.removeAll { observation.isWhole($0.pool) }
+        history.tries.removeAll { observation.isSettled($0.pool) }
         return history
     }
 

@@ -41,7 +41,7 @@ public struct KeeperObservation: Sendable, Equatable {
     public var scaleRequests: [KeeperRepair] = []
 
     /// Whether all machines are healthy and no pool has work pending.
-    public var isWhole: Bool { pools.allSatisfy { isWhole($0) } && machines.allSatisfy { $0.condition == .healthy } }
+    public var isSettled: Bool { pools.allSatisfy { isSettled($0) } && machines.allSatisfy { $0.condition == .healthy } }
 
     /// The worker pools in the spec or the state.
     var pools: [String] { Set(machines.filter { $0.role == .worker }.map(\.pool)).union(counts.keys).sorted() }
@@ -51,7 +51,7 @@ public struct KeeperObservation: Sendable, Equatable {
     func scales(_ pool: String) -> Bool { maxima[pool] != nil }
     func members(of pool: String) -> [Machine] { machines.filter { $0.pool == pool } }
     func surplus(of pool: String) -> Int { members(of: pool).count - counts[pool, default: 0] }
-    func isWhole(_ pool: String) -> Bool {
+    func isSettled(_ pool: String) -> Bool {
         surplus(of: pool) == 0 && members(of: pool).allSatisfy { $0.condition == .healthy && !$0.isNew }
             && !scaleRequests.contains { $0.pool == pool }
     }

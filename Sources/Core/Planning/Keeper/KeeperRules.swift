@@ -65,7 +65,7 @@ public struct KeeperRules: Sendable {
         let known = others.filter { observation.observationProblem == nil || $0.condition == .gone || $0.condition == .stopped }
         if !known.isEmpty { return .needsPerson("\(text(known)), and the keeper repairs only workers; see: \(validate)") }
         if let observationProblem = observation.observationProblem { return .held(observationProblem) }
-        return observation.isWhole ? .calm : nil
+        return observation.isSettled ? .calm : nil
     }
 
     /// The verdict if a repair would take over or disturb an operator's work.

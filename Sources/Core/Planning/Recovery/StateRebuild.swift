@@ -23,7 +23,7 @@ public struct StateRebuild: Sendable {
         for record in cloud.machines {
             var entry = try Self.entry(record, of: cluster)
             if !listed.isEmpty {
-                var host = listed[record.loginAddress] ?? desired.spec.withWholeLogin(HostSpec(address: record.loginAddress))
+                var host = listed[record.loginAddress] ?? desired.spec.withLoginDefaults(HostSpec(address: record.loginAddress))
                 if host.zoneName != record.zone { host.zone = record.zone }
                 // Trust the node address from the claim file, because the spec may be older or newer.
                 if desired.spec.cloud.provider.traits.listsHosts,

@@ -12,11 +12,11 @@ public enum SpecDiff {
         for field in before.fields {
             let value = after.values[field.path]
             guard value != field.value else { continue }
-            if value == nil, after.omits(field.path) || after.lacksWhole(field, of: before) { continue }
+            if value == nil, after.omits(field.path) || after.lacksItem(field, of: before) { continue }
             differences.append(
                 Reason(field.path, old: field.words ?? shown(field.value), new: value.map { shown($0, besides: field.value) }))
         }
-        for field in after.fields where before.values[field.path] == nil && !before.lacksWhole(field, of: after) {
+        for field in after.fields where before.values[field.path] == nil && !before.lacksItem(field, of: after) {
             differences.append(Reason(field.path, new: field.words ?? shown(field.value)))
         }
         return differences + reorderings(before, after)
@@ -68,7 +68,7 @@ public enum SpecDiff {
         func omits(_ path: String) -> Bool { left.contains { path == $0 || path.hasPrefix("\($0)[") } }
 
         /// Whether the field belongs to an item that only `other` has. The diff then shows the item instead of its fields.
-        func lacksWhole(_ field: Field, of other: Listing) -> Bool {
+        func lacksItem(_ field: Field, of other: Listing) -> Bool {
             field.item.map { values[$0] == nil && other.values[$0] != nil } ?? false
         }
 

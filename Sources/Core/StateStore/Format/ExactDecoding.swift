@@ -7,7 +7,7 @@ extension StateCoding {
 
     /// Decodes a value, and throws if that loses any data. Plain decoding would silently drop fields added by a newer version, and the next
     /// write would make the loss permanent.
-    static func decodeWhole<Value: Codable>(_ type: Value.Type, _ bytes: some Sequence<UInt8>) throws -> Value {
+    static func decodeLosslessly<Value: Codable>(_ type: Value.Type, _ bytes: some Sequence<UInt8>) throws -> Value {
         let bytes = Data(bytes)
         let value = try decode(type, bytes)
         let again = try encoder().encode(value)

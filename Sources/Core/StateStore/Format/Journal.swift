@@ -46,9 +46,9 @@ struct Journal: Equatable {
         func newer(_ cause: String) -> StateDamage { .newer(cause: "record \(place) of the journal is intact, but \(cause)") }
         do {
             let version = upgrades.current > 1 ? Self.version(of: content) : 1
-            guard version != upgrades.current else { return try StateCoding.decodeWhole(JournalRecord.self, content) }
+            guard version != upgrades.current else { return try StateCoding.decodeLosslessly(JournalRecord.self, content) }
             let old = try upgrades.upgrade(try StateCoding.decode(JSONValue.self, content), from: version)
-            return try StateCoding.decodeWhole(JournalRecord.self, StateCoding.encode(old))
+            return try StateCoding.decodeLosslessly(JournalRecord.self, StateCoding.encode(old))
         } catch {
             let version = Self.version(of: content)
             throw version > upgrades.current

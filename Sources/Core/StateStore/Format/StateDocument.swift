@@ -47,12 +47,12 @@ struct StateDocument: Sendable, Equatable {
         let (version, content) = try Self.content(of: bytes, upgrades)
         do {
             if version == upgrades.current {
-                body = try StateCoding.decodeWhole(Body.self, content)
+                body = try StateCoding.decodeLosslessly(Body.self, content)
                 // The checksum doesn't cover the header, so compare it with the version in the body.
                 guard body.state.formatVersion == version else { throw Self.contradiction(version, body.state.formatVersion) }
             } else {
                 let old = try StateCoding.decode(JSONValue.self, content)
-                body = try StateCoding.decodeWhole(Body.self, StateCoding.encode(try upgrades.upgrade(old, from: version)))
+                body = try StateCoding.decodeLosslessly(Body.self, StateCoding.encode(try upgrades.upgrade(old, from: version)))
             }
         } catch let damage as StateDamage {
             throw damage

@@ -52,7 +52,7 @@ struct SecretsDocument: Codable, Sendable {
                 cluster, "their format version is \(version.formatVersion), this version of Slipway reads up to \(Self.formatVersion)",
                 hint: "use the version of Slipway that wrote them, or a newer one")
         }
-        guard let document = try? StateCoding.decodeWhole(Self.self, bytes.last == Self.newline ? bytes.dropLast() : bytes[...]),
+        guard let document = try? StateCoding.decodeLosslessly(Self.self, bytes.last == Self.newline ? bytes.dropLast() : bytes[...]),
             document.formatVersion == (document.envelope == nil ? Self.versionWithoutEnvelope : Self.formatVersion),
             document.derivation == nil || document.envelope == nil
         else {

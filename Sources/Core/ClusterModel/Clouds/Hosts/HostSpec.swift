@@ -86,7 +86,7 @@ extension ClusterSpec {
     /// create machines.
     public func hosts(of pool: String) -> [HostSpec]? {
         let listed = pool == MachineRole.controlPlanePool ? controlPlane.hosts : pools.first { $0.name == pool }?.hosts
-        return listed?.map(withWholeLogin)
+        return listed?.map(withLoginDefaults)
     }
 
     /// All hosts in the spec, by address.
@@ -94,7 +94,7 @@ extension ClusterSpec {
         Dictionary(poolNames.flatMap { hosts(of: $0) ?? [] }.map { ($0.address, $0) }, uniquingKeysWith: { first, _ in first })
     }
 
-    public func withWholeLogin(_ host: HostSpec) -> HostSpec {
+    public func withLoginDefaults(_ host: HostSpec) -> HostSpec {
         var host = host
         host.login = host.login.filled(from: cloud.hosts?.login ?? HostLogin())
         return host
