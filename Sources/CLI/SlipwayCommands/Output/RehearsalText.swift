@@ -25,7 +25,7 @@ struct RehearsalText {
                 + slowest.map { "\($0.action.rawValue) \($0.address) (\(RehearsalText.seconds($0.duration)))".withNonBreakingSpaces }.joined(separator: ", "),
         ]
         return table.text + "\n"
-            + summary.map { wrap($0, width: page.textWidth, indent: 2).withSpaces + "\n" }.joined()
+            + summary.map { wrap($0, width: page.textWidth, indent: 2).withPlainSpaces + "\n" }.joined()
     }
 
     /// Formats seconds as `01:07.4`.

@@ -17,7 +17,7 @@ enum ReportText {
             // Consecutive problems with the same remedy share it.
             isInGroup = next?.remedy == problem.remedy
             guard !isInGroup else { return }
-            text += "  " + wrap(problem.remedy.withUnbreakableCommands, width: page.textWidth, indent: 2, start: 2).withSpaces + "\n"
+            text += "  " + wrap(problem.remedy.withUnbreakableCommands, width: page.textWidth, indent: 2, start: 2).withPlainSpaces + "\n"
         }
         let problems = report.distinctProblems
         for (index, problem) in problems.enumerated() { add(problem, next: problems.dropFirst(index + 1).first) }

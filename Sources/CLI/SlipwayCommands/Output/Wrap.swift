@@ -45,5 +45,5 @@ extension String {
     var withNonBreakingSpaces: String { replacing(" ", with: String(String.nonBreakingSpace)) }
 
     /// The text with non-breaking spaces turned back into ordinary ones.
-    var withSpaces: String { String(map { $0 == String.nonBreakingSpace ? " " : $0 }) }
+    var withPlainSpaces: String { String(map { $0 == String.nonBreakingSpace ? " " : $0 }) }
 }
