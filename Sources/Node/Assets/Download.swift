@@ -12,7 +12,7 @@ struct Download {
     /// The expected digest of the whole file. A download succeeds only if it matches.
     let digest: String
     /// The source of the digest, for errors.
-    private let witness: String
+    private let digestSource: String
     /// The headers for every request.
     private let headers: HTTPHeaders
     let progress: @Sendable (AssetProgress.Kind, _ received: Int, _ total: Int?) -> Void
@@ -28,13 +28,13 @@ struct Download {
     private var isResumed = false
 
     init(
-        _ url: String, _ digest: String, by witness: String = "its checksum file", into file: CacheFile, _ requests: Requests,
+        _ url: String, _ digest: String, by digestSource: String = "its checksum file", into file: CacheFile, _ requests: Requests,
         headers: HTTPHeaders = [:], largest: Int = Download.largest,
         progress: @escaping @Sendable (AssetProgress.Kind, _ received: Int, _ total: Int?) -> Void
     ) {
         self.url = url
         self.digest = digest
-        self.witness = witness
+        self.digestSource = digestSource
         self.headers = headers
         self.file = file
         self.requests = requests
@@ -54,7 +54,7 @@ struct Download {
         guard file.digest == digest else {
             throw SlipwayError(
                 .failed, doing: "verifying the download",
-                cause: "the SHA-256 of \(url) is \(file.digest), but \(witness) says \(digest)"
+                cause: "the SHA-256 of \(url) is \(file.digest), but \(digestSource) says \(digest)"
                     + (isPage ? "; the response was a web page, not a file" : ""),
                 hint: "the source is damaged or being updated, or a proxy intercepted the request: try again later, "
                     + "or use another source")

@@ -19,13 +19,13 @@ struct Downloads: Sendable {
     ///   - digestSource: The source of the digest, for errors.
     ///   - largest: The maximum size in bytes.
     func file(
-        _ digest: String, at path: String, from url: String, by witness: String = "its checksum file", headers: HTTPHeaders = [:],
+        _ digest: String, at path: String, from url: String, by digestSource: String = "its checksum file", headers: HTTPHeaders = [:],
         largest: Int, progress: @escaping @Sendable (AssetProgress.Kind, _ received: Int, _ total: Int?) -> Void = { _, _, _ in }
     ) async throws -> AssetFile {
         try await cache.store(digest, at: path, waiting: requests.context) { begun in
             try await semaphore.with {
                 var download = Download(
-                    url, digest, by: witness, into: begun, requests, headers: headers, largest: largest, progress: progress)
+                    url, digest, by: digestSource, into: begun, requests, headers: headers, largest: largest, progress: progress)
                 return try await download.run()
             }
         }
