@@ -285,10 +285,10 @@ import Testing
 
     @Test func statusWithFutureTimestampExpires() async throws {
         try await withCluster { harness throws in
-            let word = KeeperStatus(
+            let futureStatus = KeeperStatus(
                 uid: try await harness.uid, keeper: LockInfo.current(operation: "serve", version: "0"),
                 time: harness.clock.context.now().addingTimeInterval(86400), phase: .watching, detail: "")
-            try await KeeperFiles("demo", in: harness.store).save(word)
+            try await KeeperFiles("demo", in: harness.store).save(futureStatus)
             let keeper = harness.keeper()
             #expect(try await harness.runRound(keeper) == .standingBy)
             #expect(try await harness.runRound(keeper, after: 200) == .watching)

@@ -134,9 +134,9 @@ public struct Inspect: Sendable {
         }
     }
 
-    /// - Parameter word: the keeper's status, which may belong to an earlier cluster with this name.
-    func summary(_ state: ClusterState, keeper word: KeeperStatus?) -> ClusterSummary {
-        let status: KeeperStatus? = word?.ifApplicable(state, at: context.run.now())
+    /// - Parameter keeperStatus: the keeper's status, which may belong to an earlier cluster with this name.
+    func summary(_ state: ClusterState, keeper keeperStatus: KeeperStatus?) -> ClusterSummary {
+        let status: KeeperStatus? = keeperStatus?.ifApplicable(state, at: context.run.now())
         let keeper = status.map { status in
             KeeperSummary(
                 phase: status.isSilent(at: context.run.now()) ? "silent" : status.phase.rawValue, detail: status.detail, who: status.who,

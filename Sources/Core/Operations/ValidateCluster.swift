@@ -37,8 +37,8 @@ public struct ValidateCluster: Sendable {
         let asked = context.run.now()
         async let status = KeeperFiles(name, in: context.store).status(uid: nil)
         let state = try await context.recoveredState(of: name)
-        let word: KeeperStatus? = await status
-        let keeper: KeeperStatus? = word?.ifApplicable(state, at: asked)
+        let keeperStatus: KeeperStatus? = await status
+        let keeper: KeeperStatus? = keeperStatus?.ifApplicable(state, at: asked)
         let secrets = try await context.store.readSecrets(name)
         let place = try await context.place(of: state, following: spec?.spec.place)
         let clients = ClusterClients(try context.infrastructure(place), secrets: secrets, run: context.run)

@@ -127,7 +127,7 @@ extension PoolSpec {
 extension Taint {
     fileprivate static let fields: [SpecField<Taint>] = [
         SpecField("key", \.key, .text, required: "key: dedicated", "For example dedicated."),
-        SpecField("value", \.value, .wordOrNothing, "For example gpu."),
+        SpecField("value", \.value, .nonEmptyText, "For example gpu."),
         SpecField(
             "effect", \.effect, .choice("taint effect"),
             required: "effect: \(Suggestion.choice(Taint.Effect.allCases.map(\.rawValue)))",
@@ -195,7 +195,7 @@ extension OIDCSpec {
         SpecField("groupsClaim", \.groupsClaim, .text, "The claim with the user's groups. Default: groups."),
         SpecField("scopes", \.scopes, .lines, "The scopes that kubectl requests, besides openid. Default: [email]."),
         SpecField(
-            "certificateAuthority", \.certificateAuthority, .wordOrNothing,
+            "certificateAuthority", \.certificateAuthority, .nonEmptyText,
             "The issuer's certificate authority, in PEM. Absent: the certificate authorities that machines trust."),
     ]
 }
@@ -239,10 +239,10 @@ extension RegistrySpec {
                 + "of local machines."),
         SpecField("mirrors", \.mirrors, .lines, "Mirror URLs that are tried first, in this order."),
         SpecField(
-            "certificateAuthority", \.certificateAuthority, .wordOrNothing,
+            "certificateAuthority", \.certificateAuthority, .nonEmptyText,
             "The certificate authority of the registry and its mirrors, in PEM. Absent: the authorities that machines trust."),
         SpecField(
-            "login", \.login, .wordOrNothing,
+            "login", \.login, .nonEmptyText,
             "The user and password that slipway login registry has put among the cluster's secrets. Absent: as before. "
                 + "\(RegistrySpec.noLogin): none."),
     ]

@@ -14,7 +14,7 @@ extension SpecValueFormat where Value == String {
     static let text = SpecValueFormat(read: { $0.text($1) }, write: { .text($0) }, schema: { SchemaBuilder.scalar($0) })
 
     /// Like `text`, but an empty string counts as no value.
-    static let wordOrNothing = SpecValueFormat(
+    static let nonEmptyText = SpecValueFormat(
         read: { reader, entry in reader.text(entry).flatMap { $0.isEmpty ? nil : $0 } }, write: { .text($0) },
         schema: { SchemaBuilder.scalar($0) })
 
