@@ -42,7 +42,7 @@ extension Planner {
         for volume in volumes where deletingVolumes && volume.isOwned {
             deleted.append(
                 builder.add(
-                    Address(.volume, volume.id), .cloud(.deleteVolume), after: unused, reason: Reason("delete", old: volume.words)))
+                    Address(.volume, volume.id), .cloud(.deleteVolume), after: unused, reason: Reason("delete", old: volume.summary)))
         }
         if let network = observation.network {
             deleted.append(
@@ -72,7 +72,7 @@ extension Planner {
 
     /// Returns warnings about the volumes that are kept.
     private static func volumeWarnings(on volumes: [VolumeRecord], deletingVolumes: Bool) -> [String] {
-        func list(_ some: [VolumeRecord]) -> String { some.map { "\($0.id) (\($0.words))" }.joined(separator: ", ") }
+        func list(_ some: [VolumeRecord]) -> String { some.map { "\($0.id) (\($0.summary))" }.joined(separator: ", ") }
         let kept = deletingVolumes ? [] : volumes.filter(\.isOwned)
         let others = volumes.filter { !$0.isOwned }
         var volumeWarnings: [String] = []
@@ -90,5 +90,5 @@ extension Planner {
 
 extension VolumeRecord {
     /// A short description, such as `10 GiB for default/data-0`.
-    fileprivate var words: String { "\(gibibytes) GiB" + (claim.map { " for \($0)" } ?? "") }
+    fileprivate var summary: String { "\(gibibytes) GiB" + (claim.map { " for \($0)" } ?? "") }
 }

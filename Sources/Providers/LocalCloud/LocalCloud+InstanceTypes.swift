@@ -29,8 +29,8 @@ extension LocalCloud {
         let memory = try machines.map { $0.0 * (try Self.type(named: $0.1).resources.memory) }.reduce(0, +)
         if memory > host.memory {
             warnings.append(
-                "the machines may use \(ComputeResources.memoryWords(memory)) of memory in all, this host has "
-                    + "\(ComputeResources.memoryWords(host.memory)): when they need it together, some of their processes are killed")
+                "the machines may use \(ComputeResources.formatMemory(memory)) of memory in all, this host has "
+                    + "\(ComputeResources.formatMemory(host.memory)): when they need it together, some of their processes are killed")
         }
         return warnings
     }

@@ -29,11 +29,11 @@ public struct ComputeResources: Sendable, Hashable {
     /// A human-readable description: `2 CPUs and 23.5 GiB of memory`.
     public var words: String {
         let cpus = milliCPUs == 1000 ? "1 CPU" : milliCPUs.isMultiple(of: 1000) ? "\(milliCPUs / 1000) CPUs" : "\(milliCPUs)m of a CPU"
-        return "\(cpus) and \(Self.memoryWords(memory)) of memory"
+        return "\(cpus) and \(Self.formatMemory(memory)) of memory"
     }
 
     /// Formats a size in GiB, rounded down to one decimal unless it is whole: `2 GiB`, `23.5 GiB`.
-    public static func memoryWords(_ bytes: Int) -> String {
+    public static func formatMemory(_ bytes: Int) -> String {
         let tenths = bytes / (1 << 20) * 10 / 1024
         return bytes.isMultiple(of: 1 << 30) ? "\(bytes >> 30) GiB" : "\(tenths / 10).\(tenths % 10) GiB"
     }

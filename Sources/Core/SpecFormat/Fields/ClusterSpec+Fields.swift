@@ -15,23 +15,23 @@ extension ClusterSpec {
         SpecField("access", \.access, AccessSpec.fields, example: "{api: [10.0.0.0/8]}"),
         SpecField("controlPlane", \.controlPlane, ControlPlaneSpec.fields, example: "{count: 1}"),
         SpecField(
-            "pools", listOf: \.pools, blank: PoolSpec.blank, PoolSpec.fields, name: \.name, words: { $0.words },
+            "pools", listOf: \.pools, blank: PoolSpec.blank, PoolSpec.fields, name: \.name, summary: { $0.summary },
             example: "{name: nodes, count: 2}"),
         SpecField("network", \.network, NetworkSpec.fields, example: "{podCIDR: 10.244.0.0/16}"),
         SpecField(
-            "addons", listOf: \.addons, blank: AddonSpec(name: ""), AddonSpec.fields, name: \.name, words: { _ in "installed" },
+            "addons", listOf: \.addons, blank: AddonSpec(name: ""), AddonSpec.fields, name: \.name, summary: { _ in "installed" },
             example: "{name: dns}", without: "the add-ons whose images the asset source has, resolved at create"),
         SpecField(
             "manifests", listOf: \.manifests, blank: ManifestSpec(name: ""), ManifestSpec.fields, name: \.name,
-            words: { YAMLText.lineCount($0.content) }, example: "{name: shop, files: [shop.yaml]}", without: nil),
+            summary: { YAMLText.lineCount($0.content) }, example: "{name: shop, files: [shop.yaml]}", without: nil),
         SpecField(
             "registries", listOf: \.registries, blank: RegistrySpec(name: ""), RegistrySpec.fields, name: \.name,
-            words: { "\(TerminalText.counted($0.mirrors.count, "mirror"))" },
+            summary: { "\(TerminalText.counted($0.mirrors.count, "mirror"))" },
             example: "{name: docker.io, mirrors: [https://mirror.example.com]}",
             without: nil),
         SpecField(
             "images", listOf: \.images, blank: ImageSpec(name: ""), ImageSpec.fields, name: \.name,
-            words: { "of archive \($0.sha256.prefix(12))" },
+            summary: { "of archive \($0.sha256.prefix(12))" },
             example: "{name: docker.io/library/web:1, sha256: DIGEST}", without: nil),
         SpecField("assets", \.assets, AssetsSpec.fields, example: "{source: official}"),
         SpecField("backups", \.backups, blank: BackupSpec(), BackupSpec.fields, example: "{every: 1h, keep: 24}"),
@@ -119,7 +119,7 @@ extension PoolSpec {
         SpecField<PoolSpec>.hosts(\.hosts),
     ]
 
-    fileprivate var words: String {
+    fileprivate var summary: String {
         hosts == nil ? "\(TerminalText.counted(count, "machine")) of \(instanceType)" : TerminalText.counted(count, "host")
     }
 }
@@ -165,11 +165,11 @@ extension AccessSpec {
         SpecField("sshPublicKeys", \.sshPublicKeys, .lines, "A key that may log in to the machines, in authorized_keys form."),
         SpecField(
             "people", listOf: \.people, blank: UserSpec(name: ""), UserSpec.fields(of: "person", "ana"), name: \.name,
-            words: { $0.role.rawValue },
+            summary: { $0.role.rawValue },
             example: "{name: ana, role: edit}", without: nil),
         SpecField(
             "groups", listOf: \.groups, blank: UserSpec(name: ""), UserSpec.fields(of: "group", "developers"), name: \.name,
-            words: { $0.role.rawValue }, example: "{name: developers, role: edit}", without: nil),
+            summary: { $0.role.rawValue }, example: "{name: developers, role: edit}", without: nil),
         SpecField(
             "oidc", \.oidc, blank: OIDCSpec(issuer: "", clientID: ""), OIDCSpec.fields,
             example: "{issuer: https://login.example.com, clientID: kubernetes}"),

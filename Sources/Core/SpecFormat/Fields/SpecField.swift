@@ -93,10 +93,10 @@ extension SpecField {
 
     /// Creates a list of mappings that are identified by name.
     /// - Parameter blank: the initial value of each item, before any field is read.
-    /// - Parameter words: returns a short summary of an item.
+    /// - Parameter summary: returns a short summary of an item.
     init<Item>(
         _ key: String, listOf path: any WritableKeyPath<Root, [Item]> & Sendable, blank: Item, _ fields: [SpecField<Item>],
-        name: any KeyPath<Item, String> & Sendable, words: @escaping @Sendable (Item) -> String, example: String
+        name: any KeyPath<Item, String> & Sendable, summary: @escaping @Sendable (Item) -> String, example: String
     ) {
         outline = .list(key, fields.map(\.outline))
         read = { reader, entry, root in
@@ -105,7 +105,7 @@ extension SpecField {
         }
         write = { root, cloud in
             let items = root[keyPath: path].map { item in
-                (name: item[keyPath: name], words: words(item), fields: fields.compactMap { $0.write(item, cloud) })
+                (name: item[keyPath: name], summary: summary(item), fields: fields.compactMap { $0.write(item, cloud) })
             }
             return SpecValue.Entry(key: key, value: .named(items))
         }
@@ -115,9 +115,9 @@ extension SpecField {
     /// - Parameter placeholderComment: a comment to write in place of a missing list. If nil, the field is omitted.
     init<Item>(
         _ key: String, listOf path: any WritableKeyPath<Root, [Item]?> & Sendable, blank: Item, _ fields: [SpecField<Item>],
-        name: any KeyPath<Item, String> & Sendable, words: @escaping @Sendable (Item) -> String, example: String, without placeholderComment: String?
+        name: any KeyPath<Item, String> & Sendable, summary: @escaping @Sendable (Item) -> String, example: String, without placeholderComment: String?
     ) {
-        let list = SpecField<ListBox<Item>>(key, listOf: \.items, blank: blank, fields, name: name, words: words, example: example)
+        let list = SpecField<ListBox<Item>>(key, listOf: \.items, blank: blank, fields, name: name, summary: summary, example: example)
         outline = list.outline
         read = { reader, entry, root in
             var box = ListBox<Item>()
@@ -141,7 +141,7 @@ extension SpecField {
         }
         write = { root, cloud in
             let items = root[keyPath: path].map { item in
-                (words: item.description, fields: fields.compactMap { $0.write(item, cloud) })
+                (summary: item.description, fields: fields.compactMap { $0.write(item, cloud) })
             }
             return SpecValue.Entry(key: key, value: .items(items))
         }

@@ -9,13 +9,13 @@ indirect enum SpecValue {
     case map([String: String])
     case fields([Entry])
     /// A list of mappings that are identified by name, each with a short summary.
-    case named([(name: String, words: String, fields: [Entry])])
+    case named([(name: String, summary: String, fields: [Entry])])
     /// A list of mappings without names, each with a short summary.
-    case items([(words: String, fields: [Entry])])
+    case items([(summary: String, fields: [Entry])])
     /// An ordered list of hosts, identified by address. A host without other fields is written as just its address.
     case hosts([(address: String, fields: [Entry])])
     /// A list of jump hosts, each with a summary. They are written like hosts, but compared as a whole.
-    case route([(words: String, fields: [Entry])])
+    case route([(summary: String, fields: [Entry])])
 
     /// A field of a mapping.
     struct Entry {

@@ -54,7 +54,7 @@ extension JumpHostSpec {
     ]
 
     /// A summary that includes every field, so that any change shows up in a diff.
-    fileprivate var words: String {
+    fileprivate var summary: String {
         let who = user.map { "\($0)@" } ?? ""
         let place = port.map { "\(address):\($0)" } ?? address
         let parts: [String?] = [who + place, identity, hostKey]
@@ -73,7 +73,7 @@ extension SpecField {
 
     fileprivate static func jumpHosts(_ path: any WritableKeyPath<Root, [JumpHostSpec]?> & Sendable) -> SpecField<Root> {
         addresses("via", path, blank: JumpHostSpec(address: ""), JumpHostSpec.fields, example: "jump.example.com") { jumps in
-            SpecValue.route(jumps.map { jump in (words: jump.words, fields: JumpHostSpec.fields.compactMap { $0.write(jump, .hosts) }) })
+            SpecValue.route(jumps.map { jump in (summary: jump.summary, fields: JumpHostSpec.fields.compactMap { $0.write(jump, .hosts) }) })
         }
     }
 }

@@ -14,10 +14,10 @@ public enum SpecDiff {
             guard value != field.value else { continue }
             if value == nil, after.omits(field.path) || after.lacksItem(field, of: before) { continue }
             differences.append(
-                Reason(field.path, old: field.words ?? shown(field.value), new: value.map { shown($0, besides: field.value) }))
+                Reason(field.path, old: field.summary ?? shown(field.value), new: value.map { shown($0, besides: field.value) }))
         }
         for field in after.fields where before.values[field.path] == nil && !before.lacksItem(field, of: after) {
-            differences.append(Reason(field.path, new: field.words ?? shown(field.value)))
+            differences.append(Reason(field.path, new: field.summary ?? shown(field.value)))
         }
         return differences + reorderings(before, after)
     }
@@ -46,7 +46,7 @@ public enum SpecDiff {
         var path: String
         var value: String
         /// A short summary, if the field is a list item.
-        var words: String?
+        var summary: String?
         /// The path of the list item that contains the field.
         var item: String?
     }
@@ -72,8 +72,8 @@ public enum SpecDiff {
             field.item.map { values[$0] == nil && other.values[$0] != nil } ?? false
         }
 
-        private mutating func add(_ path: String, _ value: String, words: String? = nil, item: String?) {
-            fields.append(Field(path: path, value: value, words: words, item: item))
+        private mutating func add(_ path: String, _ value: String, summary: String? = nil, item: String?) {
+            fields.append(Field(path: path, value: value, summary: summary, item: item))
             values[path] = value
         }
 
@@ -92,18 +92,18 @@ public enum SpecDiff {
                 case .named(let items):
                     for item in items {
                         let own = "\(path)[\(item.name)]"
-                        add(own, "present", words: item.words, item: nil)
+                        add(own, "present", summary: item.summary, item: nil)
                         add(item.fields.filter { $0.key != "name" }, at: own, item: own)
                     }
                 case .hosts(let items):
                     hosts[path] = items.map(\.address)
                     for host in items {
                         let own = "\(path)[\(host.address)]"
-                        add(own, "present", words: "listed", item: nil)
+                        add(own, "present", summary: "listed", item: nil)
                         add(host.fields, at: own, item: own)
                     }
                 case .items(let items), .route(let items):
-                    add(path, "[\(items.map(\.words).joined(separator: ", "))]", item: item)
+                    add(path, "[\(items.map(\.summary).joined(separator: ", "))]", item: item)
                 }
             }
         }
