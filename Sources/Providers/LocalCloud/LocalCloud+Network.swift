@@ -49,11 +49,11 @@ extension LocalCloud {
                             cause: "the network still has machines: \(machines.joined(separator: ", "))",
                             hint: "delete them first")
                     }
-                    try await removeWorks(names)
+                    try await removeHostResources(names)
                     try await Tool.remove(records.cluster(cluster.uid))
                 }
             } else {
-                try await removeWorks(names)
+                try await removeHostResources(names)
             }
             removeEmptyVolumes(cluster)
             removeEmptyRoot()
@@ -185,7 +185,7 @@ extension LocalCloud {
     }
 
     /// Removes the cluster's resources from the host by name alone, including machines whose records were deleted by hand.
-    private func removeWorks(_ names: LocalNames) async throws {
+    private func removeHostResources(_ names: LocalNames) async throws {
         let cgroups = try Cgroups.current()
         try await Uplink(names: names).stop()
         for name in try cgroups.names(prefix: names.machinePrefix) {
