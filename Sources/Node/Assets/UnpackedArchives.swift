@@ -45,12 +45,12 @@ public final class UnpackedArchives: Sendable {
         do {
             try Folders.create(root)
             // The lock is released if the unpacking process dies, and the next process removes its leftovers.
-            let workshop = "\(root)/.new-\(archive.sha256)"
-            return try await FolderLock.with(workshop, make: true) {
-                defer { try? FileManager.default.removeItem(atPath: workshop) }
+            let stagingFolder = "\(root)/.new-\(archive.sha256)"
+            return try await FolderLock.with(stagingFolder, make: true) {
+                defer { try? FileManager.default.removeItem(atPath: stagingFolder) }
                 // Another process may have unpacked it in the meantime.
                 if let digests = try await intact(folder) { return digests }
-                return try await unpack(archive, to: folder, by: "\(workshop)/files", doing)
+                return try await unpack(archive, to: folder, by: "\(stagingFolder)/files", doing)
             }
         } catch let error as SlipwayError {
             throw error
