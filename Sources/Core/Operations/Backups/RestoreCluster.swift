@@ -211,7 +211,7 @@ public struct RestoreCluster: Sendable {
         guard let record = records.chosen(wanted) else { return }
         let cloud = try context.infrastructure(record.desired.spec.place).cloud
         guard try await !cloud.clusters().contains(where: { $0.identity == record.cluster }) else { return }
-        guard yes else { throw wouldBeCreated(name, "the cluster no longer exists: it would be re-created from", record) }
+        guard yes else { throw creationPreviewError(name, "the cluster no longer exists: it would be re-created from", record) }
         guard let sealed = try await backupStore.secrets(of: record) else { throw missing(record.id, of: name, known: []) }
         let secrets = try await context.store.openSecrets(sealed, cluster: name)
         var state = ClusterState(lineage: record.lineage, uid: record.cluster.uid, desired: record.desired)
@@ -243,7 +243,7 @@ public struct RestoreCluster: Sendable {
         }
     }
 
-    func wouldBeCreated(_ name: String, _ how: String, _ record: BackupRecord) -> SlipwayError {
+    func creationPreviewError(_ name: String, _ how: String, _ record: BackupRecord) -> SlipwayError {
         SlipwayError(
             .refused, at: Address(.cluster, name), doing: "planning the restore",
             cause: "\(how) backup \(record.id), with \(record.desired.spec.controlPlane.count) control plane machines and "
