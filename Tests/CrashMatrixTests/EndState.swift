@@ -55,37 +55,37 @@ struct EndState: Equatable {
     }
 
     /// Returns the violations of invariants that hold for every scenario.
-    static func wrongs(_ simulator: Simulator.Contents, _ state: ClusterState?) -> [String] {
-        var wrongs: [String] = []
-        if Set(simulator.made).count != simulator.made.count { wrongs.append("a machine was created twice: \(simulator.made.sorted())") }
+    static func problems(_ simulator: Simulator.Contents, _ state: ClusterState?) -> [String] {
+        var problems: [String] = []
+        if Set(simulator.made).count != simulator.made.count { problems.append("a machine was created twice: \(simulator.made.sorted())") }
         let known = Set(state?.machines.keys.map { $0 } ?? [])
         let there = Set(simulator.machines.keys)
-        if known != there { wrongs.append("the state has \(known.sorted()), the cloud has \(there.sorted())") }
+        if known != there { problems.append("the state has \(known.sorted()), the cloud has \(there.sorted())") }
         for machine in simulator.machines.values {
             let name = machine.record.name
             if let served = machine.servedHostKey,
                 served != machine.record.tags[Tag.hostKey] || served != state?.machines[name]?.hostKeyFingerprint
             {
-                wrongs.append("\(name) serves \(served), which differs from its tag or the state")
+                problems.append("\(name) serves \(served), which differs from its tag or the state")
             }
             if machine.record.accessAddress != state?.machines[name]?.accessAddress {
-                wrongs.append("\(name) has a different access address in the state")
+                problems.append("\(name) has a different access address in the state")
             }
         }
         for network in simulator.networks.values {
-            if network.cluster.uid != state?.uid { wrongs.append("a network is orphaned: \(network.cluster)") }
+            if network.cluster.uid != state?.uid { problems.append("a network is orphaned: \(network.cluster)") }
             let nodes = Set(network.nodes.map(\.name))
             let wanted = Set(simulator.machines.values.filter { $0.record.role.isNodeRole }.map(\.record.name))
-            if nodes != wanted { wrongs.append("nodes \(nodes.sorted()) of machines \(wanted.sorted())") }
+            if nodes != wanted { problems.append("nodes \(nodes.sorted()) of machines \(wanted.sorted())") }
             if Set(network.routes.values) != wanted || network.routes.count != wanted.count {
-                wrongs.append("routes \(network.routes) of machines \(wanted.sorted())")
+                problems.append("routes \(network.routes) of machines \(wanted.sorted())")
             }
         }
         let addresses = simulator.machines.values.map { "\($0.record.address)" }
-        if Set(addresses).count != addresses.count { wrongs.append("an address was assigned twice: \(addresses.sorted())") }
+        if Set(addresses).count != addresses.count { problems.append("an address was assigned twice: \(addresses.sorted())") }
         let ranges = state?.machines.values.map { "\($0.podCIDR)" } ?? []
-        if Set(ranges).count != ranges.count { wrongs.append("a pod range was assigned twice: \(ranges.sorted())") }
-        return wrongs
+        if Set(ranges).count != ranges.count { problems.append("a pod range was assigned twice: \(ranges.sorted())") }
+        return problems
     }
 
     func differences(from other: EndState) -> [String] {

@@ -49,8 +49,8 @@ import Testing
                 do {
                     try await harness.repeating(scenario)
                     let next = harness.next()
-                    let wrongs = try await next.wrongs(scenario, wanted: wanted)
-                    #expect(wrongs.isEmpty, "\(scenario), \(label): \(wrongs.joined(separator: "\n  "))")
+                    let problems = try await next.problems(scenario, wanted: wanted)
+                    #expect(problems.isEmpty, "\(scenario), \(label): \(problems.joined(separator: "\n  "))")
                     return run
                 } catch {
                     last = error

@@ -110,23 +110,23 @@ struct Harness: Sendable {
     }
 
     /// Returns the differences from the result of an uninterrupted run.
-    func wrongs(_ scenario: Scenario, wanted: EndState) async throws -> [String] {
+    func problems(_ scenario: Scenario, wanted: EndState) async throws -> [String] {
         let name = scenario.wanted.name
         let state = try await store.readState(name)
-        var wrongs = EndState.wrongs(contents, state) + (try await endState(scenario)).differences(from: wanted)
+        var problems = EndState.problems(contents, state) + (try await endState(scenario)).differences(from: wanted)
         do {
             let session = try await store.lock(name, as: .current(operation: "test", version: "0"), timeout: .zero, waiting: { _ in })
             await session.release()
         } catch {
-            wrongs.append("the lock: \(error)")
+            problems.append("the lock: \(error)")
         }
         if scenario.action == .delete {
-            if !simulator.isEmpty { wrongs.append("something is left in the cloud") }
-            if state != nil { wrongs.append("the state is left") }
-            return wrongs
+            if !simulator.isEmpty { problems.append("something is left in the cloud") }
+            if state != nil { problems.append("the state is left") }
+            return problems
         }
         let plan = try await UpdateCluster(context())(name, spec: nil, yes: true) { _ in }.plan
-        if !plan.isEmpty || !plan.warnings.isEmpty { wrongs.append("the next update would do: \(plan.steps.map(\.id)) \(plan.warnings)") }
-        return wrongs
+        if !plan.isEmpty || !plan.warnings.isEmpty { problems.append("the next update would do: \(plan.steps.map(\.id)) \(plan.warnings)") }
+        return problems
     }
 }

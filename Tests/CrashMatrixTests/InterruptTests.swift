@@ -22,8 +22,8 @@ import Testing
         let outcomes = try await concurrently(Swift.stride(from: 1, through: all.names.count, by: stride)) { number in
             (number, try await interrupt(at: number, scenario, startingPoint: startingPoint, wanted: wanted))
         }
-        for (number, wrongs) in outcomes where !wrongs.isEmpty {
-            Issue.record("interrupted at \(number), \(all.names[number - 1]): \(wrongs.joined(separator: "\n  "))")
+        for (number, problems) in outcomes where !problems.isEmpty {
+            Issue.record("interrupted at \(number), \(all.names[number - 1]): \(problems.joined(separator: "\n  "))")
         }
     }
 
@@ -41,7 +41,7 @@ import Testing
             do {
                 try await Interrupt.$current.withValue(interrupt) { try await harness.perform(scenario, failpoints, interrupt: interrupt) }
                 // The interrupt came too late. Repeating the command would start a second restore.
-                if case .restore = scenario.action { return try await harness.next().wrongs(scenario, wanted: wanted) }
+                if case .restore = scenario.action { return try await harness.next().problems(scenario, wanted: wanted) }
             } catch let error as SlipwayError where error.code == .tryAgain {
             } catch is CancellationError {
             } catch {
@@ -52,7 +52,7 @@ import Testing
             let next = harness.next()
             do {
                 try await next.repeating(scenario)
-                return try await next.wrongs(scenario, wanted: wanted)
+                return try await next.problems(scenario, wanted: wanted)
             } catch {
                 return ["the rerun failed: \(error)"]
             }

@@ -46,10 +46,10 @@ import Testing
         let outcomes = try await concurrently(Swift.stride(from: 1, through: all.names.count, by: stride)) { last in
             try await kill(at: last, scenario, startingPoint: startingPoint, wanted: wanted)
         }
-        let failed = outcomes.filter { !$0.wrongs.isEmpty }
+        let failed = outcomes.filter { !$0.problems.isEmpty }
         print("crash matrix: \(scenario): \(outcomes.count) of \(all.names.count) points, \(outcomes.count - failed.count) converged")
         for outcome in failed.prefix(5) {
-            Issue.record("killed at \(outcome.number), \(outcome.name): \(outcome.wrongs.joined(separator: "\n  "))")
+            Issue.record("killed at \(outcome.number), \(outcome.name): \(outcome.problems.joined(separator: "\n  "))")
         }
         #expect(failed.count == 0, "\(failed.count) of \(outcomes.count) points")
         #expect(outcomes.count >= min(points, all.names.count) && all.names.count > 8)
@@ -58,7 +58,7 @@ import Testing
     private struct Outcome: Sendable {
         var number: Int
         var name: String
-        var wrongs: [String]
+        var problems: [String]
     }
 
     private func kill(at last: Int, _ scenario: Scenario, startingPoint: Harness.StartingPoint, wanted: EndState) async throws -> Outcome {
@@ -66,9 +66,9 @@ import Testing
         return try await startingPoint.harness(failpoints: failpoints) { harness in
             var ending = "no error"
             do { try await harness.perform(scenario, failpoints) } catch { ending = "\(error)" }
-            var outcome = Outcome(number: last, name: failpoints.names.last ?? "none", wrongs: [])
+            var outcome = Outcome(number: last, name: failpoints.names.last ?? "none", problems: [])
             guard failpoints.isDead else {
-                outcome.wrongs = ["it was not killed: there were only \(failpoints.names.count) points, and it ended with \(ending)"]
+                outcome.problems = ["it was not killed: there were only \(failpoints.names.count) points, and it ended with \(ending)"]
                 return outcome
             }
             let secrets = try await harness.store.readSecrets(scenario.wanted.name)
@@ -76,12 +76,12 @@ import Testing
             do {
                 // Repeating a restore that has finished would start another one.
                 if !failpoints.names.contains("no restore: recorded") { try await next.repeating(scenario) }
-                outcome.wrongs = try await next.wrongs(scenario, wanted: wanted)
+                outcome.problems = try await next.problems(scenario, wanted: wanted)
                 if let secrets, scenario.action != .delete, try await next.store.readSecrets(scenario.wanted.name) != secrets {
-                    outcome.wrongs.append("the secrets were regenerated")
+                    outcome.problems.append("the secrets were regenerated")
                 }
             } catch {
-                outcome.wrongs = ["the rerun failed: \(error)"]
+                outcome.problems = ["the rerun failed: \(error)"]
             }
             return outcome
         }

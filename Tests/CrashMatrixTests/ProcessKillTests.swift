@@ -24,12 +24,12 @@ import Testing
         // Spread the points evenly, including the first and the last.
         let sampleCount = scenario.action == .create ? 28 : scenario.times(15, roll: 8)
         let points = (0..<sampleCount).map { 1 + $0 * (count - 1) / (sampleCount - 1) }
-        let wrongs = try await concurrently(points) { last in
+        let problems = try await concurrently(points) { last in
             try await startingPoint.harness { harness in try await kill(at: last, scenario, harness, wanted: wanted) }
         }
-        let failed = wrongs.filter { !$0.isEmpty }
+        let failed = problems.filter { !$0.isEmpty }
         print("crash matrix: \(scenario): \(points.count) of \(count) points by SIGKILL, \(points.count - failed.count) converged")
-        for wrongs in failed.prefix(5) { Issue.record("\(wrongs.joined(separator: "\n  "))") }
+        for problems in failed.prefix(5) { Issue.record("\(problems.joined(separator: "\n  "))") }
         #expect(failed.isEmpty, "\(failed.count) of \(points.count) points")
     }
 
@@ -58,23 +58,23 @@ import Testing
         let killed = try await harness.run(
             scenario, ["SLIPWAY_SIMULATED_KILL": "\(last)", "SLIPWAY_SIMULATED_TRACE": "\(harness.folder)/trace"])
         let trace = try String(contentsOfFile: "\(harness.folder)/trace", encoding: .utf8)
-        var wrongs: [String] = []
-        if killed.signal != SIGKILL { wrongs.append("it was not killed: \(killed)") }
+        var problems: [String] = []
+        if killed.signal != SIGKILL { problems.append("it was not killed: \(killed)") }
         let secrets = try await harness.store.readSecrets("demo")
         let again = try await harness.run(scenario, [:])
         let isOver = scenario.action == .delete && again.status == 66
-        if again.status != 0, !isOver { wrongs.append("the rerun: \(again)") }
-        wrongs += EndState.wrongs(try harness.contents(), try await harness.store.readState("demo"))
-        wrongs += try await harness.endState(scenario).differences(from: wanted)
+        if again.status != 0, !isOver { problems.append("the rerun: \(again)") }
+        problems += EndState.problems(try harness.contents(), try await harness.store.readState("demo"))
+        problems += try await harness.endState(scenario).differences(from: wanted)
         if scenario.action == .delete {
             let third = try await harness.run(scenario, [:])
-            if third.status != 66 { wrongs.append("a second delete finds something: \(third)") }
+            if third.status != 66 { problems.append("a second delete finds something: \(third)") }
         } else {
-            if let secrets, try await harness.store.readSecrets("demo") != secrets { wrongs.append("the secrets were regenerated") }
+            if let secrets, try await harness.store.readSecrets("demo") != secrets { problems.append("the secrets were regenerated") }
             let update = try await harness.slipway(["update", "cluster", "demo", "--yes"])
-            if update.status != 0 || !update.errors.contains("no changes") { wrongs.append("the next update: \(update)") }
+            if update.status != 0 || !update.errors.contains("no changes") { problems.append("the next update: \(update)") }
         }
-        return wrongs.isEmpty ? [] : ["killed at \(last), \(trace.split(separator: "\n").last ?? "")"] + wrongs
+        return problems.isEmpty ? [] : ["killed at \(last), \(trace.split(separator: "\n").last ?? "")"] + problems
     }
 }
 

@@ -70,22 +70,22 @@ struct SharedStoreTests {
                 environment["SLIPWAY_SIMULATED_KILL"] = "\(last)"
                 let killed = try await harness.run(Self.create, environment)
                 environment["SLIPWAY_SIMULATED_KILL"] = nil
-                var wrongs = killed.signal == SIGKILL ? [] : ["it was not killed: \(killed)"]
+                var problems = killed.signal == SIGKILL ? [] : ["it was not killed: \(killed)"]
                 let secrets = try await store.readSecrets("demo")
                 // Rerun immediately: a lock whose process is known to be dead is taken over without waiting.
                 let again = try await harness.run(Self.create, environment)
-                if again.status != 0 { wrongs.append("the rerun: \(again)") }
+                if again.status != 0 { problems.append("the rerun: \(again)") }
                 let state = try await store.readState("demo")
-                wrongs += EndState.wrongs(try harness.contents(), state)
-                wrongs += EndState(try harness.contents(), state, normalizesRanges: false).differences(from: endState)
-                if let secrets, try await store.readSecrets("demo") != secrets { wrongs.append("the secrets were regenerated") }
+                problems += EndState.problems(try harness.contents(), state)
+                problems += EndState(try harness.contents(), state, normalizesRanges: false).differences(from: endState)
+                if let secrets, try await store.readSecrets("demo") != secrets { problems.append("the secrets were regenerated") }
                 let update = try await harness.slipway(["update", "cluster", "demo", "--yes"], environment)
-                if update.status != 0 || !update.errors.contains("no changes") { wrongs.append("the next update: \(update)") }
-                return wrongs.isEmpty ? [] : ["killed at \(last)"] + wrongs
+                if update.status != 0 || !update.errors.contains("no changes") { problems.append("the next update: \(update)") }
+                return problems.isEmpty ? [] : ["killed at \(last)"] + problems
             }
         }.filter { !$0.isEmpty }
         print("crash matrix: create on S3: \(points.count) of \(count) points by SIGKILL, \(points.count - failed.count) converged")
-        for wrongs in failed.prefix(3) { Issue.record("\(wrongs.joined(separator: "\n  "))") }
+        for problems in failed.prefix(3) { Issue.record("\(problems.joined(separator: "\n  "))") }
     }
 
     /// The process is suspended between a record and the next cloud call. Meanwhile another run deletes or completes the cluster.
@@ -198,7 +198,7 @@ struct SharedStoreTests {
             let store = try Self.store(kind, harness, prefix: prefix)
             #expect(try await store.runs("demo").count == 1, "only one process should have had work to do")
             let state = try await store.readState("demo")
-            #expect(EndState.wrongs(try harness.contents(), state) == [])
+            #expect(EndState.problems(try harness.contents(), state) == [])
             #expect(EndState(try harness.contents(), state, normalizesRanges: false).differences(from: endState) == [])
             print("fifty at once on \(kind.rawValue): \(told) were told who holds the lock, \(50 - told) worked one after the other")
         }

@@ -18,7 +18,7 @@ extension RandomScenario {
             let (failure, backups) = await RandomScenario.end(command, spec, harness.context())
             log.append("\(command): \(RandomScenario.text(failure))")
             try await take(backups, deletes: command.isDelete)
-            if failure == nil, case .update = command { return try await wrongs() }
+            if failure == nil, case .update = command { return try await problems() }
             command = try await isGone ? .create : failure.flatMap { Command.advised(by: $0) } ?? .update()
         }
         return ["no update succeeded"]
@@ -29,28 +29,28 @@ extension RandomScenario {
         get async throws { try await harness.store.readState("demo") == nil && harness.simulator.isEmpty }
     }
 
-    private func wrongs() async throws -> [String] {
+    private func problems() async throws -> [String] {
         guard let state = try await harness.store.readState("demo") else { return ["there is no state"] }
         let contents = harness.contents
-        var wrongs = EndState.wrongs(contents, state)
+        var problems = EndState.problems(contents, state)
         let lost = notes.subtracting(contents.networks.values.flatMap(\.objects.keys))
-        if !lost.isEmpty { wrongs.append("written objects are lost: \(lost.sorted())") }
+        if !lost.isEmpty { problems.append("written objects are lost: \(lost.sorted())") }
         let next = try await UpdateCluster(harness.context())("demo", yes: true) { _ in }.plan
-        if !next.isEmpty { wrongs.append("the next update would do: \(next.steps.map(\.id))") }
+        if !next.isEmpty { problems.append("the next update would do: \(next.steps.map(\.id))") }
         // Count the machines independently of the planner, unless it warns that the surplus waits for a roll.
         let spec = state.desired.spec
         let wanted = spec.pools.map { ($0.name, $0.count) } + [(MachineRole.controlPlanePool, spec.controlPlane.count)]
         for (pool, count) in wanted where !next.warnings.contains(where: { $0.contains("surplus machines until") }) {
             let there = state.machines.values.count { $0.pool == pool }
-            if there != count { wrongs.append("\(pool) has \(there) machines, not \(count)") }
+            if there != count { problems.append("\(pool) has \(there) machines, not \(count)") }
         }
         for entry in state.machines.values where contents.machines[entry.name]?.record.instanceType != entry.instanceType {
-            wrongs.append("\(entry.name) is not a \(entry.instanceType)")
+            problems.append("\(entry.name) is not a \(entry.instanceType)")
         }
         for node in contents.networks.values.flatMap(\.nodes) where node.unschedulable || !node.isReady {
-            wrongs.append("node \(node.name) can't run pods: \(node.annotations) \(node.conditions.map(\.status))")
+            problems.append("node \(node.name) can't run pods: \(node.annotations) \(node.conditions.map(\.status))")
         }
-        return wrongs
+        return problems
     }
 }
 

@@ -29,9 +29,9 @@ import Testing
             let failed = try await concurrently(seeds) { seed in
                 try await beginnings[seed % 3 / 2][seed % 2].harness { harness in
                     var scenario = RandomScenario(seed: seed, on: harness)
-                    let wrongs = try await scenario.live(acts: Self.acts)
-                    guard !wrongs.isEmpty || wanted?.count == 1 else { return "" }
-                    return "seed \(seed):\n  \((scenario.log + wrongs.map { "WRONG: \($0)" }).joined(separator: "\n  "))"
+                    let problems = try await scenario.live(acts: Self.acts)
+                    guard !problems.isEmpty || wanted?.count == 1 else { return "" }
+                    return "seed \(seed):\n  \((scenario.log + problems.map { "WRONG: \($0)" }).joined(separator: "\n  "))"
                 }
             }.filter { !$0.isEmpty }
             lived += seeds.count
