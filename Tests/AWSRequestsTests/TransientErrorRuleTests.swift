@@ -12,12 +12,12 @@ import Testing
     /// A type-erased operation, and its success response.
     private struct Sender: Sendable {
         var service: AWSService
-        var yes: AWSHTTPResponse
+        var success: AWSHTTPResponse
         var send: @Sendable (AWSAccount, Duration?) async throws -> Void
 
         init<Operation: AWSOperation>(_ operation: Operation) {
             service = Operation.service
-            yes = FakeTransport.yes(Operation.self)
+            success = FakeTransport.success(Operation.self)
             send = { _ = try await $0.send(operation, maxWait: $1) }
         }
     }
@@ -61,7 +61,7 @@ import Testing
                     let told = Mutex(0)
                     let transport = FakeTransport { _, count in
                         count <= 3
-                            ? FakeTransport.error(sender.service, 400, code, "it is \(rule.mentioning ?? "so")") : sender.yes
+                            ? FakeTransport.error(sender.service, 400, code, "it is \(rule.mentioning ?? "so")") : sender.success
                     }
                     try await sender.send(
                         try Sample.account(transport, clock, waiting: { _, _ in told.withLock { $0 += 1 } }), nil)

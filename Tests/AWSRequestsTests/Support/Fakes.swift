@@ -40,7 +40,7 @@ final class FakeTransport: AWSTransport {
     }
 
     /// Returns an empty success response.
-    static func yes<Operation: AWSOperation>(_ operation: Operation.Type) -> AWSHTTPResponse {
+    static func success<Operation: AWSOperation>(_ operation: Operation.Type) -> AWSHTTPResponse {
         if case .json = Operation.service.wire { return text(200, "{}") }
         return text(200, "<\(Operation.name)Response/>")
     }
