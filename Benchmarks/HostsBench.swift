@@ -53,7 +53,9 @@ enum HostsBench {
             return "sent\t\(host.machine)"
         }
         let result = try await hosts.run(job.command, on: host, input: [], timeout: timeout)
-        guard result.exitStatus == 0 else { throw BenchmarkError("\(host.machine) exited with status \(result.exitStatus): \(result.errorText)") }
+        guard result.exitStatus == 0 else {
+            throw BenchmarkError("\(host.machine) exited with status \(result.exitStatus): \(result.errorText)")
+        }
         return "output\t\(host.machine)\t\(result.text.trimmingCharacters(in: .newlines))"
     }
 }

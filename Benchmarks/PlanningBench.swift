@@ -41,7 +41,9 @@ enum PlanningBench {
         empty.state = ClusterState(lineage: "bench", uid: "0011aabb", desired: cluster.state.desired)
         sample.settled = try shortest(of: 3) {
             let plan = try Planner.converge(cluster.input(), intent: .update)
-            guard plan.isEmpty else { throw BenchmarkError("the update of a settled cluster has \(plan.steps.count) steps: \(plan.steps[0].id)") }
+            guard plan.isEmpty else {
+                throw BenchmarkError("the update of a settled cluster has \(plan.steps.count) steps: \(plan.steps[0].id)")
+            }
         }
         sample.create = try shortest(of: 3) { [empty] in
             let made = try Planner.converge(empty.input(), intent: .create).newMachines.count

@@ -16,7 +16,9 @@ enum ValidateBench {
                 simulator.reads.clear()
                 simulator.scripts.clear()
                 let time = try await GrowthBench.processorTime {
-                    guard try await ValidateCluster(context)(cluster.name).isHealthy else { throw BenchmarkError("the cluster isn't healthy") }
+                    guard try await ValidateCluster(context)(cluster.name).isHealthy else {
+                        throw BenchmarkError("the cluster isn't healthy")
+                    }
                 }
                 let calls = "\(simulator.reads.all("api ").count) API calls, \(simulator.scripts.all.count) scripts"
                 Row(

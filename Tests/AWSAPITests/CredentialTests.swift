@@ -68,7 +68,8 @@ import Testing
             switch (message.method, message.url, message.header("x-aws-ec2-metadata-token")) {
             case ("PUT", "\(base)/api/token", nil): return FakeTransport.xml(200, "TOKEN")
             case ("GET", "\(base)/meta-data/iam/security-credentials/", "TOKEN"): return FakeTransport.xml(200, "role-a\n")
-            case ("GET", "\(base)/meta-data/iam/security-credentials/role-a", "TOKEN"): return FakeTransport.xml(200, Self.credentialsResponse)
+            case ("GET", "\(base)/meta-data/iam/security-credentials/role-a", "TOKEN"):
+                return FakeTransport.xml(200, Self.credentialsResponse)
             default: return AWSHTTPResponse(status: 401)
             }
         }

@@ -54,7 +54,9 @@ struct DescribeVpcs: AWSOperation {
 
 enum Sample {
     /// An environment that hides this machine's own AWS settings.
-    static let isolatedEnvironment = ["AWS_CONFIG_FILE": "/nonexistent", "AWS_SHARED_CREDENTIALS_FILE": "/nonexistent", "HOME": "/nonexistent"]
+    static let isolatedEnvironment = [
+        "AWS_CONFIG_FILE": "/nonexistent", "AWS_SHARED_CREDENTIALS_FILE": "/nonexistent", "HOME": "/nonexistent",
+    ]
     static let keys = ["AWS_ACCESS_KEY_ID": "AKID", "AWS_SECRET_ACCESS_KEY": "secret", "AWS_REGION": "eu-west-1"]
 
     static func settings(_ more: [String: String] = keys) throws -> AWSSettings {

@@ -69,7 +69,8 @@ struct KeeperPermissionsTests {
     @Test func `In a shared VPC the policies cover the spec's resources and fit IAM's size limit`() throws {
         func documents(_ spec: ClusterSpec) throws -> String {
             let items: [String] = try DesiredAWSNetwork(spec).permitted
-            let all: [String] = items + DesiredAWSNetwork.addonsNeedingPermissions + [DesiredAWSNetwork.ecr, "backups:all/ours", "keeper-record"]
+            let all: [String] =
+                items + DesiredAWSNetwork.addonsNeedingPermissions + [DesiredAWSNetwork.ecr, "backups:all/ours", "keeper-record"]
             return try Set(all).map { try RolePermissions.document(for: $0, cluster: Sample.identity, region: "us-east-1") }.joined()
         }
         var spec = Self.spec

@@ -158,7 +158,8 @@ import Testing
             if request.path == "/creds" {
                 return .ok(#"{"AccessKeyId":"K\#(request.count)","SecretAccessKey":"s","Token":"t","Expiration":"2028-01-01T00:00:00Z"}"#)
             }
-            return request.headers["authorization"]?.contains("Credential=K2/") == true ? .ok(Self.vpcs) : Self.errorResponse("400 No", code)
+            return request.headers["authorization"]?.contains("Credential=K2/") == true
+                ? .ok(Self.vpcs) : Self.errorResponse("400 No", code)
         }
         defer { server.stop() }
         let environment = [

@@ -271,7 +271,8 @@ import Testing
     @Test func newestVersionComesFromNewestSupportedMinor() async throws {
         let minor = SupportedVersions.example
         let file = "/kubernetes/stable-\(minor.major).\(minor.minor).txt"
-        try await withMirror({ $0.path == file ? .ok("v\(minor.major).\(minor.minor).15\n") : nil }) { (source, server) async throws -> Void in
+        try await withMirror({ $0.path == file ? .ok("v\(minor.major).\(minor.minor).15\n") : nil }) {
+            (source, server) async throws -> Void in
             let version = try await source.newestVersion()
             #expect(version == KubernetesVersion(major: minor.major, minor: minor.minor, patch: 15))
             #expect(server.count("/kubernetes/stable.txt") == 0, "stable.txt may name a release that isn't supported yet")

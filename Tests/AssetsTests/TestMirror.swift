@@ -85,7 +85,8 @@ func failure(_ work: () async throws -> some Any) async -> SlipwayError? {
 extension HTTPMirror {
     convenience init(
         url: String, name: String? = nil, cache: AssetCache, context: RunContext = .live, idle: Duration = .seconds(30),
-        slowTimeout: Duration = .seconds(60), largest: Int = Download.largest, progress: @escaping @Sendable (AssetProgress) -> Void = { _ in }
+        slowTimeout: Duration = .seconds(60), largest: Int = Download.largest,
+        progress: @escaping @Sendable (AssetProgress) -> Void = { _ in }
     ) {
         self.init(
             name: name ?? url, addresses: .mirror(url), architecture: .amd64, cache: cache, context: context, idle: idle,
@@ -98,5 +99,6 @@ extension HTTPMirror {
 
 extension RunContext {
     /// A context whose sleeps return immediately.
-    static let withoutDelays = RunContext(now: RunContext.live.now, sleep: { _ in await Task.yield() }, randomHex: RunContext.live.randomHex)
+    static let withoutDelays = RunContext(
+        now: RunContext.live.now, sleep: { _ in await Task.yield() }, randomHex: RunContext.live.randomHex)
 }

@@ -37,7 +37,8 @@ import Testing
         let python = try #require(S3Server.python)
         let result = try await Shell.run("cd \"$1\" && exec \"$2\" -c \"$3\"", arguments: [folder.path, python, Self.server])
         let turns: [String] = result.output.split(separator: "\n").map { String($0) }
-        let cordon = "cordon \(DesiredNode.excludeFromLoadBalancersLabel)=\(DesiredNode.spotNoticeValue) without \(DesiredNode.cordonAnnotation)"
+        let cordon =
+            "cordon \(DesiredNode.excludeFromLoadBalancersLabel)=\(DesiredNode.spotNoticeValue) without \(DesiredNode.cordonAnnotation)"
         let expected: [String] = [
             "no token", "no notice", "api is down, notice",
             "\(cordon), evict bare/alone, evict shop/web, list, refuse shop/guarded", "\(cordon), evict shop/guarded, list",

@@ -6,7 +6,8 @@ import Testing
 
 @Suite struct UnitTests {
     /// Runs `systemd-analyze verify` with stub binaries. It prints nothing for valid units.
-    @Test(arguments: MachineRole.nodeRoles, ["1.20.2", "1.36.3"]) func unitsPassSystemdVerify(role: MachineRole, version: String) async throws
+    @Test(arguments: MachineRole.nodeRoles, ["1.20.2", "1.36.3"]) func unitsPassSystemdVerify(role: MachineRole, version: String)
+        async throws
     {
         let root = try TemporaryFolder()
         defer { root.remove() }

@@ -27,7 +27,9 @@ import Testing
         }
     }
 
-    private func interrupt(at number: Int, _ scenario: Scenario, startingPoint: Harness.StartingPoint, wanted: EndState) async throws -> [String] {
+    private func interrupt(at number: Int, _ scenario: Scenario, startingPoint: Harness.StartingPoint, wanted: EndState) async throws
+        -> [String]
+    {
         let interrupt = Interrupt()
         let passed = Mutex(0)
         let failpoints = Failpoints { _ in

@@ -35,7 +35,8 @@ import Testing
 
     /// Sends Ctrl-C while the process waits for an unresponsive machine.
     @Test func interruptedWaitExitsWith75() async throws {
-        let startingPoint = try await ProcessHarness.startingPoint(of: try #require(Scenario.tried.first { $0.isSmall && $0.action == .delete }))
+        let startingPoint = try await ProcessHarness.startingPoint(
+            of: try #require(Scenario.tried.first { $0.isSmall && $0.action == .delete }))
         try await startingPoint.harness { harness in
             let start = ["start", "cluster", "demo", "--yes"]
             try await harness.slipway(["stop", "cluster", "demo", "--yes"]).expect(0)

@@ -32,7 +32,8 @@ struct Scenario: Sendable, CustomStringConvertible {
     ].compactMap { $0?.onAWS }
 
     /// Scenarios on such a cloud with machines that are only reachable through a bastion, which is rolled along with the pools.
-    static let hidden: [Scenario] = all(controlPlane: 1).filter { [.create, .delete].contains($0.action) || $0.rollsPools }.map { scenario in
+    static let hidden: [Scenario] = all(controlPlane: 1).filter { [.create, .delete].contains($0.action) || $0.rollsPools }.map {
+        scenario in
         var copy = scenario.onAWS
         copy.description += ", behind a bastion"
         for (path, type) in [(\Scenario.before, "t3.micro"), (\Scenario.wantedOrNone, scenario.action == .roll ? "t3.small" : "t3.micro")] {
@@ -73,7 +74,8 @@ struct Scenario: Sendable, CustomStringConvertible {
     }
 
     /// Upgrades on hosts without a spare one, both with `upgrade` and as a roll with no update before it.
-    static let upgradedInPlace: [Scenario] = [(3, ScenarioAction.upgrade), (3, .roll), (1, .upgrade), (1, .roll)].map { controlPlane, action in
+    static let upgradedInPlace: [Scenario] = [(3, ScenarioAction.upgrade), (3, .roll), (1, .upgrade), (1, .roll)].map {
+        controlPlane, action in
         var before = cluster(controlPlane: controlPlane, zones: controlPlane)
         before.spec.cloud.provider = .simulatedHosts
         before.spec.pools.removeLast()
@@ -81,7 +83,8 @@ struct Scenario: Sendable, CustomStringConvertible {
         var wanted = before
         before.spec.kubernetesVersion = KubernetesVersion(major: 1, minor: 35, patch: 6)
         wanted.spec.kubernetesVersion = KubernetesVersion(major: 1, minor: 36, patch: 3)
-        return Scenario(description: "\(action) to another release in place, \(controlPlane) + 2", before: before, wanted: wanted, action: action)
+        return Scenario(
+            description: "\(action) to another release in place, \(controlPlane) + 2", before: before, wanted: wanted, action: action)
     }
 
     /// Replaces the host entries of a worker and of the control plane, with no spare host.

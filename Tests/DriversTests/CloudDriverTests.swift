@@ -292,7 +292,8 @@ import Testing
         let harness = StepHarness(Fixtures.state([Fixtures.machine(.worker)]))
         let ours = [Tag.clusterUID: "0011aabb"]
         let driver = try driver(observing(harness, machineTags: ours, networkTags: ours))
-        _ = try await driver.perform(Sample.step(.machine, Sample.worker, .cloud(.deleteMachine), guards: [.ownership]), in: harness.context)
+        _ = try await driver.perform(
+            Sample.step(.machine, Sample.worker, .cloud(.deleteMachine), guards: [.ownership]), in: harness.context)
         _ = try await driver.perform(Sample.step(.network, "demo", .cloud(.deleteNetwork), guards: [.ownership]), in: harness.context)
         #expect(
             harness.log.all == [
@@ -305,7 +306,8 @@ import Testing
     @Test func alreadyDeletedResourcesAreRemovedFromTheState() async throws {
         let harness = StepHarness(Fixtures.state([Fixtures.machine(.worker)]))
         let driver = try driver(observing(harness, machineTags: nil, networkTags: nil))
-        _ = try await driver.perform(Sample.step(.machine, Sample.worker, .cloud(.deleteMachine), guards: [.ownership]), in: harness.context)
+        _ = try await driver.perform(
+            Sample.step(.machine, Sample.worker, .cloud(.deleteMachine), guards: [.ownership]), in: harness.context)
         _ = try await driver.perform(Sample.step(.network, "demo", .cloud(.deleteNetwork), guards: [.ownership]), in: harness.context)
         #expect(harness.state.machines.isEmpty && harness.state.network == nil)
     }

@@ -355,7 +355,8 @@ import Testing
         let scenario = Scenario([])
         let driver = try scenario.driver { $0.apply = { _ in throw Sample.transient("no answer") } }
         try await expectError(.unreachable) {
-            _ = try await driver.perform(Sample.step(.manifests, "demo", .cluster(.applyManifests(digest: "d"))), in: scenario.harness.context)
+            _ = try await driver.perform(
+                Sample.step(.manifests, "demo", .cluster(.applyManifests(digest: "d"))), in: scenario.harness.context)
         }
         #expect(scenario.harness.log.all("api.apply").count == 1)
     }

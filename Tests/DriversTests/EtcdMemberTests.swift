@@ -118,7 +118,8 @@ import Testing
 
     /// An earlier attempt was interrupted after the learner had started.
     @Test func runningLearnerIsPromotedWithoutBeingAddedAgain() async throws {
-        let scenario = Scenario(members: try all().prefix(2) + [try Scenario.member(3, isLearner: true)], healthy: Array(Self.names.prefix(2)))
+        let scenario = Scenario(
+            members: try all().prefix(2) + [try Scenario.member(3, isLearner: true)], healthy: Array(Self.names.prefix(2)))
         scenario.hosts.on("endpoint status")
         scenario.hosts.on(EtcdFormation.finishScript)
         scenario.hosts.on(

@@ -32,7 +32,8 @@ import Testing
         let call = try #require(hosts.calls.last)
         let bundle = try RecoveryBundle(Secret(call.input))
         let secrets = try Sample.secrets.get()
-        #expect(bundle.cluster == harness.state.identity && bundle.desired == harness.state.desired && bundle.serial == harness.state.serial)
+        #expect(
+            bundle.cluster == harness.state.identity && bundle.desired == harness.state.desired && bundle.serial == harness.state.serial)
         #expect(bundle.secrets == secrets.encoded())
         #expect(call.script == bundle.storeScript(digest: try digest()))
         for secret in bundle.secrets.values where secret.reveal().count > 32 {

@@ -12,7 +12,8 @@ extension EndToEndTests {
             let node = try BenchmarkNode(isControlPlane: machine.role == "control-plane", minor: minor, report: report)
             let found = Benchmark.checks.flatMap { $0.problems(on: node) }
             let looked = Benchmark.checks.filter { $0.appliesTo(node) }.count
-            sharedCluster.harness.say("\(machine.name): \(looked) of \(Benchmark.checks.count) checks of the benchmark, \(found.count) problems")
+            sharedCluster.harness.say(
+                "\(machine.name): \(looked) of \(Benchmark.checks.count) checks of the benchmark, \(found.count) problems")
             problems += found.map { "\(machine.name): \($0)" }
         }
         try check(problems.isEmpty, problems.joined(separator: "\n"))

@@ -70,7 +70,9 @@ struct EndToEndTests {
             let before = try await NoChangeSnapshot(sharedCluster)
             let created = try await sharedCluster.store.create(SharedCluster.name).expect(0)
             try check(created.output.contains("\"steps\":[]"), "create has something to do:\n\(created.output.prefix(2000))")
-            for arguments in [Store.createArguments(SharedCluster.name, mirror: harness.mirror), ["update", "cluster", SharedCluster.name, "--yes"]] {
+            for arguments in [
+                Store.createArguments(SharedCluster.name, mirror: harness.mirror), ["update", "cluster", SharedCluster.name, "--yes"],
+            ] {
                 let result = try await harness.run(harness.binary, arguments, environment: sharedCluster.store.environment).expect(0)
                 harness.say("\(text(result.seconds))  \(result.status)  slipway \(arguments.prefix(3).joined(separator: " ")), again")
                 try check((result.output + result.errors).contains("no changes"), "it does not say 'no changes':\(result.outputTail)")
@@ -93,7 +95,8 @@ struct EndToEndTests {
         try await withHarness { harness in
             let sharedCluster = try await harness.sharedCluster()
             let result = try await sharedCluster.store.slipway(
-                "create", "cluster", SharedCluster.name, "--cloud", "local", "--zones", "local-a", "--control-plane-count", "1", "--node-count",
+                "create", "cluster", SharedCluster.name, "--cloud", "local", "--zones", "local-a", "--control-plane-count", "1",
+                "--node-count",
                 "2", "--assets", harness.mirror, "--yes")
             try result.expect(73).expectErrors(contain: "exists with a different spec", "count")
             try check(result.errors.contains(/1 ->\s+2/), "the difference is not shown:\(result.outputTail)")
@@ -192,7 +195,8 @@ struct EndToEndTests {
             // With the auth plugin, both clients run Slipway to get a certificate.
             try await sharedCluster.store.slipway("export", "kubeconfig", SharedCluster.name, "--auth-plugin").expect(0)
             try check(
-                try await sharedCluster.kubectl("get", "pods", "-o", "name").contains("pod/web"), "kubectl lists no pods with the auth plugin")
+                try await sharedCluster.kubectl("get", "pods", "-o", "name").contains("pod/web"),
+                "kubectl lists no pods with the auth plugin")
             try check(
                 try await harness.run("python3", ["-c", Self.listPods]).expect(0).output == pods, "the Python client lists different pods")
             // Otherwise every kubectl call in later tests would start Slipway too.
@@ -441,7 +445,8 @@ struct EndToEndTests {
                 try Data(ImageRegistry.password.utf8).write(to: URL(filePath: password))
                 chmod(password, 0o600)
                 try await sharedCluster.store.slipway(
-                    "login", "registry", SharedCluster.name, "registry.example", "--username", ImageRegistry.user, "--password-file", password,
+                    "login", "registry", SharedCluster.name, "registry.example", "--username", ImageRegistry.user, "--password-file",
+                    password,
                     "--yes"
                 ).expect(0)
                 let page = try await sharedCluster.inPod(of: "registry.example/web:1", pull: "Always", "cat", "/www/index.html")
@@ -458,7 +463,8 @@ struct EndToEndTests {
                 _ = try await sharedCluster.kubectl("delete", "deployment", "lost", "--namespace", "kube-system")
                 try check(isTold == true, "validate does not show the registry's response: \(health)")
             }
-            try await sharedCluster.store.slipway("login", "registry", SharedCluster.name, "registry.example", "--remove", "--yes").expect(0)
+            try await sharedCluster.store.slipway("login", "registry", SharedCluster.name, "registry.example", "--remove", "--yes").expect(
+                0)
             try await sharedCluster.update(spec)
             let left = try await sharedCluster.on(
                 sharedCluster.worker, "find /etc/containerd/certs.d /var/lib/kubelet/config.json -type f 2>&1 || true")

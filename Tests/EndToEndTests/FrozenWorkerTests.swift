@@ -86,6 +86,8 @@ struct FrozenWorkerTests {
     }
 
     private func expectPod(on node: String, _ cluster: TwoZoneCluster) async throws {
-        try await TwoZoneCluster.expectOnlyPod(on: node) { try await cluster.kubectl("get", "pods", "-o", TwoZoneCluster.podPlacementFormat) }
+        try await TwoZoneCluster.expectOnlyPod(on: node) {
+            try await cluster.kubectl("get", "pods", "-o", TwoZoneCluster.podPlacementFormat)
+        }
     }
 }

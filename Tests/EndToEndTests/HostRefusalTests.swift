@@ -109,7 +109,8 @@ struct HostRefusalTests {
     func rangeInUseIsRefused() async throws {
         try await withHarness { harness in
             let result = try await create(
-                harness, on: "ip link set lo up\nip addr add 100.96.20.1/26 dev lo", unsharing: ["--net"], ["--local-cidr", "100.96.20.0/24"])
+                harness, on: "ip link set lo up\nip addr add 100.96.20.1/26 dev lo", unsharing: ["--net"],
+                ["--local-cidr", "100.96.20.0/24"])
             try result.expect(77).expectErrors(contain: "in use: 100.96.20.0/26 by an address of lo", "choose another cidr, or none")
             try expectNothing(harness)
         }

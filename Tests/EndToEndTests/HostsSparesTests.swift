@@ -101,6 +101,8 @@ private struct HostsScaling {
 
     private func expectPod(on host: Host) async throws {
         let name = try await node(on: host).name
-        try await TwoZoneCluster.expectOnlyPod(on: name) { try await cluster.kubectl("get", "pods", "-o", TwoZoneCluster.podPlacementFormat) }
+        try await TwoZoneCluster.expectOnlyPod(on: name) {
+            try await cluster.kubectl("get", "pods", "-o", TwoZoneCluster.podPlacementFormat)
+        }
     }
 }

@@ -61,7 +61,9 @@ struct KeeperTests {
             let first = try await cluster.workers()
             try await store.slipway("set", "cluster", TwoZoneCluster.name, "pools.nodes.max=2", "pools.nodes.zones=[local-a]").expect(0)
             try await store.slipway("update", "cluster", TwoZoneCluster.name, "--yes").expect(0)
-            func autoscaler(_ verb: String) async throws -> String { try await harness.autoscaler(of: TwoZoneCluster.name, verb, TwoZoneCluster.name) }
+            func autoscaler(_ verb: String) async throws -> String {
+                try await harness.autoscaler(of: TwoZoneCluster.name, verb, TwoZoneCluster.name)
+            }
             let served = try await store.slipway("serve", "--yes", "--sockets", harness.sockets) { keeper in
                 try await expectLogged("answering cluster-autoscaler", by: keeper)
                 _ = try await autoscaler("template")

@@ -14,7 +14,8 @@ struct SystemdHostTests {
         try await withHarness { harness in
             let slipway = harness.binary
             try await SystemdHost.booted(harness) { host in
-                try await host.run(slipway, "create", "cluster", Self.name, "--cloud", "local", "--assets", harness.mirror, "--yes").expect(0)
+                try await host.run(slipway, "create", "cluster", Self.name, "--cloud", "local", "--assets", harness.mirror, "--yes").expect(
+                    0)
                 try await host.run(slipway, "validate", "cluster", Self.name, "--wait", "8m").expect(0)
                 let units = try await host.run("systemctl", "show", "slw-*", "--property=Description,MemoryMax,Delegate").expect(0).output
                 try check(

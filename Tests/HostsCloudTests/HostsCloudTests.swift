@@ -263,7 +263,9 @@ extension HostsCloud {
         // This claim file names a machine whose name starts with the worker's.
         let longer = try Sample.claimFile(worker + "0").line
         let foreign = try Sample.claimFile(worker, of: ClusterIdentity(name: "demo", uid: "ffffffff")).line
-        let cases: [(String?, String)] = [(nil, "77\n"), (longer, "77\n"), (foreign, "77\n"), (harness.hosts.host(2).claimFile, "ran\n0\n")]
+        let cases: [(String?, String)] = [
+            (nil, "77\n"), (longer, "77\n"), (foreign, "77\n"), (harness.hosts.host(2).claimFile, "ran\n0\n"),
+        ]
         try await withFolder { folder in
             let path = "\(folder)/host.json"
             let script = "(\n\(precondition.replacing(HostClaimFile.path, with: path))\necho ran\n)\necho $?"

@@ -33,7 +33,9 @@ final class MockHosts: HostAccess {
     func host(_ number: Int) -> Host { hosts.withLock { $0[Sample.address(number)] ?? Host() } }
 
     /// Returns the sorted addresses of the hosts that responded to a script of this kind, with one entry per call.
-    func addressesThatRan(_ kind: Kind) -> [IPv4Address] { calls.withLock { $0 }.filter { $0.kind == kind }.map { $0.endpoint.address }.sorted() }
+    func addressesThatRan(_ kind: Kind) -> [IPv4Address] {
+        calls.withLock { $0 }.filter { $0.kind == kind }.map { $0.endpoint.address }.sorted()
+    }
 
     var lastEndpoint: HostEndpoint? { calls.withLock { $0.last?.endpoint } }
 

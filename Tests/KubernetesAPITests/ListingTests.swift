@@ -78,7 +78,8 @@ import Testing
     }
 
     @Test func emptyList() async throws {
-        try await withMockServer([("GET /api/v1/nodes?limit=500", [.json(#"{"kind":"NodeList","metadata":{},"items":null}"#)])]) { client, _ in
+        try await withMockServer([("GET /api/v1/nodes?limit=500", [.json(#"{"kind":"NodeList","metadata":{},"items":null}"#)])]) {
+            client, _ in
             let nodes = try await client.nodes()
             #expect(nodes.isEmpty)
         }

@@ -57,7 +57,9 @@ import Testing
                 environment: .custom(["PATH": "\(folder):/usr/bin:/bin"]), input: .none, output: .discarded, error: .discarded
             ) { execution in
                 guard let act else { return }
-                _ = try await RunContext.live.poll(every: .milliseconds(5), for: .seconds(300)) { try recorded().contains(act) ? true : nil }
+                _ = try await RunContext.live.poll(every: .milliseconds(5), for: .seconds(300)) {
+                    try recorded().contains(act) ? true : nil
+                }
                 kill(execution.processIdentifier.value, SIGTERM)
             }
             return LaunchResult(events: try recorded(), end: result.terminationStatus)

@@ -119,7 +119,9 @@ import Testing
     }
 
     /// Checks that the machine has its type's memory limit, and that exceeding it kills only the offending process.
-    private func expectLimit(_ harness: LocalHarness, _ cluster: ClusterIdentity, _ machine: MachineRecord, _ type: InstanceType) async throws {
+    private func expectLimit(_ harness: LocalHarness, _ cluster: ClusterIdentity, _ machine: MachineRecord, _ type: InstanceType)
+        async throws
+    {
         let limit = try await harness.ssh(
             cluster, machine, "cat /sys/fs/cgroup/memory/memory.limit_in_bytes 2>/dev/null || cat /sys/fs/cgroup/memory.max")
         #expect(limit == "\(type.resources.memory)")

@@ -27,7 +27,9 @@ import Testing
         try await Harness.with { harness in
             try await expectError(.notFound) { _ = try await AdminAccess(harness.context).kubeconfig("demo", ttl: .seconds(3600)) }
             _ = try await harness.create(yes: false)
-            let error = try await expectError(.failed) { _ = try await AdminAccess(harness.context).kubeconfig("demo", ttl: .seconds(3600)) }
+            let error = try await expectError(.failed) {
+                _ = try await AdminAccess(harness.context).kubeconfig("demo", ttl: .seconds(3600))
+            }
             #expect(error.hint?.contains("slipway update cluster demo --yes") == true)
         }
     }
@@ -50,7 +52,9 @@ import Testing
                 "demo", as: .current(operation: "test", version: "0"), timeout: .zero, waiting: { _ in })
             try await session.saveSecrets(try ClusterSecrets.generate(clusterName: "demo", now: harness.clock.now).encoded())
             await session.release()
-            let error = try await expectError(.refused) { _ = try await AdminAccess(harness.context).login("demo", machine: Harness.worker) }
+            let error = try await expectError(.refused) {
+                _ = try await AdminAccess(harness.context).login("demo", machine: Harness.worker)
+            }
             #expect(error.cause.contains("host key"))
         }
     }
@@ -77,7 +81,9 @@ import Testing
             #expect(try await Inspect(harness.context).cluster("demo").phase == "forming")
             let machines = try await Inspect(harness.context).machines("demo")
             #expect(machines.map(\.status) == ["running", "running"])
-            harness.simulator.fail { what, _ in what.hasPrefix("deleteNetwork") ? SlipwayError(.failed, doing: "deleting", cause: "no") : nil }
+            harness.simulator.fail { what, _ in
+                what.hasPrefix("deleteNetwork") ? SlipwayError(.failed, doing: "deleting", cause: "no") : nil
+            }
             _ = try? await harness.delete()
             #expect(try await Inspect(harness.context).cluster("demo").phase == "deleting")
         }

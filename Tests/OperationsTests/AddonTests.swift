@@ -36,7 +36,9 @@ import Testing
     /// Runs `body` on a cluster in which a user has created the namespace `shop`.
     private func withShop(_ body: (Harness) async throws -> Void) async throws {
         try await Harness.withCluster { harness in
-            harness.simulator.network(try await harness.uid) { $0.objects["Namespace/shop"] = ["kind": "Namespace", "metadata": ["name": "shop"]] }
+            harness.simulator.network(try await harness.uid) {
+                $0.objects["Namespace/shop"] = ["kind": "Namespace", "metadata": ["name": "shop"]]
+            }
             try await body(harness)
         }
     }
@@ -73,7 +75,9 @@ import Testing
             #expect(try await status(harness)["dns"] == "installed")
             #expect(try await harness.validate() == [:])
             #expect(try await addonRecord(harness)?.objects.contains { $0.kind == "Service" && $0.name == "kube-dns" } == true)
-            #expect(harness.simulator.with { $0.machines[Harness.worker]?.images?.isEmpty } == false, "the image is loaded on the existing machine")
+            #expect(
+                harness.simulator.with { $0.machines[Harness.worker]?.images?.isEmpty } == false,
+                "the image is loaded on the existing machine")
             var without = Self.named
             without.spec.addons = []
             let removed = try await harness.update(without)
@@ -168,7 +172,9 @@ import Testing
             #expect(left == kept.union(["Cart/shop/first"]))
             #expect(try await harness.validate() == [:])
             // Deleting data takes a flag, and the plan lists the affected objects.
-            cluster.spec.manifests = [ManifestSpec(name: "shop", content: shop.replacing("spec: {}", with: "spec: \(Self.deleteClaimsPolicy)"))]
+            cluster.spec.manifests = [
+                ManifestSpec(name: "shop", content: shop.replacing("spec: {}", with: "spec: \(Self.deleteClaimsPolicy)"))
+            ]
             try await harness.update(cluster)
             cluster.spec.manifests = nil
             let drain = DrainOverrides(deletesCustomObjects: true)
@@ -452,7 +458,8 @@ import Testing
         }
         #expect(try await enforcerOutcome() == (true, false))
         #expect(try await enforcerOutcome { spec, _ in spec.kubernetesVersion = Fixtures.version } == (false, true))
-        let lacksModule = try await enforcerOutcome { _, simulator in simulator.blockAddon(AddonSpec.networkPolicies, cause: "no nft_queue") }
+        let lacksModule = try await enforcerOutcome { _, simulator in simulator.blockAddon(AddonSpec.networkPolicies, cause: "no nft_queue")
+        }
         #expect(lacksModule == (false, true))
         #expect(try await enforcerOutcome { spec, _ in spec.network.provider = .other } == (false, false))
         let own = "{apiVersion: apps/v1, kind: DaemonSet, metadata: {name: kube-network-policies, namespace: kube-system}}"

@@ -34,7 +34,8 @@ import Testing
         let error = SlipwayError(code, doing: "getting \(missing.rawValue)", cause: "the file is missing or damaged")
         context.infrastructure = { [simulator = harness.simulator] _ in
             Infrastructure(
-                cloud: simulator, hosts: simulator, assets: { _, _ in MissingBinarySource(good: simulator.assets, bad: missing, error: error) },
+                cloud: simulator, hosts: simulator,
+                assets: { _, _ in MissingBinarySource(good: simulator.assets, bad: missing, error: error) },
                 connect: { simulator.connect($0) })
         }
         return context
@@ -77,7 +78,8 @@ import Testing
             var context = harness.context
             context.infrastructure = { [simulator = harness.simulator, interrupt = harness.interrupt] _ in
                 Infrastructure(
-                    cloud: simulator, hosts: simulator, assets: { _, _ in HangingSource { interrupt.request() } }, connect: { simulator.connect($0) })
+                    cloud: simulator, hosts: simulator, assets: { _, _ in HangingSource { interrupt.request() } },
+                    connect: { simulator.connect($0) })
             }
             await #expect(throws: CancellationError.self) { _ = try await CreateCluster(context)(Fixtures.cluster(), yes: true) { _ in } }
             #expect(harness.simulator.isEmpty && harness.simulator.changes.all.isEmpty)

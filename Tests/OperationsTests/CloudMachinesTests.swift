@@ -46,7 +46,8 @@ import Testing
                 #expect(entry.hostKeyFingerprint == HostKeyRenewal.fingerprint(of: key), "it is pinned")
                 #expect(entry.hostKeyFingerprint != (try ClusterSecrets(decoding: secrets).hostKey(for: name).fingerprint))
                 #expect(harness.simulator.with { $0.machines[name]?.record.tags[Tag.hostKey] } == entry.hostKeyFingerprint)
-                #expect(entry.accessAddress != nil && entry.accessAddress == harness.simulator.with { $0.machines[name]?.record.accessAddress })
+                #expect(
+                    entry.accessAddress != nil && entry.accessAddress == harness.simulator.with { $0.machines[name]?.record.accessAddress })
                 let login = try await AdminAccess(harness.context).login("demo", machine: name)
                 #expect(login.last?.line == "\(try #require(entry.accessAddress)) \(key)")
             }

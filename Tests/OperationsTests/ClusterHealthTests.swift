@@ -134,7 +134,9 @@ import Testing
     @Test func remedyIsToWaitWhileCommandRuns() async throws {
         try await Harness.withCluster { harness in
             harness.simulator.network(try await harness.uid) { $0.nodes[1].unschedulable = true }
-            let report = try await harness.context.locked("demo", "rolling-update") { _ in try await ValidateCluster(harness.context)("demo") }
+            let report = try await harness.context.locked("demo", "rolling-update") { _ in
+                try await ValidateCluster(harness.context)("demo")
+            }
             #expect(report.warnings.first?.cause.hasPrefix("'rolling-update cluster demo' is running") == true)
             #expect(report.conditions.flatMap(\.problems).map(\.remedy).map { $0.hasSuffix("--wait 10m") } == [true])
         }
@@ -185,7 +187,8 @@ import Testing
             let state = try await harness.state()
             harness.simulator.network(state.uid) { $0.nodes[1].unschedulable = true }
             let clients = ClusterClients(
-                try harness.context.infrastructure(state.place), secrets: try await harness.store.readSecrets("demo"), run: harness.clock.context)
+                try harness.context.infrastructure(state.place), secrets: try await harness.store.readSecrets("demo"),
+                run: harness.clock.context)
             let check = DeepCheck(clients: clients, access: try await clients.api.access(state), state: state, run: harness.clock.context)
             #expect(try await check.conditions().flatMap(\.problems).map(\.cause) == ["a test pod in pool nodes didn't start"])
             #expect(testObjects(harness) == [])

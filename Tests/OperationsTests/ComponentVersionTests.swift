@@ -97,14 +97,16 @@ import Testing
             let spec = Self.cluster { $0.assets.source = "/mirror" }
             try await harness.update(spec)
             #expect(versionFile(harness).contains("containerd 2.1.9\n") && !versionFile(harness).contains("crictl"))
-            #expect(harness.simulator.with { $0.machines[Harness.worker]?.images }?.contains("registry.k8s.io/coredns/coredns:v1.8.4") == true)
+            #expect(
+                harness.simulator.with { $0.machines[Harness.worker]?.images }?.contains("registry.k8s.io/coredns/coredns:v1.8.4") == true)
             try await expectSettled(harness)
 
             let simulator = harness.simulator
             var context = harness.context
             context.infrastructure = { _ in
                 Infrastructure(
-                    cloud: simulator, hosts: simulator, assets: { _, _ in SimulatedAssets(versions: []) }, connect: { simulator.connect($0) })
+                    cloud: simulator, hosts: simulator, assets: { _, _ in SimulatedAssets(versions: []) },
+                    connect: { simulator.connect($0) })
             }
             #expect(try await UpdateCluster(context)("demo", spec: spec, yes: true) { _ in }.plan.isEmpty)
         }

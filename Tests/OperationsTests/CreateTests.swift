@@ -176,7 +176,8 @@ import Testing
             let state = try coder.encode(try await harness.state())
             let places = [
                 String(decoding: try coder.encode(result.plan), as: UTF8.self), harness.simulator.scripts.all.joined(separator: "\n"),
-                String(decoding: try coder.encode(log), as: UTF8.self), String(decoding: try coder.encode(harness.events.all), as: UTF8.self),
+                String(decoding: try coder.encode(log), as: UTF8.self),
+                String(decoding: try coder.encode(harness.events.all), as: UTF8.self),
                 String(decoding: state, as: UTF8.self),
             ]
             for place in places {

@@ -118,7 +118,9 @@ import Testing
         try await Harness.with { harness in
             _ = try await harness.create()
             try loseState(harness)
-            harness.simulator.fail { what, _ in what.hasPrefix("deleteNetwork") ? SlipwayError(.failed, doing: "deleting", cause: "busy") : nil }
+            harness.simulator.fail { what, _ in
+                what.hasPrefix("deleteNetwork") ? SlipwayError(.failed, doing: "deleting", cause: "busy") : nil
+            }
             await #expect(throws: RunFailure.self) { _ = try await harness.deleteLost() }
             harness.simulator.fail(nil)
             _ = try await harness.deleteLost()

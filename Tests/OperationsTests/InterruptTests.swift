@@ -48,7 +48,8 @@ import Testing
                 }
             }),
         Wait(
-            testDescription: "a load balancer", action: .startServices, progressMessage: "waiting for the API endpoint to route to the machine",
+            testDescription: "a load balancer", action: .startServices,
+            progressMessage: "waiting for the API endpoint to route to the machine",
             provider: .aws,
             damage: { simulator, change in
                 guard change == "joinEndpoint \(node)" else { return }
@@ -81,7 +82,9 @@ import Testing
                 return nil
             }
             harness.events.watch { [interrupt = harness.interrupt] event in
-                if event.kind == .stepProgress, event.action == wait.action, event.message.contains(wait.progressMessage) { interrupt.request() }
+                if event.kind == .stepProgress, event.action == wait.action, event.message.contains(wait.progressMessage) {
+                    interrupt.request()
+                }
             }
             let error = try await expectError(.tryAgain) { try await harness.create(cluster) }
             #expect(error.hint?.contains("run the same command again") == true)
@@ -137,7 +140,8 @@ import Testing
             var context = harness.context
             context.infrastructure = { [simulator = harness.simulator, interrupt = harness.interrupt] _ in
                 Infrastructure(
-                    cloud: simulator, hosts: HangingHosts { interrupt.request() }, assets: { _, _ in simulator.assets }, connect: { simulator.connect($0) })
+                    cloud: simulator, hosts: HangingHosts { interrupt.request() }, assets: { _, _ in simulator.assets },
+                    connect: { simulator.connect($0) })
             }
             await #expect(throws: CancellationError.self) {
                 try await Interrupt.$current.withValue(harness.interrupt) { [context] in

@@ -78,7 +78,8 @@ import Testing
         try await withCluster { harness throws in
             let keeper = harness.keeper()
             harness.freeze(Harness.worker)
-            harness.simulator.fail { what, _ in what.hasPrefix("createMachine") ? SlipwayError(.failed, doing: what, cause: "no room") : nil }
+            harness.simulator.fail { what, _ in what.hasPrefix("createMachine") ? SlipwayError(.failed, doing: what, cause: "no room") : nil
+            }
             #expect(try await harness.runRound(keeper, times: 2, after: 600) == .waiting, "\(keeper.status.detail)")
             #expect(try await harness.workers.contains(Self.successor))
             harness.simulator.fail(nil)
@@ -156,7 +157,9 @@ import Testing
                 _ = try await StopCluster(harness.context)("demo", yes: true) { _ in }
                 wanted = .stopped
             case .stopInterrupted:
-                harness.simulator.fail { what, _ in what.hasPrefix("stopMachine") ? SlipwayError(.failed, doing: what, cause: "killed") : nil }
+                harness.simulator.fail { what, _ in
+                    what.hasPrefix("stopMachine") ? SlipwayError(.failed, doing: what, cause: "killed") : nil
+                }
                 _ = try? await StopCluster(harness.context)("demo", yes: true) { _ in }
                 harness.simulator.fail(nil)
                 wanted = .stopped

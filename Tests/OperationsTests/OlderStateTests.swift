@@ -119,7 +119,9 @@ import Testing
             let copy = try FolderCopy(of: harness.store.root)
             _ = try await harness.update(Fixtures.cluster(workers: 2))
             try harness.restoreStore(copy)
-            harness.simulator.fail { what, _ in what.hasPrefix("deleteMachine") ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil }
+            harness.simulator.fail { what, _ in
+                what.hasPrefix("deleteMachine") ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil
+            }
             let uid = try await harness.uid
             let refusal = try await expectError(.refused) { _ = try await harness.delete() }
             #expect(refusal.hint?.hasSuffix("slipway delete cluster demo --uid \(uid) --yes") == true)

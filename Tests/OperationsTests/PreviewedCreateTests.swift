@@ -12,7 +12,8 @@ import Testing
             let context = OperationContext(
                 run: harness.clock.context, store: harness.store,
                 infrastructure: { [simulator = harness.simulator] _ in
-                    Infrastructure(cloud: simulator, hosts: simulator, assets: { _, _ in UnreachableSource() }, connect: { simulator.connect($0) })
+                    Infrastructure(
+                        cloud: simulator, hosts: simulator, assets: { _, _ in UnreachableSource() }, connect: { simulator.connect($0) })
                 })
             _ = try await CreateCluster(context)(Fixtures.cluster(), yes: false) { _ in }
             #expect(try await harness.update().plan.targets(of: .applyAddon).contains(AddonSpec.dns))

@@ -39,7 +39,9 @@ import Testing
     @Test func lateBackupsAreIgnoredWhenValidatingMachines() {
         let late = HostFacts(specDigest: "a", services: [.etcd: "active"], backupAge: Seconds(90_000), unsentBackupAge: Seconds(90_000))
         let seen = Observation(cloud: CloudObservation(network: nil), hosts: [Harness.controlPlaneNode: .reached(late)])
-        #expect(seen.ignoringCordonsAndBackups.hosts[Harness.controlPlaneNode]?.facts == HostFacts(specDigest: "a", services: [.etcd: "active"]))
+        #expect(
+            seen.ignoringCordonsAndBackups.hosts[Harness.controlPlaneNode]?.facts == HostFacts(specDigest: "a", services: [.etcd: "active"])
+        )
     }
 
     @Test func nodeWithoutSSHIsResizedInPlace() async throws {

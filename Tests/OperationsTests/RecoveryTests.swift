@@ -55,7 +55,9 @@ import Testing
     }
 
     /// Expects the state to match `before` except for its serial, and the cluster to validate, grow and be deleted normally.
-    private func expectRecovered(_ harness: Harness, like before: ClusterState, sourceLocation: SourceLocation = #_sourceLocation) async throws {
+    private func expectRecovered(_ harness: Harness, like before: ClusterState, sourceLocation: SourceLocation = #_sourceLocation)
+        async throws
+    {
         var after = try await harness.state()
         #expect(after.serial > before.serial, sourceLocation: sourceLocation)
         after.serial = before.serial

@@ -142,7 +142,8 @@ import Testing
                 Issue.record("it did not fail")
             } catch let failure as RunFailure {
                 #expect(failure.report.errors.count == 1)
-                #expect(failure.report.errors[0].address == Address(.machine, Harness.worker) && failure.report.errors[0].cause == "no space")
+                #expect(
+                    failure.report.errors[0].address == Address(.machine, Harness.worker) && failure.report.errors[0].cause == "no space")
                 #expect(!failure.report.skipped.isEmpty)
             }
             try await harness.expectUnlocked()

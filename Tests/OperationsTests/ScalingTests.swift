@@ -170,8 +170,9 @@ import Testing
         try await withKeeper { harness, keeper in
             harness.simulator.with { $0.machines[Harness.worker] = nil }
             #expect(try await harness.runRound(keeper, times: 2) == .watching, "\(keeper.status.detail)")
-            _ = try await RollCluster(harness.context)("demo", options: RollCluster.Options(selection: .machine("demo-nodes-a-2")), yes: true)
-            { _ in }
+            _ = try await RollCluster(harness.context)(
+                "demo", options: RollCluster.Options(selection: .machine("demo-nodes-a-2")), yes: true
+            ) { _ in }
             #expect(try await ordinals(harness) == [3, 4])
         }
     }

@@ -50,7 +50,9 @@ import Testing
             let touched = harness.simulator.changes.all.filter { $0.contains(Harness.controlPlaneNode) || $0.contains(Harness.worker) }
             #expect(touched == ["run on \(Harness.controlPlaneNode): keep the recovery kit"], "only the bundle's spec is updated")
             #expect(
-                Set(try await harness.state().machines.keys) == [Harness.controlPlaneNode, Harness.worker, "demo-nodes-a-2", "demo-nodes-a-3"])
+                Set(try await harness.state().machines.keys) == [
+                    Harness.controlPlaneNode, Harness.worker, "demo-nodes-a-2", "demo-nodes-a-3",
+                ])
             #expect(try await harness.validate() == [:])
         }
     }

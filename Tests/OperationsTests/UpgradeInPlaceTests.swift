@@ -31,18 +31,23 @@ import Testing
     }
 
     @discardableResult
-    private func roll(_ harness: Harness, to version: KubernetesVersion = new, _ selection: RollSelection = .differing) async throws -> Plan {
+    private func roll(_ harness: Harness, to version: KubernetesVersion = new, _ selection: RollSelection = .differing) async throws -> Plan
+    {
         try await RollCluster(harness.context)(
             "demo", spec: Self.cluster(version), options: RollCluster.Options(selection: selection), yes: true
         ) { _ in }.plan
     }
 
     /// Returns the kubelet version of each machine.
-    private func releases(_ harness: Harness) -> [String: String] { harness.simulator.with { $0.machines.compactMapValues(\.kubeletRelease) } }
+    private func releases(_ harness: Harness) -> [String: String] {
+        harness.simulator.with { $0.machines.compactMapValues(\.kubeletRelease) }
+    }
 
     private func expectUpgraded(_ harness: Harness, sourceLocation: SourceLocation = #_sourceLocation) async throws {
         #expect(Set(releases(harness).values) == ["1.36.3"], sourceLocation: sourceLocation)
-        #expect(harness.simulator.with { $0.made.count == 5 && $0.machines.count == 5 }, "no machine is created", sourceLocation: sourceLocation)
+        #expect(
+            harness.simulator.with { $0.made.count == 5 && $0.machines.count == 5 }, "no machine is created", sourceLocation: sourceLocation
+        )
         #expect(try await harness.validate() == [:], sourceLocation: sourceLocation)
         #expect(try await harness.update().plan.isEmpty, sourceLocation: sourceLocation)
         #expect(try await !harness.state().isBetweenReleases, sourceLocation: sourceLocation)

@@ -56,7 +56,8 @@ import Testing
 
     @Test func upgradeWithoutLockWritesNoBackup() async throws {
         try await Self.one.copy { harness in
-            let other = try await harness.store.lock("demo", as: .current(operation: "test", version: "0"), timeout: .zero, waiting: { _ in })
+            let other = try await harness.store.lock(
+                "demo", as: .current(operation: "test", version: "0"), timeout: .zero, waiting: { _ in })
             try await expectError(.tryAgain) { _ = try await upgrade(harness) }
             await other.release()
             #expect(!harness.events.all.contains { $0.message.hasPrefix("backup ") })

@@ -92,7 +92,8 @@ import Testing
             harness, _ in
             harness.simulator.machine(Harness.worker) { $0.files["/opt/slipway/bin/.version"] = SimulatedFile("1.20.1\n") }
         },
-        Damage(testDescription: "a changed file", wanted: ["content": "changed since they were delivered: /etc/hosts.allow"]) { harness, _ in
+        Damage(testDescription: "a changed file", wanted: ["content": "changed since they were delivered: /etc/hosts.allow"]) {
+            harness, _ in
             harness.simulator.machine(Harness.worker) { $0.damagedFiles = ["/etc/hosts.allow"] }
         },
         Damage(testDescription: "content of another spec", wanted: ["content": "its content is not what the spec asks for"]) { harness, _ in
@@ -100,7 +101,9 @@ import Testing
         },
         Damage(testDescription: "certificates about to expire", wanted: ["certificates": "host/demo-nodes-a-1: certificates: 88 days left"])
         { harness, _ in
-            harness.simulator.machine(Harness.worker) { $0.certificatesUntil = Int(harness.clock.now.timeIntervalSince1970) + 88 * 86_400 + 10 }
+            harness.simulator.machine(Harness.worker) {
+                $0.certificatesUntil = Int(harness.clock.now.timeIntervalSince1970) + 88 * 86_400 + 10
+            }
         },
         Damage(testDescription: "a route missing", wanted: ["routes": "route/demo-nodes-a-1: no route sends 10.244.1.0/24 to it"]) {
             harness, uid in

@@ -182,7 +182,9 @@ import Testing
             for _ in 0..<40 {
                 let index = Int.random(in: 1...5, using: &random)
                 let isHealthy = scenario.observation.machines[index].condition == .healthy
-                if random.chance(isHealthy ? 50 : 15) { scenario.observation.machines[index].condition = isHealthy ? random.pick(faults) : .healthy }
+                if random.chance(isHealthy ? 50 : 15) {
+                    scenario.observation.machines[index].condition = isHealthy ? random.pick(faults) : .healthy
+                }
                 scenario.observation.observationProblem = random.chance(3) ? "cut off" : nil
                 let verdict = scenario.after(random.chance(70) ? 15 : 600)
                 if case .held = verdict { holds += 1 }

@@ -27,7 +27,8 @@ struct ModelCluster {
         manifestsDigest: "manifests", recoveryDigest: "kit")
 
     var input: PlanningInput {
-        PlanningInput(desired: desired, state: state, observation: observation, hasSecrets: hasSecrets, content: ModelCluster.content, now: now)
+        PlanningInput(
+            desired: desired, state: state, observation: observation, hasSecrets: hasSecrets, content: ModelCluster.content, now: now)
     }
 
     func plan() throws -> Plan { try Planner.converge(input, intent: .update) }

@@ -108,7 +108,8 @@ extension SSHTests {
                 #expect(FileManager.default.createFile(atPath: "\(folder)/file", contents: nil))
                 for path in ["\(folder)/taken", "\(folder)/file/below"] {
                     let error = try await #require(throws: SlipwayError.self) {
-                        try await hosts.upload(.bytes(randomBytes(3_000_000)), to: path, mode: 0o600, on: server.endpoint, timeout: .seconds(300))
+                        try await hosts.upload(
+                            .bytes(randomBytes(3_000_000)), to: path, mode: 0o600, on: server.endpoint, timeout: .seconds(300))
                     }
                     #expect(error.retry == .permanent)
                     #expect(error.doing == "uploading \(path)")

@@ -40,7 +40,8 @@ import Testing
             testDescription: "one of three has lost its data, and the others are only stopped", sources: [],
             commands: ["update cluster demo --yes"], simulator: { Simulator() }
         ) { shell in
-            await shell.expectSuccess("create", "cluster", "demo", "--cloud", "local", "--assets", "/m", "--control-plane-count", "3", "--yes")
+            await shell.expectSuccess(
+                "create", "cluster", "demo", "--cloud", "local", "--assets", "/m", "--control-plane-count", "3", "--yes")
             let members = shell.simulator.with { $0.machines.keys.filter { $0.contains("control-plane") }.sorted() }
             for name in members { shell.simulator.machine(name) { $0.services[.etcd] = "inactive" } }
             shell.simulator.machine(members[0]) { $0.hasEtcdData = false }

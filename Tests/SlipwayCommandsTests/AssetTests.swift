@@ -82,7 +82,9 @@ import Testing
     }
 
     @Test func newestVersionIsTheDefault() async throws {
-        let newest: @Sendable (LoopbackServer.Request) -> LoopbackServer.Response? = { $0.path.contains("/stable-") ? .ok("v1.20.15") : nil }
+        let newest: @Sendable (LoopbackServer.Request) -> LoopbackServer.Response? = {
+            $0.path.contains("/stable-") ? .ok("v1.20.15") : nil
+        }
         try await AssetTests.with(newest) { shell, _ in
             let run = await shell.run("get", "assets")
             #expect(run.code == 0 && run.output.contains("1.20.15") && !run.output.contains("etcd"), "\(run)")

@@ -45,7 +45,8 @@ import Testing
             let run = await sick.run(LifecycleTests.create + ["--yes"])
             let printed = run.messages.replacing(/\s+/, with: " ")
             #expect(run.code == 1, "\(run.messages)")
-            #expect(printed.contains("error: \(address): starting \(service.rawValue): the service was not healthy within"), "\(run.messages)")
+            #expect(
+                printed.contains("error: \(address): starting \(service.rawValue): the service was not healthy within"), "\(run.messages)")
             #expect(run.messages.contains("last lines of its log:\n    | first words\n    | listen tcp: address already in use"))
             #expect(printed.contains("try: slipway ssh demo \(machine) -- journalctl -u \(service.rawValue)"))
             // Once the service is healthy, the same command resumes.

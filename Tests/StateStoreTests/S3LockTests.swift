@@ -8,7 +8,9 @@ import Testing
 
 @Suite struct S3LockTests {
     /// Runs `body` with an in-memory bucket that uses the fixture's clock.
-    private func with<Result>(sendsTimestamps: Bool = true, _ body: (S3Fixture, MemoryObjects) async throws -> Result) async throws -> Result {
+    private func with<Result>(sendsTimestamps: Bool = true, _ body: (S3Fixture, MemoryObjects) async throws -> Result) async throws
+        -> Result
+    {
         let clock = Shared<ManualClock?>(nil)
         let objects = MemoryObjects(sendsTimestamps: sendsTimestamps) { clock.value?.date ?? Date(timeIntervalSince1970: 0) }
         return try await S3Fixture.with(objects: objects) { fixture in

@@ -289,7 +289,8 @@ import Testing
                 objects.before { _, _ in }
                 let next = try await fixture.forceLock()
                 let found = await next.state?.serial ?? -1
-                #expect((acknowledged...acknowledged + 1).contains(found), "request \(failing): acknowledged \(acknowledged), found \(found)")
+                #expect(
+                    (acknowledged...acknowledged + 1).contains(found), "request \(failing): acknowledged \(acknowledged), found \(found)")
                 if acknowledged >= 2 { #expect(try await next.secrets() != nil, "request \(failing)") }
                 if await next.state == nil { try await next.create(try Sample.state()) }
                 try await next.record(.deleting)

@@ -56,7 +56,9 @@ public actor APIConnection {
     }
 
     private func reusableAccess(at servers: [Server]) -> (any ClusterAccess)? {
-        guard let current, current.servers == servers, current.until.timeIntervalSince(run.now()) > Self.minimumRemainingLifetime / .seconds(1) else {
+        guard let current, current.servers == servers,
+            current.until.timeIntervalSince(run.now()) > Self.minimumRemainingLifetime / .seconds(1)
+        else {
             return nil
         }
         return current.access

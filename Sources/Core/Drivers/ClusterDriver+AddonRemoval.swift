@@ -18,7 +18,9 @@ extension ClusterDriver {
         // The plan lists no deletions if the API was unreachable during planning. The add-on's record keeps the object, so the next plan
         // lists it.
         let withData = Set((named ?? []).filter { $0.holdsData == true }.map(\.title))
-        let unnamed = leftovers.filter { $0.fate == .deletedWithData && !$0.isTerminating }.map(\.reference.title).filter { !withData.contains($0) }
+        let unnamed = leftovers.filter { $0.fate == .deletedWithData && !$0.isTerminating }.map(\.reference.title).filter {
+            !withData.contains($0)
+        }
         guard unnamed.isEmpty else {
             throw SlipwayError(
                 .refused, doing: "deleting objects that were removed from the spec",
@@ -55,7 +57,9 @@ extension ClusterDriver {
         let grace = try await RetryingAccess(access: cluster, run: context.run).pods(of: workload).map(\.gracePeriod.value).max()
         guard let grace else { return }
         let timeout = Self.deletionTimeout + .seconds(grace)
-        let areGone = try await context.run.poll(every: .milliseconds(500), for: timeout, acts: true, onTransientError: { lines.report($0.cause) }) {
+        let areGone = try await context.run.poll(
+            every: .milliseconds(500), for: timeout, acts: true, onTransientError: { lines.report($0.cause) }
+        ) {
             () async throws -> Bool? in
             let pods = try await cluster.pods(of: workload)
             guard let pod = pods.first else { return true }

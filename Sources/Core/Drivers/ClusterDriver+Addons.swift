@@ -166,7 +166,9 @@ extension ClusterDriver {
         let reference = AddonRecord.Reference(object)
         let title = reference.title
         let lines = ProgressOnChange(context.progress)
-        let isGone = try await context.run.poll(every: .milliseconds(500), for: Self.deletionTimeout, onTransientError: { lines.report($0.cause) }) {
+        let isGone = try await context.run.poll(
+            every: .milliseconds(500), for: Self.deletionTimeout, onTransientError: { lines.report($0.cause) }
+        ) {
             () async throws -> Bool? in
             guard try await cluster.get(object)?["metadata"]?["deletionTimestamp"] != nil else { return true }
             lines.report("the old \(title) is still being deleted")

@@ -76,7 +76,8 @@ extension ClusterDriver {
             if options.deletesVolumes != true { try await refuseVolumes(on: name, state: state, cluster: cluster) }
             if options.isForced != true { try await waitUntilPodsCanMove(from: name, state: state, context: context) }
             // A control plane node waits later, when it is removed from the API endpoint.
-            let isExcludedFromLoadBalancers = state.machines[name]?.role == .worker ? try await find(name, cluster)?.isExcludedFromLoadBalancers == true : false
+            let isExcludedFromLoadBalancers =
+                state.machines[name]?.role == .worker ? try await find(name, cluster)?.isExcludedFromLoadBalancers == true : false
             let targets = TargetWait(isExcludedFromLoadBalancers ? cloud?.loadBalancerService : nil)
             try await targets.untilDraining(name, state: state, context: context)
             let moved = options.awaitsPods == true ? try await podsToMove(from: name, cluster: cluster, context: context) : []

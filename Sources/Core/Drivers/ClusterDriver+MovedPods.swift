@@ -111,7 +111,9 @@ extension ClusterDriver {
             var areBack: Bool?
             for round in 1...max(1, Int(Self.pullTimeout / Self.readyTimeout)) where areBack == nil {
                 if round > 1, (try? await areStarting(moved, cluster: cluster)) == false { break }
-                areBack = try await context.run.poll(every: .seconds(2), for: Self.readyTimeout, onTransientError: { lines.report($0.cause) }) {
+                areBack = try await context.run.poll(
+                    every: .seconds(2), for: Self.readyTimeout, onTransientError: { lines.report($0.cause) }
+                ) {
                     () async throws -> Bool? in
                     guard let lacking = try await lacking(moved, cluster: cluster) else { return true }
                     lines.report("waiting: \(lacking.problem)")

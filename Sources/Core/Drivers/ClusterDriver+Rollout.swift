@@ -40,7 +40,9 @@ extension ClusterDriver {
                     polls += 1
                     return polls
                 }
-                if isSet, pollCount % Self.pollsPerListing == 0, try await passSilentNodes(there, in: namespace, cluster, lines) { return true }
+                if isSet, pollCount % Self.pollsPerListing == 0, try await passSilentNodes(there, in: namespace, cluster, lines) {
+                    return true
+                }
                 lines.report(rollout.progress)
                 return record.withLock { $0.note(rollout) } ? false : nil
             }

@@ -87,7 +87,9 @@ struct ControlPlaneGate {
         for other in others {
             do {
                 let unhealthy = try await unhealthy(services, on: other)
-                if !unhealthy.isEmpty { problems.append("\(unhealthy.map(\.rawValue).joined(separator: " and ")) on \(other) is not healthy") }
+                if !unhealthy.isEmpty {
+                    problems.append("\(unhealthy.map(\.rawValue).joined(separator: " and ")) on \(other) is not healthy")
+                }
             } catch let error as SlipwayError where error.retry == .transient {
                 problems.append("\(other) does not answer")
             }

@@ -59,7 +59,9 @@ extension EtcdDriver {
         try await login.run(
             Self.startScript, on: name, state: state, doing: "starting etcd",
             input: archive(of: EtcdFormation.joining(token: token, members: formation)))
-        try await wait("running", name, state: state, context: context) { try await succeeds(Etcdctl.isRunningScript, on: name, state: state) }
+        try await wait("running", name, state: state, context: context) {
+            try await succeeds(Etcdctl.isRunningScript, on: name, state: state)
+        }
     }
 
     private func promote(_ url: String, voter: String, state: ClusterState, context: StepContext) async throws {

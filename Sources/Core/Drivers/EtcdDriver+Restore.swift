@@ -120,7 +120,8 @@ extension EtcdDriver {
         guard let file = backup.file else { return }
         context.progress("uploading the snapshot to \(target)")
         try await login.hosts.upload(
-            .file(path: file.path, sha256: file.sha256), to: EtcdBackup.path(snapshot), mode: 0o600, on: login.endpoint(target, state: state),
+            .file(path: file.path, sha256: file.sha256), to: EtcdBackup.path(snapshot), mode: 0o600,
+            on: login.endpoint(target, state: state),
             timeout: MachineDriver.uploadTimeout(file.size))
     }
 

@@ -42,7 +42,8 @@ extension MachineDriver {
         }
         // Write the version file last, because it marks the installation as complete.
         try await login.hosts.upload(
-            .bytes(Array(binaries.versionFileText.utf8)), to: NodePaths.binariesVersion, mode: 0o644, on: login.endpoint(machine, state: state),
+            .bytes(Array(binaries.versionFileText.utf8)), to: NodePaths.binariesVersion, mode: 0o644,
+            on: login.endpoint(machine, state: state),
             timeout: .seconds(60))
         return .changed
     }

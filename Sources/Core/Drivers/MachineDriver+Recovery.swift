@@ -13,7 +13,8 @@ extension MachineDriver {
         let bundle = RecoveryBundle(
             cluster: state.identity, lineage: state.lineage, serial: state.serial, desired: state.desired, secrets: secrets.encoded())
         try await login.run(
-            bundle.storeScript(digest: digest), on: machine, state: state, doing: "storing the recovery bundle", input: bundle.bytes.reveal())
+            bundle.storeScript(digest: digest), on: machine, state: state, doing: "storing the recovery bundle",
+            input: bundle.bytes.reveal())
         return .changed
     }
 }

@@ -35,7 +35,9 @@ struct ServiceStart {
         try await endpoint.joinEndpoint(state.identity, machine: machine)
         try await startUnits(services, on: machine, state: state, context: context)
         let lines = ProgressOnChange(context.progress)
-        let isRouted = try await context.run.poll(every: .seconds(3), for: Self.endpointTimeout, onTransientError: { lines.report($0.cause) }) {
+        let isRouted = try await context.run.poll(
+            every: .seconds(3), for: Self.endpointTimeout, onTransientError: { lines.report($0.cause) }
+        ) {
             if try await endpoint.endpointRoutes(state.identity, to: machine) { return true }
             lines.report("waiting for the API endpoint to route to the machine")
             return nil

@@ -21,7 +21,8 @@ struct TargetWait {
     {
         guard let balancers else { return }
         let lines = ProgressOnChange(context.progress)
-        _ = try await context.run.poll(every: Self.interval, for: Self.arrival, onTransientError: { lines.report($0.cause) }) { () -> Bool? in
+        _ = try await context.run.poll(every: Self.interval, for: Self.arrival, onTransientError: { lines.report($0.cause) }) {
+            () -> Bool? in
             let targets = try await balancers.targets(state.identity)
             guard let own = targets[machine] else { return true }
             var new = targets.filter { $0.key != machine && $0.value == .initial }.keys.sorted()
@@ -53,7 +54,8 @@ struct TargetWait {
     func untilDeregistered(_ machine: String, state: ClusterState, context: StepContext) async throws {
         guard let balancers else { return }
         let lines = ProgressOnChange(context.progress)
-        _ = try await context.run.poll(every: Self.interval, for: Self.departure, onTransientError: { lines.report($0.cause) }) { () -> Bool? in
+        _ = try await context.run.poll(every: Self.interval, for: Self.departure, onTransientError: { lines.report($0.cause) }) {
+            () -> Bool? in
             guard try await balancers.targets(state.identity)[machine] == .draining else { return true }
             lines.report("waiting until load balancers have deregistered it")
             return nil

@@ -159,7 +159,9 @@ public struct Schedule: Sendable {
     private mutating func fail(_ index: Int) -> [Step] {
         var skipped = skipDependents(of: index)
         let affectsOneMachine = [.machine, .host, .service, .node, .route].contains(steps[index].address.kind)
-        guard !affectsOneMachine || ([steps[index]] + skipped).contains(where: { $0.takes != nil || $0.gives != nil }) else { return skipped }
+        guard !affectsOneMachine || ([steps[index]] + skipped).contains(where: { $0.takes != nil || $0.gives != nil }) else {
+            return skipped
+        }
         for beginning in steps.indices where steps[beginning].takes != nil && statuses[beginning] == .waiting {
             statuses[beginning] = .skipped
             skipped.append(steps[beginning])

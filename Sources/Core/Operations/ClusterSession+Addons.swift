@@ -6,7 +6,9 @@ import Planning
 extension ClusterSession {
     /// Adds the expected effects on Kubernetes objects to a plan: which are deleted with their add-ons, which outside changes are
     /// overwritten, and which can't be changed. Problems that the API can't predict are reported during the run.
-    func addingObjectForecast(_ plan: Plan, desired: Cluster, state: ClusterState, seen: Observation, drain: DrainOverrides) async throws -> Plan {
+    func addingObjectForecast(_ plan: Plan, desired: Cluster, state: ClusterState, seen: Observation, drain: DrainOverrides) async throws
+        -> Plan
+    {
         var plan = plan
         let steps = plan.steps.indices.filter { [.applyAddon, .removeAddon].contains(plan.steps[$0].action.name) }
         guard !steps.isEmpty, seen.cluster.api.status == .ready else { return plan }

@@ -43,7 +43,9 @@ struct GuardedCloud: Cloud {
     func architecture(of instanceType: String) async throws -> Architecture {
         try await interruptibleRead { try await base.architecture(of: instanceType) }
     }
-    func observe(_ cluster: ClusterIdentity) async throws -> CloudObservation { try await interruptibleRead { try await base.observe(cluster) } }
+    func observe(_ cluster: ClusterIdentity) async throws -> CloudObservation {
+        try await interruptibleRead { try await base.observe(cluster) }
+    }
     func observe(_ cluster: ClusterIdentity, only machines: Set<String>) async throws -> CloudObservation {
         try await interruptibleRead { try await base.observe(cluster, only: machines) }
     }
@@ -126,7 +128,9 @@ private struct GuardedVolumes: VolumeService {
     let base: any VolumeService
     let cloud: GuardedCloud
 
-    func volumes(_ cluster: ClusterIdentity) async throws -> [VolumeRecord] { try await cloud.interruptibleRead { try await base.volumes(cluster) } }
+    func volumes(_ cluster: ClusterIdentity) async throws -> [VolumeRecord] {
+        try await cloud.interruptibleRead { try await base.volumes(cluster) }
+    }
     func deleteVolume(_ cluster: ClusterIdentity, id: String) async throws {
         try await cloud.acting(for: GuardedCloud.machine) { try await base.deleteVolume(cluster, id: id) }
     }

@@ -18,7 +18,8 @@ extension Observer {
         return (notes.isEmpty ? nil : notes.digests, try await lost.nilIfEmpty, needs.nilIfEmpty, idle.nilIfEmpty)
     }
 
-    private func idleObjects(of notes: [AddonRecord], spec: ClusterSpec, _ access: any ClusterAccess) async throws -> [String: [IdleObject]] {
+    private func idleObjects(of notes: [AddonRecord], spec: ClusterSpec, _ access: any ClusterAccess) async throws -> [String: [IdleObject]]
+    {
         let manifests = Set((spec.manifests ?? []).map(\.name))
         let objects = notes.filter { !$0.digest.isEmpty }.flatMap { note in
             note.objects.filter { Rollout.exists(for: $0.kind, isCustom: $0.isCustom) || $0.kind == "Job" }.map { (note.name, $0) }

@@ -48,7 +48,8 @@ public struct RehearsePlan: Sendable {
             provider: state.desired.spec.cloud.provider, versions: [state.desired.spec.kubernetesVersion].compactMap { $0 },
             run: time.context, conditions: conditions, contents: contents)
         let clients = ClusterClients(
-            Infrastructure(cloud: simulator, hosts: simulator, assets: { _, _ in simulator.assets }, connect: { simulator.connect($0) }), secrets: secrets,
+            Infrastructure(cloud: simulator, hosts: simulator, assets: { _, _ in simulator.assets }, connect: { simulator.connect($0) }),
+            secrets: secrets,
             run: time.context)
         let events = Events()
         let engine = Engine(

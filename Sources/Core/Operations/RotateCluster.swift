@@ -247,7 +247,8 @@ public struct RotateCluster: Sendable {
         let trusted = secrets.trusted(.kubernetes)
         let encoded = Data(trusted.utf8).base64EncodedString()
         let known = try await withAPI(state, secrets) { api in
-            try await context.run.poll(every: .milliseconds(500), for: .seconds(120), onTransientError: { _ in }) { () async throws -> Bool? in
+            try await context.run.poll(every: .milliseconds(500), for: .seconds(120), onTransientError: { _ in }) {
+                () async throws -> Bool? in
                 let maps = try await api.get(path: Self.authorities)?["items"]?.elements ?? []
                 let tokens = try await api.get(path: Self.tokens)?["items"]?.elements ?? []
                 let isKnown =

@@ -92,7 +92,8 @@ extension Converge {
             bastionSteps.append(bringUp(machine.design, after: prerequisites))
         } else if machine.needsStart {
             let started = builder.add(
-                Address(.machine, name), .cloud(.startMachine), after: prerequisites, reason: Reason("status", old: "stopped", new: "running"))
+                Address(.machine, name), .cloud(.startMachine), after: prerequisites,
+                reason: Reason("status", old: "stopped", new: "running"))
             bastionSteps.append(connect(name, after: [started], reason: Reason("login", new: "verified")))
         } else if machine.facts == nil || !isKnownByItsOwnKey(machine) {
             bastionSteps.append(connect(name, after: prerequisites, reason: Reason("login", old: machine.unreachable, new: "verified")))

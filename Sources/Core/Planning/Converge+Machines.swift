@@ -62,7 +62,8 @@ extension Converge {
         var turn = membership + controlPlane.filter { !isServing($0) }.flatMap { prepared[$0.design.name] ?? [] }
         for machine in controlPlane where isServing(machine) {
             let name = machine.design.name
-            guard !changedInPlace.contains(name), let delivered = try deliver(machine, after: prepared[name] ?? prerequisites, turn: turn) else {
+            guard !changedInPlace.contains(name), let delivered = try deliver(machine, after: prepared[name] ?? prerequisites, turn: turn)
+            else {
                 continue
             }
             prepared[name] = delivered

@@ -171,7 +171,8 @@ struct Converge {
         prerequisites.append(
             builder.add(
                 Address(.network, name),
-                .cloud(.ensureNetwork(cidr: cidr, podCIDR: spec.network.podCIDR, serviceCIDR: spec.network.serviceCIDR)), after: prerequisites,
+                .cloud(.ensureNetwork(cidr: cidr, podCIDR: spec.network.podCIDR, serviceCIDR: spec.network.serviceCIDR)),
+                after: prerequisites,
                 reason: observed == nil
                     ? Reason("network", new: summary ?? cidr.map { "\($0)" } ?? "a free range")
                     : NetworkDifference.summary(differences) ?? Reason("network", old: "down", new: "up")))

@@ -66,7 +66,8 @@ extension Planner {
                 reason: Reason("state and secrets", old: "stored"))
         }
         return Plan(
-            intent: .delete, cluster: cluster, steps: builder.steps, warnings: volumeWarnings(on: volumes, deletingVolumes: deletingVolumes),
+            intent: .delete, cluster: cluster, steps: builder.steps,
+            warnings: volumeWarnings(on: volumes, deletingVolumes: deletingVolumes),
             givesHostsBack: provider.traits.usesExistingHosts)
     }
 

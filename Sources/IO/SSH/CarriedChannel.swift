@@ -95,7 +95,9 @@ final class CarriedChannel {
         }
         while !outgoing.isEmpty {
             let rest = outgoing.rest
-            let count = try carrier.completingSend { libssh2_channel_write_ex(channel, 0, rest.bindMemory(to: CChar.self).baseAddress, rest.count) }
+            let count = try carrier.completingSend {
+                libssh2_channel_write_ex(channel, 0, rest.bindMemory(to: CChar.self).baseAddress, rest.count)
+            }
             guard try succeeded(count, carrier), count > 0 else { return false }
             outgoing.pass(count)
         }

@@ -54,7 +54,8 @@ final class JumpTransport: SSHTransport {
         guard socketpair(AF_UNIX, Int32(kind), 0, &ends) == 0 else { throw TransportFailure(reason: SystemFailure.text(errno)) }
         let request = ChannelRequest(address: host.address, port: host.port, socket: ends[1], wakeUp: waiter.wakeUp)
         do {
-            try awaitChannel(gateway(for: command, options: options), for: request, command, waiter, until: deadline, hostTimeout: hostTimeout)
+            try awaitChannel(
+                gateway(for: command, options: options), for: request, command, waiter, until: deadline, hostTimeout: hostTimeout)
             return ends[0]
         } catch {
             tried = request.begun

@@ -145,7 +145,9 @@ public final class HTTPMirror: ClosableAssetSource {
 
     public func file(_ wanted: ReleaseFile) async throws -> AssetFile {
         try await files.value(for: location(of: wanted)) { [self] in
-            try await wrappingErrors("getting \(wanted.title) from \(name)", hint: { await self.hint(wanted, $0) }) { try await download(wanted) }
+            try await wrappingErrors("getting \(wanted.title) from \(name)", hint: { await self.hint(wanted, $0) }) {
+                try await download(wanted)
+            }
         }
     }
 

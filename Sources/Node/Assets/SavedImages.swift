@@ -100,7 +100,8 @@ public struct SavedImages: Sendable {
                     name, "the archive is compressed with \(program), which is not installed", "unpack it, or install \(program)")
             case .failed(let lastError):
                 throw refusal(
-                    name, "the archive cannot be unpacked: \(lastError)", "save it again; if the disk is full, set $TMPDIR to another folder")
+                    name, "the archive cannot be unpacked: \(lastError)",
+                    "save it again; if the disk is full, set $TMPDIR to another folder")
             }
         }
 

@@ -9,6 +9,7 @@ public struct DiskLimits: Sendable {
 
     /// Returns limits that remove images before evicting pods. They are looser on a disk shared with the host, which is usually fuller.
     public static func of(_ provider: CloudProvider) -> DiskLimits {
-        provider.traits.sharesHost ? DiskLimits(imageGCThreshold: 95, evictionFreePercent: 5) : DiskLimits(imageGCThreshold: 85, evictionFreePercent: 10)
+        provider.traits.sharesHost
+            ? DiskLimits(imageGCThreshold: 95, evictionFreePercent: 5) : DiskLimits(imageGCThreshold: 85, evictionFreePercent: 10)
     }
 }

@@ -38,7 +38,9 @@ public final class AWSCloud: CloudWithDefaults, LoadBalancerService, VolumeServi
     /// Timeout for a NAT gateway's state change.
     static let stateTimeout: Duration = .seconds(300)
     /// Returns the timeout for an instance's state change. Bare-metal instances test their hardware on every start and stop.
-    static func stateTimeout(for instanceType: String?) -> Duration { instanceType?.contains("metal") == true ? .seconds(1800) : stateTimeout }
+    static func stateTimeout(for instanceType: String?) -> Duration {
+        instanceType?.contains("metal") == true ? .seconds(1800) : stateTimeout
+    }
     /// Seconds from deregistering a control plane node from the API's load balancers until AWS reports it as unused. AWS keeps routing new
     /// connections to it for up to two minutes, regardless of this setting.
     static let deregistrationDelay = 150

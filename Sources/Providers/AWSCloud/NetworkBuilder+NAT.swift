@@ -96,7 +96,8 @@ extension AWSCloud {
                 _ = try await self.aws.send(EC2.DeleteNatGatewayRequest(natGatewayId: id))
             }
         }
-        let gone = try await context.poll(every: .seconds(3), for: Self.stateTimeout, onTransientError: { _ in }) { () async throws -> Bool? in
+        let gone = try await context.poll(every: .seconds(3), for: Self.stateTimeout, onTransientError: { _ in }) {
+            () async throws -> Bool? in
             let left = try await AWSInventory.missing("NatGatewayNotFound") {
                 try await self.aws.pages(EC2.DescribeNatGatewaysRequest(natGatewayIds: ids)).flatMap(\.natGateways)
             }

@@ -104,10 +104,13 @@ extension NetworkBuilder {
         let known = found.routeTables[kind]?.routes.first(where: \.isDefault)
         if known == nil {
             try await cloud.unlessDone("RouteAlreadyExists") { _ = try await aws.send(defaultRoute) }
-        } else if known?.gatewayId != defaultRoute.gatewayId || known?.natGatewayId != defaultRoute.natGatewayId || known?.state == "blackhole" {
+        } else if known?.gatewayId != defaultRoute.gatewayId || known?.natGatewayId != defaultRoute.natGatewayId
+            || known?.state == "blackhole"
+        {
             _ = try await aws.send(
                 EC2.ReplaceRouteRequest(
-                    destinationCidrBlock: defaultRoute.destinationCidrBlock, gatewayId: defaultRoute.gatewayId, natGatewayId: defaultRoute.natGatewayId,
+                    destinationCidrBlock: defaultRoute.destinationCidrBlock, gatewayId: defaultRoute.gatewayId,
+                    natGatewayId: defaultRoute.natGatewayId,
                     routeTableId: defaultRoute.routeTableId))
         }
     }

@@ -11,7 +11,9 @@ extension AWSCloud {
         do {
             return try requireValue(try await make(NonRetryingAccount(aws: aws)), "the created resource")
         } catch let error where Self.mayHaveSucceeded(error) {
-            let there = try await context.poll(every: .seconds(2), for: Self.consistencyTimeout, onTransientError: { _ in }) { try await find() }
+            let there = try await context.poll(every: .seconds(2), for: Self.consistencyTimeout, onTransientError: { _ in }) {
+                try await find()
+            }
             if let there { return there }
             throw error
         }

@@ -18,7 +18,8 @@ enum RolePermissions {
             allowed = sending(to: try S3Folder("s3://\(permission.dropFirst(backups.count))"), of: cluster, region: region)
         } else {
             allowed =
-                try keeperStatements(permission, cluster: cluster, arn: arn) ?? statements(permission, cluster: cluster.name, own: own, arn: arn)
+                try keeperStatements(permission, cluster: cluster, arn: arn)
+                ?? statements(permission, cluster: cluster.name, own: own, arn: arn)
         }
         let policy: JSONValue = ["Version": "2012-10-17", "Statement": .array(allowed)]
         let encoder = JSONEncoder()

@@ -26,7 +26,8 @@ extension HostsCloud {
 
     /// Returns the problems with a machine's cluster address.
     func addressFindings(of member: HostInventory.Member, in spec: ClusterSpec) -> [HostReport.Finding] {
-        guard let survey = try? surveys[member.host.address]?.get(), let claimFile = survey.claimFile, claimFile.machine == member.design.name,
+        guard let survey = try? surveys[member.host.address]?.get(), let claimFile = survey.claimFile,
+            claimFile.machine == member.design.name,
             claimFile.cluster == inventory.cluster, let line = inventory.listed[member.host.address]
         else { return [] }
         let address = claimFile.address

@@ -75,7 +75,8 @@ extension HostsCloud {
         let values = NodeFootprint(claimFile.role).environment + network
         do {
             let output = try await run(
-                HostTemplates.releaseScript, on: host, token: claimFile.token, values, doing: "giving the host back", timeout: .seconds(280))
+                HostTemplates.releaseScript, on: host, token: claimFile.token, values, doing: "giving the host back", timeout: .seconds(280)
+            )
             say(Self.comparison(HostLines(output), of: host))
         } catch let error as SlipwayError where inventory.forgetsUnreachableHosts && error.retry == .permanent {
             say("\(host.address) keeps some of what \(claimFile.machine) has put on it: \(error.cause)")

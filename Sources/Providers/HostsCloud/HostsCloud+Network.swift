@@ -113,7 +113,8 @@ extension HostsCloud {
         }
         networkTags = next
         let keepers = surveys.compactMap { address, answer -> (host: HostSpec, token: String, tags: NetworkTags?)? in
-            guard let survey = try? answer.get(), let claimFile = survey.claimFile, claimFile.cluster == cluster, claimFile.role == .controlPlane,
+            guard let survey = try? answer.get(), let claimFile = survey.claimFile, claimFile.cluster == cluster,
+                claimFile.role == .controlPlane,
                 // A host with an unfinished claim has no folder for the tags.
                 inventory.cluster == nil || members[claimFile.machine]?.address != nil,
                 let host = members[claimFile.machine]?.host ?? inventory.listed[address]

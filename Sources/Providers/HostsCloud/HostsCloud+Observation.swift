@@ -75,9 +75,11 @@ extension HostsCloud {
     private func answer(of host: HostSpec) async throws -> Result<HostSurvey, SlipwayError> {
         do {
             return .success(
-                try HostSurvey(await run(HostTemplates.surveyScript, on: host, doing: "checking who owns it", timeout: Self.responseTimeout)))
+                try HostSurvey(
+                    await run(HostTemplates.surveyScript, on: host, doing: "checking who owns it", timeout: Self.responseTimeout)))
         } catch let error as SlipwayError {
-            await logins.recordFailure(of: host, claimedKey: claimedKey(of: host), hasResponded: responsiveHosts.contains(host.address), error)
+            await logins.recordFailure(
+                of: host, claimedKey: claimedKey(of: host), hasResponded: responsiveHosts.contains(host.address), error)
             return .failure(error)
         }
     }

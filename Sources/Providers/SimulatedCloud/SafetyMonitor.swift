@@ -46,7 +46,8 @@ public final class SafetyMonitor: Sendable {
             Self.recordEvictions(old, new, in: &state)
             for (node, uids) in state.replacements {
                 guard let pod = new.pods.first(where: { uids.contains($0.uid) && !$0.isReady && !$0.isEnding }) else { continue }
-                if before.machines[node]?.record.role == .worker, after.machines[node] == nil, Self.mustWaitForPods(for: node, plan, after) {
+                if before.machines[node]?.record.role == .worker, after.machines[node] == nil, Self.mustWaitForPods(for: node, plan, after)
+                {
                     state.report(.podsRunAgain, "\(node) was deleted before \(pod.name) was ready")
                 }
                 guard let pool = after.machines[node]?.record.tags[Tag.pool], pool != MachineRole.controlPlanePool,

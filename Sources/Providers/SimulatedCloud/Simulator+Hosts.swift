@@ -79,7 +79,8 @@ extension Simulator.Machine {
 /// Recognizes the drivers' scripts by their text and simulates their effects on a machine.
 enum MachineScript {
     private static let reads = [
-        ObservationScript.text, RecoveryBundle.readScript, RecoveryBundle.digestScript, HostKeyRenewal.verifyScript(), HostKeyRenewal.readScript,
+        ObservationScript.text, RecoveryBundle.readScript, RecoveryBundle.digestScript, HostKeyRenewal.verifyScript(),
+        HostKeyRenewal.readScript,
         APIReadiness.script, DeprecatedAPIMetrics.script, EtcdUser.script, NodeBinaries.diskCheckScript, "true",
     ]
     private static let readFragments =

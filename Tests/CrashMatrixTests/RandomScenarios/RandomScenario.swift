@@ -45,7 +45,9 @@ struct RandomScenario {
         let command = try await nextCommand()
         let stored = try await harness.store.readState("demo")?.desired
         var spec: Cluster?
-        if case .create = command { spec = stored ?? Harness.initialCluster(controlPlane: generator.pick([1, 3]), on: harness.simulator.provider) }
+        if case .create = command {
+            spec = stored ?? Harness.initialCluster(controlPlane: generator.pick([1, 3]), on: harness.simulator.provider)
+        }
         if [.update(), .roll()].contains(command), let stored, generator.chance(80) { spec = SpecMutator.change(stored, &generator) }
         let moment = Int.random(in: 1...generator.pick([8, 40, 150, 500]), using: &generator)
         switch Int.random(in: 0..<10, using: &generator) {
@@ -124,7 +126,9 @@ struct RandomScenario {
             line += inWorld == nil ? ", the store full" : ", killed"
             line += " at \(killed.names.count), \(killed.names.last ?? "")"
         }
-        log.append("\(line): \(RandomScenario.text(own.failure))" + (other.map { "; concurrently \($0): \(RandomScenario.text(others.failure))" } ?? ""))
+        log.append(
+            "\(line): \(RandomScenario.text(own.failure))"
+                + (other.map { "; concurrently \($0): \(RandomScenario.text(others.failure))" } ?? ""))
         harness = now.next()
         try await take(own.backups + others.backups, deletes: command.isDelete || other?.isDelete == true)
     }

@@ -18,7 +18,8 @@ enum SpecMutator {
                 cluster.spec.pools.remove(at: pool)
             } else {
                 let name = ["batch", "memory", "web"].first { name in !cluster.spec.pools.contains { $0.name == name } } ?? "more"
-                cluster.spec.pools.append(PoolSpec(name: name, zones: [generator.pick(zones)], count: 1, instanceType: generator.pick(types)))
+                cluster.spec.pools.append(
+                    PoolSpec(name: name, zones: [generator.pick(zones)], count: 1, instanceType: generator.pick(types)))
             }
         case 6: cluster.spec.controlPlane.count = cluster.spec.controlPlane.count == 1 ? 3 : 1
         case 7: cluster.spec.controlPlane.instanceType = generator.pick(types)

@@ -58,8 +58,10 @@ struct AWSCluster: Sendable {
     func expectInitialHostKeysReplaced() async throws {
         for machine in try await store.machines(Self.name) {
             let address = try unwrap(machine.accessAddress, "\(machine.name) has no public address")
-            let scanned = try await harness.run("sh", ["-c", "ssh-keyscan -T 60 -t ed25519 \"$0\" 2>/dev/null | ssh-keygen -lf -", address])
-                .expect(0)
+            let scanned = try await harness.run(
+                "sh", ["-c", "ssh-keyscan -T 60 -t ed25519 \"$0\" 2>/dev/null | ssh-keygen -lf -", address]
+            )
+            .expect(0)
             let id = try unwrap(machine.providerID?.split(separator: "/").last, "\(machine.name) has no id")
             let seed = try await python(
                 """

@@ -32,7 +32,8 @@ enum PodImage {
         let folder = "\(harness.folder)/mirror-with-addons"
         if !FileManager.default.fileExists(atPath: folder) {
             let path = "\(URL(filePath: harness.binary).deletingLastPathComponent().path):\(Setup.environment["PATH"] ?? "")"
-            let made = try await harness.run("\(scripts)/stand-ins/make", [base, folder], environment: ["PATH": path]).expect(0)
+            let made = try await harness.run("\(Manual.root.path)/Tests/Mocks/stand-ins/make", [base, folder], environment: ["PATH": path])
+                .expect(0)
             for line in made.output.split(separator: "\n") { harness.say(String(line)) }
         }
         return folder

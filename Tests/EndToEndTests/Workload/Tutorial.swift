@@ -63,7 +63,8 @@ struct Tutorial: Sendable {
         let commands = try Manual.examples("sh", in: Self.page, under: "Use it").joined().split(separator: "\n")
         try await run(
             try unwrap(commands.first { $0.contains("create secret tls") }.map(String.init), "no command installs the certificate"))
-        let address = try await sharedCluster.kubectl("get", "--namespace", "ingress", "service/ingress", "-o", "jsonpath={.spec.clusterIP}")
+        let address = try await sharedCluster.kubectl(
+            "get", "--namespace", "ingress", "service/ingress", "-o", "jsonpath={.spec.clusterIP}")
         let certificate = Array(try Data(contentsOf: URL(filePath: "\(folder)/notes.pem")))
         try await sharedCluster.on(sharedCluster.worker, "cat >/tmp/notes.pem", input: certificate)
         return try await answer("--cacert /tmp/notes.pem --connect-to \(Self.host)::\(address) https://\(Self.host)/")

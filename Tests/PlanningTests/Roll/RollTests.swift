@@ -51,7 +51,9 @@ import Testing
 
     @Test func replacementGetsNewNameInSameZoneBeforeOldMachineIsDeleted() throws {
         let plan = try Planner.roll(Self.outdated(2, zones: ["local-a", "local-b"]).input, .differing)
-        let desiredMachines = plan.steps.compactMap { step in if case .cloud(.createMachine(let design)) = step.action { design } else { nil } }
+        let desiredMachines = plan.steps.compactMap { step in
+            if case .cloud(.createMachine(let design)) = step.action { design } else { nil }
+        }
         #expect(desiredMachines.map(\.name) == ["demo-nodes-a-3", "demo-nodes-b-4"])
         #expect(desiredMachines.map(\.replaces) == ["demo-nodes-a-1", "demo-nodes-b-2"])
         #expect(desiredMachines.allSatisfy { $0.instanceType == "local.medium" })

@@ -43,7 +43,8 @@ import Testing
     }
 
     /// Stopping through the cloud needs no login, and terminates the containers before Kubernetes starts the same pods elsewhere.
-    @Test(arguments: [MachineFault.withoutLogin, .deadKubelet]) func workerIsDrainedAndStoppedThroughTheCloud(_ fault: MachineFault) throws {
+    @Test(arguments: [MachineFault.withoutLogin, .deadKubelet]) func workerIsDrainedAndStoppedThroughTheCloud(_ fault: MachineFault) throws
+    {
         var model = try converged()
         fault.inject(Self.worker, &model)
         let plan = try Planner.roll(model.input, .machine(Self.worker))

@@ -188,7 +188,8 @@ import Testing
             let secret = "{apiVersion: v1, kind: Secret, metadata: {name: db, namespace: default}, stringData: {dsn: \(manifestValue)}}"
             let file = try shell.write(password, to: "password")
             chmod(file, 0o600)
-            await shell.expectSuccess("login", "registry", "demo", "registry.example", "--username", "bob", "--password-file", file, "--yes")
+            await shell.expectSuccess(
+                "login", "registry", "demo", "registry.example", "--username", "bob", "--password-file", file, "--yes")
             shell.environment["AWS_SECRET_ACCESS_KEY"] = credential
             // The commands reject a spec with secret data, but a report must not depend on that.
             let owner = LockInfo.current(operation: "a test", version: SlipwayVersion.text, context: shell.clock.context)
@@ -227,7 +228,8 @@ import Testing
     private func collect(_ shell: Shell, cloud: (any Cloud)? = nil, journalTime: Duration = .seconds(120)) async throws -> ClusterReport {
         let simulator = shell.simulator
         let infrastructure = Infrastructure(
-            cloud: cloud ?? simulator, hosts: shell.hosts ?? simulator, assets: { _, _ in simulator.assets }, connect: { simulator.connect($0) })
+            cloud: cloud ?? simulator, hosts: shell.hosts ?? simulator, assets: { _, _ in simulator.assets },
+            connect: { simulator.connect($0) })
         var limits = CollectReport.Limits()
         limits.journalTime = journalTime
         let context = OperationContext(run: shell.clock.context, store: shell.stateStore, infrastructure: { _ in infrastructure })

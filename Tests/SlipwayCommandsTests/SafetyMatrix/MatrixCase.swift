@@ -110,7 +110,9 @@ struct MatrixCase: Sendable, CustomStringConvertible {
     /// Only commands that roll machines install a new release, and they take a backup first.
     private func releaseViolations(in shell: Shell, hasNewBackup: Bool) -> [String] {
         let new = "\(MatrixCluster.releases[1])"
-        guard situation != .onlyPreviewed, shell.simulator.with({ $0.machines.values.contains { $0.kubeletRelease == new } }) else { return [] }
+        guard situation != .onlyPreviewed, shell.simulator.with({ $0.machines.values.contains { $0.kubeletRelease == new } }) else {
+            return []
+        }
         guard ["rolling-update", "reconcile", "upgrade"].contains(command.verb) else { return ["release: this command installed it"] }
         return hasNewBackup ? [] : ["release: it was installed without a backup"]
     }
@@ -136,7 +138,9 @@ struct MatrixCase: Sendable, CustomStringConvertible {
             found.append("blocked: \(machine) wasn't replaced (exit code \(run.code))")
         }
         if command == .serve, change == .none, createsMachines, [.workerGone, .workerStopped, .workerHung].contains(situation) {
-            let working = shell.simulator.with { $0.machines.values.filter { $0.record.status == .running && !$0.hangs }.map(\.record.role) }
+            let working = shell.simulator.with {
+                $0.machines.values.filter { $0.record.status == .running && !$0.hangs }.map(\.record.role)
+            }
             if working.count(where: { $0 == .worker }) != MatrixCluster.workerCount { found.append("blocked: \(machine) wasn't repaired") }
         }
         if situation == .workerKubeletBroken, [.roll, .reconcile].contains(command), [.size, .sizeInPlace, .release].contains(change) {
@@ -147,7 +151,9 @@ struct MatrixCase: Sendable, CustomStringConvertible {
             if !isDone { found.append("blocked: the other workers weren't rolled: \(run.messages.suffix(300))") }
         }
         if situation.isLasting, hasAPI, change == .more, [.update, .roll, .reconcile].contains(command) {
-            let admitted = shell.simulator.with { $0.networks.values.flatMap(\.nodes) }.filter { !$0.taints.contains(DesiredNode.startupTaint) }
+            let admitted = shell.simulator.with { $0.networks.values.flatMap(\.nodes) }.filter {
+                !$0.taints.contains(DesiredNode.startupTaint)
+            }
             if admitted.count <= cluster.controlPlaneCount + MatrixCluster.workerCount { found.append("blocked: no new worker joined") }
         }
         if situation.isLasting, !hasAPI, change == .controlPlaneSize, [.roll, .reconcile].contains(command),

@@ -23,7 +23,8 @@ import Testing
     ) async -> String {
         let run = await shell.run(Shell.arguments(line))
         let printed = (run.output + run.messages).replacing(/\s+/, with: " ")
-        #expect(run.code == code && (text.isEmpty || printed.contains(text)), "\(line): \(printed.suffix(600))", sourceLocation: sourceLocation)
+        #expect(
+            run.code == code && (text.isEmpty || printed.contains(text)), "\(line): \(printed.suffix(600))", sourceLocation: sourceLocation)
         return printed
     }
 
@@ -60,7 +61,9 @@ import Testing
         try await with { shell in
             try await shell.require("set pools.nodes.count=1 pools.nodes.instanceType=local.large")
             try await shell.require("rolling-update --yes")
-            let order = shell.simulator.changes.all.compactMap { $0.hasPrefix("api evict") ? "e" : $0.hasPrefix("deleteMachine") ? "D" : nil }
+            let order = shell.simulator.changes.all.compactMap {
+                $0.hasPrefix("api evict") ? "e" : $0.hasPrefix("deleteMachine") ? "D" : nil
+            }
             let text = order.joined()
             #expect(text.wholeMatch(of: /(e+D){3}/) != nil, "\(text)")
         }
@@ -229,7 +232,8 @@ import Testing
 
     @Test func rotationPreviewIncludesItsRoll() async throws {
         try await with { shell in
-            let printed = await expect(0, "rotate --authorities", shell, says: "drain, delete: demo-nodes-a-1, demo-nodes-a-2, demo-nodes-a-3")
+            let printed = await expect(
+                0, "rotate --authorities", shell, says: "drain, delete: demo-nodes-a-1, demo-nodes-a-2, demo-nodes-a-3")
             #expect(printed.contains("Afterwards, the same command continues:"))
         }
     }

@@ -9,7 +9,8 @@ extension Shell {
     /// Runs the rounds of `slipway serve demo --yes` that fall into a quarter of an hour, which is enough to replace a hung worker.
     func runKeeper() async -> Run {
         let store = FileStateStore(root: "\(folder)/state", keyFile: KeyFile(path: "\(folder)/key"))
-        let keeper = Keeper(store: store, run: clock.context, acts: true, stop: Interrupt(), emit: { _ in }) { [simulator, clock] interrupt in
+        let keeper = Keeper(store: store, run: clock.context, acts: true, stop: Interrupt(), emit: { _ in }) {
+            [simulator, clock] interrupt in
             let infrastructure = Infrastructure(
                 cloud: simulator, hosts: simulator, assets: { _, _ in simulator.assets }, connect: { simulator.connect($0) })
             let context = OperationContext(run: clock.context, store: store, infrastructure: { _ in infrastructure }, interrupt: interrupt)

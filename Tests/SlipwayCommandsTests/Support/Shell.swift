@@ -92,7 +92,8 @@ struct Shell: Sendable {
             promptSecret: { _ in hidden.withLock { $0.isEmpty ? nil : $0.removeFirst() } }, handlesSignals: false,
             run: clock.context, terminal: { page },
             infrastructure: { [simulator, hosts] _, _ in
-                Infrastructure(cloud: simulator, hosts: hosts ?? simulator, assets: { _, _ in simulator.assets }, connect: { simulator.connect($0) })
+                Infrastructure(
+                    cloud: simulator, hosts: hosts ?? simulator, assets: { _, _ in simulator.assets }, connect: { simulator.connect($0) })
             }, overrides: { try Simulation.overrides($0, $1) })
         let code =
             if let parser { await SlipwayMain.main(arguments, in: commandEnvironment, parse: parser.parse) } else {

@@ -32,7 +32,8 @@ public enum Simulation {
             // A `SimulatorFile` caches what its simulator has read and can't be shared, and a keeper requests a new simulator in each round.
             let file = SimulatorFile(path: path)
             let simulator = Simulator(provider: place.provider, versions: releases.map(\.version), failpoints: failpoints, file: file)
-            return Infrastructure(cloud: simulator, hosts: simulator, assets: { _, _ in simulator.assets }, connect: { simulator.connect($0) })
+            return Infrastructure(
+                cloud: simulator, hosts: simulator, assets: { _, _ in simulator.assets }, connect: { simulator.connect($0) })
         }
     }
 

@@ -21,7 +21,9 @@ public final class JSONSchemaValidator {
             switch word {
             case "type":
                 let types = rule.text.map { [$0] } ?? rule.elements.compactMap(\.text)
-                if !types.contains(where: { Self.hasType(value, $0) }) { found.append("\(path): is not \(types.joined(separator: " or "))") }
+                if !types.contains(where: { Self.hasType(value, $0) }) {
+                    found.append("\(path): is not \(types.joined(separator: " or "))")
+                }
             case "enum": if !rule.elements.contains(value) { found.append("\(path): is not one of the allowed values") }
             case "const": if rule != value { found.append("\(path): does not equal the constant") }
             case "pattern": if let text = value.text, !matches(text, rule.text ?? "") { found.append("\(path): does not match") }

@@ -41,7 +41,9 @@ public final class LoopbackServer: Sendable {
 
         public static func ok(_ body: [UInt8]) -> Response { ok(body, length: body.count) }
         /// Returns a response whose Content-Length can differ from the body's real size.
-        public static func ok(_ body: [UInt8], length: Int) -> Response { Response(head: "200 OK\r\nContent-Length: \(length)", body: body) }
+        public static func ok(_ body: [UInt8], length: Int) -> Response {
+            Response(head: "200 OK\r\nContent-Length: \(length)", body: body)
+        }
         public static func ok(_ text: String) -> Response { ok(Array(text.utf8)) }
         public static let missing = status("404 Not Found")
         public static func status(_ line: String) -> Response { Response(head: "\(line)\r\nContent-Length: 0") }

@@ -22,7 +22,8 @@ struct RehearsalText {
                 + "(\(counted(rehearsal.steps.count, "step")), \(RehearsalText.clock(rehearsal.steps.map(\.duration).reduce(0, +))) one by one)",
             "peak concurrency: \(counted(rehearsal.mostAtOnce, "step")) (by kind: \(kinds.joined(separator: ", ")))",
             "critical (*): \(counted(rehearsal.criticalPath.count, "step")); the longest: "
-                + slowest.map { "\($0.action.rawValue) \($0.address) (\(RehearsalText.seconds($0.duration)))".withNonBreakingSpaces }.joined(separator: ", "),
+                + slowest.map { "\($0.action.rawValue) \($0.address) (\(RehearsalText.seconds($0.duration)))".withNonBreakingSpaces }
+                .joined(separator: ", "),
         ]
         return table.text + "\n"
             + summary.map { wrap($0, width: page.textWidth, indent: 2).withPlainSpaces + "\n" }.joined()

@@ -75,7 +75,8 @@ struct ServeRun: AsyncParsableCommand {
                 return infrastructure
             }
             let context = OperationContext(
-                run: commandEnvironment.run, store: overrides.store, infrastructure: { try connections.infrastructure($0) }, interrupt: interrupt, emit: show
+                run: commandEnvironment.run, store: overrides.store, infrastructure: { try connections.infrastructure($0) },
+                interrupt: interrupt, emit: show
             )
             return Keeper.ConnectionScope(context) { await connections.close() }
         }

@@ -18,7 +18,8 @@ enum CommandContext {
         let lines = EventLines(console: console, json: run?.output == .json, level: options.logLevel)
         // Use the live tree if the terminal supports it, but plain lines if the user has to answer prompts.
         let live =
-            run?.output == .table && options.logLevel == .info && !interactive ? LiveDisplay(console, page: commandEnvironment.terminal) : nil
+            run?.output == .table && options.logLevel == .info && !interactive
+            ? LiveDisplay(console, page: commandEnvironment.terminal) : nil
         defer { live?.stop() }
         let show: @Sendable (RunEvent) -> Void = { event in if live?.show(event) != true { lines.show(event) } }
         let speak: @Sendable (String) -> Void = { text in if let live { live.say(text) } else { console.say(text) } }

@@ -92,7 +92,9 @@ struct ManifestFiles: Sendable {
 
     private func output(of program: String, _ arguments: [String], for path: String, _ kind: String) async throws -> NamedText {
         let variables = Dictionary(
-            uniqueKeysWithValues: CommandEnvironment.forChildProcesses(environment).map { (Environment.Key(stringLiteral: $0.key), $0.value) })
+            uniqueKeysWithValues: CommandEnvironment.forChildProcesses(environment).map {
+                (Environment.Key(stringLiteral: $0.key), $0.value)
+            })
         do {
             let result = try await run(
                 .name(program), arguments: Arguments(arguments), environment: .custom(variables), output: .bytes(limit: Self.limit),

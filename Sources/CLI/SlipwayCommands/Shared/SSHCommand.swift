@@ -26,7 +26,8 @@ struct SSHCommand: AsyncParsableCommand {
         let route = try await CommandContext.with(store) { try await AdminAccess($0).login(name, machine: machine) }
         let status =
             if route.last?.endpoint.personal != nil {
-                try HostShell(route: route.map(\.endpoint)).run(command, hasTerminal: isatty(STDIN_FILENO) == 1 && isatty(STDOUT_FILENO) == 1)
+                try HostShell(route: route.map(\.endpoint)).run(
+                    command, hasTerminal: isatty(STDIN_FILENO) == 1 && isatty(STDOUT_FILENO) == 1)
             } else {
                 try SSHSession(route)?.run(command) ?? 0
             }

@@ -75,7 +75,8 @@ struct PlanClusterCommand: AsyncParsableCommand {
             try UserFile.write([UInt8](plan.encoded()), to: path)
         } catch {
             throw SlipwayError(
-                .failed, doing: "writing the plan to \(path)", cause: (error as? UserFile.Problem)?.writeMessage ?? SystemErrorText.of(error),
+                .failed, doing: "writing the plan to \(path)",
+                cause: (error as? UserFile.Problem)?.writeMessage ?? SystemErrorText.of(error),
                 hint: "choose another file with --out")
         }
         console.say("wrote the plan to \(path)")

@@ -32,7 +32,8 @@ extension NodeObservation {
         return CustomNodeMetadata(
             labels: labels.filter {
                 !ownLabels.contains($0.key) && !Self.isOfKubernetes(label: $0.key)
-                    && !($0.key == DesiredNode.excludeFromLoadBalancersLabel && (isExcludedFromLoadBalancers || $0.value == DesiredNode.spotNoticeValue))
+                    && !($0.key == DesiredNode.excludeFromLoadBalancersLabel
+                        && (isExcludedFromLoadBalancers || $0.value == DesiredNode.spotNoticeValue))
             },
             taints: taints.filter { !ownTaints.contains($0.description) && !Self.isOfKubernetes(taint: $0.key) })
     }

@@ -46,7 +46,9 @@ public struct RunContext: Sendable {
         onTransientError: (@Sendable (SlipwayError) async throws -> Void)? = nil, _ condition: @Sendable () async throws -> Value?
     ) async throws -> Value? {
         guard !acts else { return try await poll(for: timeout, pause: { try await pause(interval) }, onTransientError, condition) }
-        return try await RunContext.waiting { try await poll(for: timeout, pause: { try await sleep(interval) }, onTransientError, condition) }
+        return try await RunContext.waiting {
+            try await poll(for: timeout, pause: { try await sleep(interval) }, onTransientError, condition)
+        }
     }
 
     private func poll<Value: Sendable>(

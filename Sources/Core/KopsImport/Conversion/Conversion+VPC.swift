@@ -71,7 +71,8 @@ extension Conversion {
     mutating func convertVPC(given: String?) throws {
         let named = old["networkID"].text.flatMap { AWSID.isVPC($0) ? $0 : nil }
         if let given, !AWSID.isVPC(given) {
-            throw ImportError(.usage, "\(TerminalText.quoted(given)) is not a valid VPC id", hint: "for example --vpc vpc-0123456789abcdef0")
+            throw ImportError(
+                .usage, "\(TerminalText.quoted(given)) is not a valid VPC id", hint: "for example --vpc vpc-0123456789abcdef0")
         }
         if let given, let named, given != named {
             throw ImportError(.usage, "the cluster is in \(named), not in \(given)", hint: "leave out --vpc")

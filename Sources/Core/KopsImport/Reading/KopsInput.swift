@@ -60,7 +60,9 @@ struct KopsInput {
                 throw ImportError(.refused, "\(object.title) does not use kops' API v1alpha2 or v1alpha3", hint: Self.getAll)
             }
             guard !object.name.isEmpty else { throw ImportError(.invalidSpec, "\(object.title) has no metadata.name", hint: Self.getAll) }
-            guard seen.insert(object.title).inserted else { throw ImportError(.refused, "\(object.title) appears twice", hint: Self.getAll) }
+            guard seen.insert(object.title).inserted else {
+                throw ImportError(.refused, "\(object.title) appears twice", hint: Self.getAll)
+            }
         }
     }
 

@@ -54,7 +54,9 @@ extension RestoreCluster {
             context.say("\(dnsName) still points to \(original.record.cluster.name): the copy's API has no name yet")
         }
         _ = try SpecValidation.check(desired)
-        guard yes else { throw creationPreviewError(name, "a copy of \(original.record.cluster.name) would be created from", original.record) }
+        guard yes else {
+            throw creationPreviewError(name, "a copy of \(original.record.cluster.name) would be created from", original.record)
+        }
         let secrets = try original.secrets.forCopy(named: name, now: context.run.now(), keepsTokens: desired.spec.hasNonExpiringTokens)
         var state = ClusterState(lineage: UUID().uuidString.lowercased(), uid: context.run.randomHex(8), desired: desired)
         state.restoring = RestoreRecord(

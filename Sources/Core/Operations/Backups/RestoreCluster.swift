@@ -44,7 +44,9 @@ public struct RestoreCluster: Sendable {
                 if yes, !note.isInPlace { try await session.record(.restoring(note.inPlace)) }
             } else {
                 let source =
-                    if case .begun(let note, let holder?) = progress { LocatedBackup(id: note.backup, machine: holder) } else if let original {
+                    if case .begun(let note, let holder?) = progress {
+                        LocatedBackup(id: note.backup, machine: holder)
+                    } else if let original {
                         try await open(original, for: name)
                     } else if let brought { brought } else { try await find(wanted, progress, machines, secrets: secrets, yes: yes) }
                 context.backup = RestoredBackup(
@@ -161,7 +163,8 @@ public struct RestoreCluster: Sendable {
     func open(_ record: BackupRecord, on backupStore: BackupStore, key: BackupKey) async throws -> LocatedBackup {
         if let sent = record.sent { return try await open(record.id, sentTo: sent, by: record.cluster, record.desired.spec, key: key) }
         let temporary = try await backupStore.open(record, key: key)
-        return LocatedBackup(id: record.id, file: AssetFile(path: temporary.path, sha256: record.sha256, size: record.size), temporary: temporary)
+        return LocatedBackup(
+            id: record.id, file: AssetFile(path: temporary.path, sha256: record.sha256, size: record.size), temporary: temporary)
     }
 
     private func open(

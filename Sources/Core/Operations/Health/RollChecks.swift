@@ -14,7 +14,8 @@ struct RollChecks: Sendable {
         self.prober = prober
         self.broken = broken
         let desiredMachines = state.machines.values.map(\.design) + plan.newMachines
-        successors = Dictionary(desiredMachines.compactMap { design in design.replaces.map { ($0, design.name) } }, uniquingKeysWith: { $1 })
+        successors = Dictionary(
+            desiredMachines.compactMap { design in design.replaces.map { ($0, design.name) } }, uniquingKeysWith: { $1 })
     }
 
     /// Returns the problems that would keep pods from working on a machine.

@@ -103,7 +103,9 @@ final class KeptCluster: Sendable {
         let isOwn = last?.keeper.id == keeper.identity.id
         if let last, !isOwn, last.phase != .ended, !isSilent(last), !last.keeper.isHolderDead {
             // A keeper that can't reach the cluster yields to one that can.
-            guard last.phase == .held, last.isBlind == true, let observation = try? await context.observation(at: state), observation.observationProblem == nil else {
+            guard last.phase == .held, last.isBlind == true, let observation = try? await context.observation(at: state),
+                observation.observationProblem == nil
+            else {
                 return last
             }
         }
@@ -200,7 +202,8 @@ final class KeptCluster: Sendable {
             history.apply(repair, at: self.now)
             try await self.files.save(history, uid: state.uid)
             if repair.kind.scales { return plan }
-            await context.createEvents(repair.machines, of: state, reason: "Repairing", message: "about to \(repair.title)", isWarning: true)
+            await context.createEvents(
+                repair.machines, of: state, reason: "Repairing", message: "about to \(repair.title)", isWarning: true)
             return plan
         }
         var outcome = KeeperBoard.Outcome.done

@@ -16,11 +16,13 @@ extension OperationContext {
             let digest = RecoveryBundle.digest(cluster: state.identity, desired: state.desired, secretsVersion: secrets?.versionID ?? "")
             let isRotating = secrets?.rotation != nil
             var seen = try await RunContext.waiting { try await clients.machinesAndNodes(state) }
-            var observation = KeeperObservation(state, seen: seen, isRotating: isRotating, recoveryDigest: digest, scaleRequests: scaleRequests)
+            var observation = KeeperObservation(
+                state, seen: seen, isRotating: isRotating, recoveryDigest: digest, scaleRequests: scaleRequests)
             if !observation.isSettled, observation.observationProblem == nil, observation.begun == nil {
                 let concerned = observation.machines.filter { $0.role == .controlPlane || $0.condition != .healthy }.map(\.name)
                 seen.hosts = try await clients.observe(state, only: Set(concerned)).hosts
-                observation = KeeperObservation(state, seen: seen, isRotating: isRotating, recoveryDigest: digest, scaleRequests: scaleRequests)
+                observation = KeeperObservation(
+                    state, seen: seen, isRotating: isRotating, recoveryDigest: digest, scaleRequests: scaleRequests)
             }
             // A stop that was interrupted looks like machines that have crashed.
             if observation.machines.contains(where: { $0.condition == .stopped }) {

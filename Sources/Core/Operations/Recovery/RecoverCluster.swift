@@ -147,8 +147,9 @@ public struct RecoverCluster: Sendable {
         context.reportIfCreated(try await session.rebuild(state, secrets: secrets.encoded()))
         try await ClusterMetadata.update(for: state, in: context.store) { $0.appliedSerial = survey.seen.appliedSerial ?? 0 }
         var text = "rebuilt the state of cluster \(name): \(rebuilt.state.machines.count) machines by their tags"
-        let taken = [isBundleNewer ? "the spec" : nil, stored?.versionID == secrets.versionID ? nil : "the secrets"].compactMap(\.self).joined(
-            separator: " and ")
+        let taken = [isBundleNewer ? "the spec" : nil, stored?.versionID == secrets.versionID ? nil : "the secrets"].compactMap(\.self)
+            .joined(
+                separator: " and ")
         if !taken.isEmpty { text += ", \(taken) from its control plane" }
         if !isBundleNewer { text += ", the spec as \(given == nil ? "it was stored" : "given")" }
         if isSpecLost { text += "; a newer spec was applied and is lost, so check the next plan before you apply it" }
@@ -305,7 +306,9 @@ public struct RecoverCluster: Sendable {
 
     /// Reads the bundle of every running control plane node. Starts stopped ones first, if that is allowed.
     /// - Parameter identities: the SSH keys to try in order, because a rotation may have invalidated the first.
-    private func surveyControlPlane(_ cluster: ClusterIdentity, _ infrastructure: Infrastructure, identities: [Secret]) async throws -> ControlPlaneSurvey {
+    private func surveyControlPlane(_ cluster: ClusterIdentity, _ infrastructure: Infrastructure, identities: [Secret]) async throws
+        -> ControlPlaneSurvey
+    {
         var seen = try await infrastructure.cloud.observe(cluster)
         let isWaking = request.mayStart ? try await wake(cluster, seen, infrastructure.cloud) : false
         if isWaking { seen = try await infrastructure.cloud.observe(cluster) }
@@ -344,7 +347,9 @@ public struct RecoverCluster: Sendable {
     }
 
     /// Returns the most recently written bundle.
-    private func newest(_ answers: [String: RecoveryBundleReader.ReadResult]) -> RecoveryBundle? { bundles(answers).max { $0.serial < $1.serial } }
+    private func newest(_ answers: [String: RecoveryBundleReader.ReadResult]) -> RecoveryBundle? {
+        bundles(answers).max { $0.serial < $1.serial }
+    }
 
     private func bundles(_ answers: [String: RecoveryBundleReader.ReadResult]) -> [RecoveryBundle] {
         answers.sorted { $0.key < $1.key }.compactMap { answer -> RecoveryBundle? in
@@ -355,7 +360,9 @@ public struct RecoverCluster: Sendable {
     /// Throws an error that explains why recovery can't continue when no control plane node returned a bundle.
     /// - Parameters:
     ///   - hasSecrets: whether the store has the secrets. With those and a spec, no bundle is needed.
-    private func refuse(_ cluster: ClusterIdentity, _ survey: ControlPlaneSurvey, on cloud: any Cloud, spec: Cluster?, hasSecrets: Bool) throws {
+    private func refuse(_ cluster: ClusterIdentity, _ survey: ControlPlaneSurvey, on cloud: any Cloud, spec: Cluster?, hasSecrets: Bool)
+        throws
+    {
         let (seen, answers) = (survey.seen, survey.answers)
         let controlPlane = seen.machines.filter { $0.role == .controlPlane }
         let isInitialised = try NetworkMarks.etcd(seen.network?.tags ?? [:], of: cluster.name).isInitialised

@@ -56,7 +56,9 @@ public struct KeeperRules: Sendable {
             return .needsPerson("\(begun) was started and has not finished; if it is no longer running, run it again")
         }
         if observation.machines.contains(where: { $0.condition == .stopped }) {
-            if observation.wasStopped || observation.machines.allSatisfy({ $0.condition == .stopped || $0.condition == .gone }) { return .stopped }
+            if observation.wasStopped || observation.machines.allSatisfy({ $0.condition == .stopped || $0.condition == .gone }) {
+                return .stopped
+            }
         }
         let unknown = observation.machines.filter { $0.condition == .unknown }
         if !unknown.isEmpty { return .held(text(unknown)) }
@@ -132,7 +134,8 @@ public struct KeeperRules: Sendable {
     private var hostsVerdict: KeeperVerdict {
         var verdicts: [KeeperVerdict] = []
         let leaving = observation.leaving
-        let failing: [KeeperObservation.Machine] = faulty + observation.machines.filter { leaving.contains($0.name) && observation.isSilentHost($0) }
+        let failing: [KeeperObservation.Machine] =
+            faulty + observation.machines.filter { leaving.contains($0.name) && observation.isSilentHost($0) }
         if !failing.isEmpty { verdicts.append(.needsPerson("\(text(failing)), and the keeper does not repair hosts; see: \(validate)")) }
         if massFailureVerdict == nil { verdicts += observation.pools.flatMap { observation.scaling(of: $0) }.map { afterBackOff($0) } }
         return Self.highest(of: verdicts)

@@ -47,7 +47,8 @@ extension Converge {
         let ready = members.flatMap { prepared[$0.design.name] ?? [] }
         builder.add(
             Address(.etcd, name),
-            .etcd(.restoreEtcd(backup: backup, machine: target.design.name, members: members.map(\.design.name))), after: prerequisites + ready,
+            .etcd(.restoreEtcd(backup: backup, machine: target.design.name, members: members.map(\.design.name))),
+            after: prerequisites + ready,
             tokens: [.etcdMembership], reason: Reason("etcd's data", old: "all that was written since is lost", new: backup))
         if !EtcdBackup.raisesRevisions(version) { stopWatching() }
         builder.sort()

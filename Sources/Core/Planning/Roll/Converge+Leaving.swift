@@ -44,12 +44,15 @@ extension Converge {
 
     /// Returns the running machines whose replacements an earlier rolling update created. Each counts against the surge from the start.
     private func succeeded(_ changeSet: PoolChanges) -> [Retirement] {
-        changeSet.budget == nil ? [] : changeSet.leaving.prefix(changeSet.succeeded).filter { $0.condition != .dead && !isRemovedImmediately($0) }
+        changeSet.budget == nil
+            ? [] : changeSet.leaving.prefix(changeSet.succeeded).filter { $0.condition != .dead && !isRemovedImmediately($0) }
     }
 
     private mutating func planSucceeded(_ changeSet: PoolChanges, after settled: [String]) {
         for (index, machine) in succeeded(changeSet).enumerated() {
-            retire(machine, changeSet: changeSet, after: settled, gives: index < changeSet.budget?.surge ?? 0 ? [.surge(pool: changeSet.pool)] : [])
+            retire(
+                machine, changeSet: changeSet, after: settled,
+                gives: index < changeSet.budget?.surge ?? 0 ? [.surge(pool: changeSet.pool)] : [])
         }
     }
 
@@ -235,7 +238,9 @@ extension Converge {
                 + control.swaps.map(\.old.entry.name)
         ).union(changedInPlace).union(unfinishedUpgrades.map(\.name))
         for node in input.observation.cluster.nodes.sorted(by: { $0.name < $1.name })
-        where (node.isMarkedByRoll || node.isExcludedFromLoadBalancers) && !leaving.contains(node.name) && input.state.machines[node.name] != nil {
+        where (node.isMarkedByRoll || node.isExcludedFromLoadBalancers) && !leaving.contains(node.name)
+            && input.state.machines[node.name] != nil
+        {
             builder.add(
                 Address(.node, node.name), .cluster(.uncordonNode), after: [lastStep(of: node.name)],
                 reason: Reason("spec.unschedulable", old: "set by a run that did not reach its end", new: "reverted"))

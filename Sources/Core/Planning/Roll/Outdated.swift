@@ -27,7 +27,9 @@ struct Outdated: Equatable {
     }
 
     /// Returns the first difference other than the instance type.
-    private static func differenceBesidesType(_ entry: MachineEntry, zones: [String], market: MachineMarket?, _ cluster: ClusterSpec) -> Reason? {
+    private static func differenceBesidesType(_ entry: MachineEntry, zones: [String], market: MachineMarket?, _ cluster: ClusterSpec)
+        -> Reason?
+    {
         if entry.market != market { return Reason("spot", old: String(entry.market == .spot), new: String(market == .spot)) }
         if !zones.contains(entry.zone) { return Reason("zones", old: entry.zone, new: zones.joined(separator: ", ")) }
         if let version = entry.version {

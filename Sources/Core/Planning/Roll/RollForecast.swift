@@ -14,7 +14,9 @@ struct RollForecast {
         for changeSet in fleet.poolChanges {
             let spec = input.desired.spec.pools.first { $0.name == changeSet.pool }
             describeRoll(changeSet, spec, cluster: input.state.name)
-            let leaving = (changeSet.leaving + changeSet.swaps.map(\.old) + changeSet.changes.map(\.machine)).filter { $0.condition == .alive }
+            let leaving = (changeSet.leaving + changeSet.swaps.map(\.old) + changeSet.changes.map(\.machine)).filter {
+                $0.condition == .alive
+            }
             for machine in leaving {
                 describePods(machine.entry.name, options: input.drain.options(spec), input: input)
             }
@@ -27,7 +29,8 @@ struct RollForecast {
         guard let workload = input.observation.cluster.workload, let volumes = workload.boundVolumes else { return }
         let control = fleet.controlPlaneChanges
         let retired =
-            fleet.poolChanges.flatMap { $0.lost + $0.leaving + $0.swaps.map(\.old) } + control.dead + control.leaving + control.swaps.map(\.old)
+            fleet.poolChanges.flatMap { $0.lost + $0.leaving + $0.swaps.map(\.old) } + control.dead + control.leaving
+            + control.swaps.map(\.old)
         let leaving = Dictionary(retired.map { ($0.entry.name, $0.entry.zone) }, uniquingKeysWith: { first, _ in first })
         let newZones = Set((fleet.poolChanges.flatMap { $0.added + $0.swaps.map(\.new) } + control.swaps.map(\.new)).map(\.zone))
         for volume in volumes where !volume.nodes.isEmpty {
@@ -89,7 +92,8 @@ struct RollForecast {
             guard let marks = input.customMetadata(on: old) else { continue }
             if !marks.labels.isEmpty { nodes["kept from NODES: \(CustomNodeMetadata(labels: marks.labels))", default: []].append(old) }
             if !marks.taints.isEmpty {
-                nodes["dropped with NODES: \(CustomNodeMetadata(taints: marks.taints)); set pool-wide taints in spec.pools", default: []].append(old)
+                nodes["dropped with NODES: \(CustomNodeMetadata(taints: marks.taints)); set pool-wide taints in spec.pools", default: []]
+                    .append(old)
             }
         }
         for (text, names) in nodes.sorted(by: { $0.key < $1.key }) {
@@ -123,7 +127,8 @@ struct RollForecast {
                 == true
         }
         describeOutdated(
-            changeSet.outdated, strategy: isReplaced ? .replace : spec.strategy, isOnly: changeSet.kept.count == 1, cluster: input.state.name)
+            changeSet.outdated, strategy: isReplaced ? .replace : spec.strategy, isOnly: changeSet.kept.count == 1,
+            cluster: input.state.name)
         if let first = changeSet.swaps.first {
             notes.append(
                 "control plane: \(changeSet.swaps.count) of \(changeSet.kept.count) machines replaced, one after the other; \(first.old.reason); "
@@ -149,7 +154,8 @@ struct RollForecast {
         let replaced = Set(changeSet.swaps.map(\.old.entry.name))
         let machines = changeSet.kept.filter { !replaced.contains($0.name) } + changeSet.added + changeSet.swaps.map(\.new)
         let zones = Set(machines.map(\.zone))
-        guard spec.hosts == nil, changeSet.outdated.isEmpty, machines.count == spec.count, zones.count < min(spec.count, Set(spec.zones).count)
+        guard spec.hosts == nil, changeSet.outdated.isEmpty, machines.count == spec.count,
+            zones.count < min(spec.count, Set(spec.zones).count)
         else { return }
         warnings.append(
             "the control plane machines are only in \(zones.sorted().joined(separator: ", ")); to spread them over the spec's zones: "

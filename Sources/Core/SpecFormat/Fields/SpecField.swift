@@ -47,7 +47,8 @@ extension SpecField {
     /// - Parameter placeholderComment: a comment to write in place of a missing value. If nil, the field is omitted.
     /// - Parameter isKept: whether the resolved value is kept when a later spec omits the field.
     init<Value: Sendable>(
-        _ key: String, _ path: any WritableKeyPath<Root, Value?> & Sendable, _ form: SpecValueFormat<Value>, without placeholderComment: String? = nil,
+        _ key: String, _ path: any WritableKeyPath<Root, Value?> & Sendable, _ form: SpecValueFormat<Value>,
+        without placeholderComment: String? = nil,
         isKept: Bool = false, _ description: String
     ) {
         outline = FieldOutline(key: key, schema: form.schema(description))
@@ -115,7 +116,8 @@ extension SpecField {
     /// - Parameter placeholderComment: a comment to write in place of a missing list. If nil, the field is omitted.
     init<Item>(
         _ key: String, listOf path: any WritableKeyPath<Root, [Item]?> & Sendable, blank: Item, _ fields: [SpecField<Item>],
-        name: any KeyPath<Item, String> & Sendable, summary: @escaping @Sendable (Item) -> String, example: String, without placeholderComment: String?
+        name: any KeyPath<Item, String> & Sendable, summary: @escaping @Sendable (Item) -> String, example: String,
+        without placeholderComment: String?
     ) {
         let list = SpecField<ListBox<Item>>(key, listOf: \.items, blank: blank, fields, name: name, summary: summary, example: example)
         outline = list.outline
@@ -125,7 +127,9 @@ extension SpecField {
             if reader.values.contains(entry.path) { root[keyPath: path] = box.items }
         }
         write = { root, cloud in
-            guard let items = root[keyPath: path] else { return placeholderComment.map { SpecValue.Entry(key: key, placeholderComment: $0, isKept: true) } }
+            guard let items = root[keyPath: path] else {
+                return placeholderComment.map { SpecValue.Entry(key: key, placeholderComment: $0, isKept: true) }
+            }
             return list.write(ListBox(items: items), cloud)
         }
     }

@@ -73,7 +73,8 @@ extension SpecField {
 
     fileprivate static func jumpHosts(_ path: any WritableKeyPath<Root, [JumpHostSpec]?> & Sendable) -> SpecField<Root> {
         addresses("via", path, blank: JumpHostSpec(address: ""), JumpHostSpec.fields, example: "jump.example.com") { jumps in
-            SpecValue.route(jumps.map { jump in (summary: jump.summary, fields: JumpHostSpec.fields.compactMap { $0.write(jump, .hosts) }) })
+            SpecValue.route(
+                jumps.map { jump in (summary: jump.summary, fields: JumpHostSpec.fields.compactMap { $0.write(jump, .hosts) }) })
         }
     }
 }

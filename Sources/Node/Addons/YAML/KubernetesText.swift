@@ -55,7 +55,8 @@ enum KubernetesText {
                     func start(of node: Node) -> Int { line - 1 + (node.mark?.line ?? 1) }
                     let items = root.mapping?.first { $0.key.scalar?.string == "items" }?.value.sequence
                     return Document(
-                        value: try NodeConverter(names: nodes.renamedKeys).value(root), line: start(of: root), itemLines: items?.map(start) ?? [])
+                        value: try NodeConverter(names: nodes.renamedKeys).value(root), line: start(of: root),
+                        itemLines: items?.map(start) ?? [])
                 }
             }
         } catch {

@@ -27,7 +27,8 @@ public struct BenchmarkCheck: Sendable {
     var test: Test?
 
     init(
-        _ id: String, _ requirement: String, _ explanation: String, _ verdict: Verdict = .passes, on scope: Scope = .controlPlane, test: Test? = nil
+        _ id: String, _ requirement: String, _ explanation: String, _ verdict: Verdict = .passes, on scope: Scope = .controlPlane,
+        test: Test? = nil
     ) {
         self.id = id
         self.requirement = requirement
