@@ -67,8 +67,8 @@ enum AWSBench {
             guard plan.isEmpty == (name == "again") else { throw BenchmarkError("\(name) planned \(plan.steps.count) steps") }
             let own = (aws.calls ?? [:]).values.reduce(0, +)
             let all = calls.values.reduce(0, +)
-            if own != all { note("\(name): \(own) calls took \(all) requests") }
-            note("\(name): " + calls.sorted { $0.key < $1.key }.map { "\($0.key) \($0.value)" }.joined(separator: ", "))
+            if own != all { track("\(name): \(own) calls took \(all) requests") }
+            track("\(name): " + calls.sorted { $0.key < $1.key }.map { "\($0.key) \($0.value)" }.joined(separator: ", "))
             let mutating = AWSCalls.changing(calls).values.reduce(0, +)
             print("measured\t\(name)\t\(Int(took))\t\(all)\t\(mutating)")
         }
@@ -76,7 +76,7 @@ enum AWSBench {
     }
 
     private static func cloud() throws -> AWSCloud {
-        try AWSCloud(settings: AWSSettings(), region: region, say: { note($0) })
+        try AWSCloud(settings: AWSSettings(), region: region, say: { track($0) })
     }
 
     /// Returns the number of calls per operation since this function was last called.

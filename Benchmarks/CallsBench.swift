@@ -31,7 +31,7 @@ enum CallsBench {
         guard result.plan.isEmpty else { throw BenchmarkError("the second update has \(result.plan.steps.count) steps") }
         let made = simulator.calls.mapValues { $0 }.map { ($0.key, $0.value - before[$0.key, default: 0]) }.filter { $0.1 > 0 }
         let all = made.map(\.1).reduce(0, +)
-        note(made.sorted { $0.0.rawValue < $1.0.rawValue }.map { "\($0.0.rawValue) \($0.1)" }.joined(separator: ", "))
+        track(made.sorted { $0.0.rawValue < $1.0.rawValue }.map { "\($0.0.rawValue) \($0.1)" }.joined(separator: ", "))
         Row(
             what: "calls of a second update of 3 + 3, \(hasAddons ? "with" : "no") add-ons", value: "\(all)", goal: "at most 16",
             isMet: all <= 16

@@ -12,7 +12,7 @@ enum PlanningBench {
     static func run() throws {
         let small = try measure(Size.few)
         let large = try measure(Size.many)
-        note("JSON of spec and observation: \(small.bytes / 1000) kB and \(large.bytes / 1000) kB")
+        track("JSON of spec and observation: \(small.bytes / 1000) kB and \(large.bytes / 1000) kB")
         let kinds: [(String, KeyPath<Sample, Double>)] = [
             ("update, nothing to do", \.settled), ("create", \.create), ("roll of every worker", \.roll),
         ]

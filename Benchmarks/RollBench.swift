@@ -23,7 +23,7 @@ enum RollBench {
     }
 
     static func run() async throws {
-        note(
+        track(
             "median boot: \(Int(median)) s; stragglers: 2 % take four times as long; worst of \(seeds.count) seeds"
         )
         for (surge, goal) in [(10, 1.1), (100, 1.3)] {
@@ -41,7 +41,7 @@ enum RollBench {
                     to: "bound \(seconds(worst.bound))",
                     worst.took / worst.bound, atMost: goal
                 ).show()
-                note("simulated in \(seconds((ContinuousClock.now - start) / .seconds(1) / Double(seeds.count))) each")
+                track("simulated in \(seconds((ContinuousClock.now - start) / .seconds(1) / Double(seeds.count))) each")
             }
         }
     }

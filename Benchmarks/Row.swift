@@ -30,7 +30,7 @@ struct Row {
 }
 
 /// Prints a free-form line between the rows.
-func note(_ text: String) {
+func track(_ text: String) {
     print("note\t\(text)")
     fflush(nil)
 }

@@ -24,7 +24,7 @@ enum StateBench {
     private static func files() async throws {
         let small = try await measure(Size.few)
         let large = try await measure(Size.many)
-        note("state.json: \(small.bytes / 1000) kB and \(large.bytes / 1000) kB")
+        track("state.json: \(small.bytes / 1000) kB and \(large.bytes / 1000) kB")
         Row.ratio(
             "loading the state of \(Size.many) machines", seconds(large.load), to: "decoding \(seconds(large.decode))",
             large.load / large.decode
@@ -104,7 +104,7 @@ enum StateBench {
             let syncs = await (session as? FileStateSession)?.syncs ?? 0
             let calls = await counting.durable
             await session.release()
-            note("\(plan.steps.count) steps; \(calls) records that had to be durable, \(syncs) syncs")
+            track("\(plan.steps.count) steps; \(calls) records that had to be durable, \(syncs) syncs")
             Row.ratio(
                 "a simulated create of \(plan.steps.count) steps, journal on", seconds(with), to: "journal off \(seconds(without))",
                 with / without,

@@ -3,9 +3,9 @@ import Foundation
 // The parts of `make bench` that need no machines. `Benchmarks/scripts/bench` runs this program and formats its output as a table.
 
 #if DEBUG
-    note("configuration: debug")
+    track("configuration: debug")
 #else
-    note("configuration: release")
+    track("configuration: release")
 #endif
 do {
     for part in CommandLine.arguments.dropFirst() {

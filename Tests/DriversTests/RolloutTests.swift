@@ -29,10 +29,10 @@ import Testing
 
     @Test func flappingPodsDoNotCountAsProgress() {
         var record = RolloutRecord()
-        func note(_ ready: Int) -> Bool {
-            record.note(
+        func track(_ ready: Int) -> Bool {
+            record.track(
                 Rollout(["kind": "StatefulSet", "spec": ["replicas": 3], "status": ["updatedReplicas": 3, "readyReplicas": .int(ready)]]))
         }
-        #expect([note(1), note(2), note(1), note(2), note(3)] == [true, true, false, false, true])
+        #expect([track(1), track(2), track(1), track(2), track(3)] == [true, true, false, false, true])
     }
 }

@@ -266,10 +266,10 @@ import Testing
             var status: KeeperStatus = keeper.status
             status.phase = .needsPerson
             try keeper.scaler.requestChange("nodes") { try $0.grow(by: 1) }
-            keeper.scaler.note(status)
+            keeper.scaler.track(status)
             let early: [String] = try failed(keeper)
             keeper.scaler.beginRound()
-            keeper.scaler.note(status)
+            keeper.scaler.track(status)
             let late: [String] = try failed(keeper)
             #expect(early.isEmpty && late.count == 1)
         }
@@ -440,7 +440,7 @@ import Testing
                 let simulator = Simulator(copying: harness.simulator, failpoints: failpoints)
                 let dying = Harness(folder: harness.folder, simulator: simulator, store: "state", clock: harness.clock)
                 let first = dying.keeper(store: FailpointStore(harness.store, failpoints: failpoints))
-                first.scaler.note(try await harness.state(), history: KeeperHistory())
+                first.scaler.track(try await harness.state(), history: KeeperHistory())
                 let oldest = try ids(first)[0]
                 try first.scaler.requestChange("nodes") { pool in
                     if grows { try pool.grow(by: 1) } else { try pool.remove([oldest]) }

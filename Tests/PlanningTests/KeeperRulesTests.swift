@@ -37,9 +37,9 @@ import Testing
 
         /// Observes now and again after `seconds`, then returns the verdict.
         mutating func after(_ seconds: TimeInterval) -> KeeperVerdict {
-            watch.note(observation, at: now)
+            watch.track(observation, at: now)
             now += seconds
-            watch.note(observation, at: now)
+            watch.track(observation, at: now)
             history = history.settled(by: observation)
             return KeeperRules.verdict(on: observation, watch: watch, history: history, now: now)
         }

@@ -40,8 +40,8 @@ import UnaryRPC
             state.apply(.machineIntended(machine))
         }
         let scaler = PoolScaler()
-        scaler.note(state, history: KeeperHistory())
-        scaler.note(
+        scaler.track(state, history: KeeperHistory())
+        scaler.track(
             KeeperStatus(uid: "", keeper: LockInfo.current(operation: "serve", version: "0"), time: Date(), phase: .paused, detail: ""))
         let growth = KeeperRepair(kind: .grow, pool: "nodes", machines: [])
         try scaler.requestChange("nodes") { try $0.grow(by: 2) }

@@ -82,13 +82,13 @@ import Testing
         let now = Date(timeIntervalSince1970: 1_800_000_000)
         let board = KeeperBoard(now: { now })
         var status = KeeperStatus(uid: "", keeper: LockInfo.current(operation: "serve", version: "0"), time: now, phase: .held, detail: "")
-        board.note(status, of: "demo")
+        board.track(status, of: "demo")
         board.count(.gone, .done, of: "demo")
         #expect(board.stuck.isEmpty)
         #expect(board.metrics.contains("slipway_keeper_phase{cluster=\"demo\",phase=\"held\"} 1\n"))
         #expect(board.metrics.contains("slipway_keeper_repairs_total{cluster=\"demo\",fault=\"gone\",result=\"done\"} 1\n"))
         status.time = now.addingTimeInterval(-181)
-        board.note(status, of: "demo")
+        board.track(status, of: "demo")
         #expect(board.stuck == ["demo"])
     }
 

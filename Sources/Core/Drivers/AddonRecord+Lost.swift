@@ -8,9 +8,9 @@ extension AddonRecord {
         let kinds = Set(finished.flatMap(\.objects).filter(\.lasts).map(\.objectKind))
         let names = try await kinds.concurrentMap { kind in (kind, try? await cluster.names(of: kind, label: Addon.label)) }
         let there = Dictionary(uniqueKeysWithValues: names).compactMapValues(\.self)
-        return finished.reduce(into: [:]) { lost, note in
-            let objects = note.objects.filter { $0.lasts && there[$0.objectKind]?.isDisjoint(with: $0.possibleNames) == true }
-            if !objects.isEmpty { lost[note.name] = objects }
+        return finished.reduce(into: [:]) { lost, record in
+            let objects = record.objects.filter { $0.lasts && there[$0.objectKind]?.isDisjoint(with: $0.possibleNames) == true }
+            if !objects.isEmpty { lost[record.name] = objects }
         }
     }
 }

@@ -24,7 +24,7 @@ actor BootWatch {
         if lastAsked.map({ now.timeIntervalSince($0) >= Self.interval / .seconds(1) }) ?? true {
             lastAsked = now
             // A failed request leaves the known status unchanged.
-            if let machines = try? await cloud.observe(cluster).machines { note(machines, now: now) }
+            if let machines = try? await cloud.observe(cluster).machines { track(machines, now: now) }
         }
         guard let since = downSince[machine], downReports[machine, default: 0] > 1 else { return false }
         return hasRun.contains(machine) || now.timeIntervalSince(since) >= Self.gracePeriod / .seconds(1)
@@ -33,7 +33,7 @@ actor BootWatch {
     /// Returns whether the machine was reported down and one more report would confirm it.
     func suspects(_ machine: String) -> Bool { downSince[machine] != nil && hasRun.contains(machine) }
 
-    private func note(_ machines: [MachineRecord], now: Date) {
+    private func track(_ machines: [MachineRecord], now: Date) {
         for machine in machines {
             switch machine.status {
             case .running:

@@ -16,7 +16,7 @@ extension ClusterDriver {
             throw SlipwayError(
                 .refused, doing: "installing the add-on", cause: "this version of Slipway does not support it", hint: "use a newer Slipway")
         }
-        let before = try await note(of: name, state: state, cluster: cluster)
+        let before = try await addonRecord(of: name, state: state, cluster: cluster)
         if let before, before.digest == digest, try await AddonRecord.lostObjects(of: [before], in: access).isEmpty { return .unchanged }
         let isUpgrade = before?.wasInstalled ?? false
         let all = try addon.objects(AddonInput(state.desired, of: state, for: version))
@@ -63,10 +63,10 @@ extension ClusterDriver {
     ) async throws -> StepOutcome {
         let name = step.address.name
         let cluster = RetryingAccess(access: access, run: context.run)
-        guard let note = try await note(of: name, state: state, cluster: cluster) else { return .unchanged }
+        guard let record = try await addonRecord(of: name, state: state, cluster: cluster) else { return .unchanged }
         let ownership = AddonOwnership(name: name, state: state, access: access, run: context.run)
-        try await remove(note.objects, named: step.deletes, ownership: ownership, context: context)
-        try await cluster.delete(note.object(cluster: state.identity))
+        try await remove(record.objects, named: step.deletes, ownership: ownership, context: context)
+        try await cluster.delete(record.object(cluster: state.identity))
         try await releaseImages(state)
         return .changed
     }
@@ -80,7 +80,7 @@ extension ClusterDriver {
         }
     }
 
-    private func note(of name: String, state: ClusterState, cluster: RetryingAccess) async throws -> AddonRecord? {
+    private func track(of name: String, state: ClusterState, cluster: RetryingAccess) async throws -> AddonRecord? {
         try await cluster.get(path: AddonRecord.path(of: name)).flatMap { AddonRecord($0, cluster: state.identity) }
     }
 

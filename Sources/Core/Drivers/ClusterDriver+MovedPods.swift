@@ -65,7 +65,7 @@ extension ClusterDriver {
 
     private func recordPods(
         on node: String, in annotation: String, cluster: any ClusterAccess, context: StepContext,
-        patch: @Sendable (NodeObservation, _ note: String) -> JSONValue?
+        patch: @Sendable (NodeObservation, _ record: String) -> JSONValue?
     ) async throws -> [MovedPods] {
         guard let found = try await find(node, cluster) else { return [] }
         var moved = Dictionary(MovedPods.recorded(in: annotation, of: found).map { ($0.path, $0) }, uniquingKeysWith: { first, _ in first })
@@ -76,8 +76,8 @@ extension ClusterDriver {
         guard !all.isEmpty else { return [] }
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        let note = String(decoding: try encoder.encode(all), as: UTF8.self)
-        try await update(node, cluster: cluster, context: context) { patch($0, note) }
+        let record = String(decoding: try encoder.encode(all), as: UTF8.self)
+        try await update(node, cluster: cluster, context: context) { patch($0, record) }
         return all
     }
 

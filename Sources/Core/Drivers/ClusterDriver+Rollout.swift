@@ -44,7 +44,7 @@ extension ClusterDriver {
                     return true
                 }
                 lines.report(rollout.progress)
-                return record.withLock { $0.note(rollout) } ? false : nil
+                return record.withLock { $0.track(rollout) } ? false : nil
             }
             if isDone == true { return }
             standstill = isDone == nil ? standstill + round : .zero

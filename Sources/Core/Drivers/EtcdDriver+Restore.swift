@@ -44,29 +44,30 @@ extension EtcdDriver {
                 hint: "run the same command again to get a new plan")
         }
         let begun = state.restoring.flatMap { $0.backup == snapshot && !$0.isInPlace ? $0 : nil }
-        let note = begun ?? RestoreRecord(id: RestoreRecord.newID(context.run), backup: snapshot, from: backup.from)
-        let isInPlace = begun == nil ? false : try await succeeds(EtcdBackup.isInPlaceScript(note.id), on: target, state: state)
+        let entry = begun ?? RestoreRecord(id: RestoreRecord.newID(context.run), backup: snapshot, from: backup.from)
+        let isInPlace = begun == nil ? false : try await succeeds(EtcdBackup.isInPlaceScript(entry.id), on: target, state: state)
         if !isInPlace {
             try await bring(snapshot, to: target, state: state, context: context)
             context.progress("unpacking the snapshot on \(target)")
             let member = EtcdFormation.Member(name: target, address: address)
             let floor = await floor(members, state: state, now: context.run.now())
             try await unpack(
-                snapshot, EtcdBackup.unpackScript(snapshot, for: note.id, member: member, token: token, version: version, above: floor),
+                snapshot, EtcdBackup.unpackScript(snapshot, for: entry.id, member: member, token: token, version: version, above: floor),
                 on: target,
                 state: state)
             try await refuseOthers(than: members, state: state)
-            try await context.record(.restoring(note))
+            try await context.record(.restoring(entry))
             context.progress("stopping the control plane")
             try await onAll(members, EtcdBackup.stopScript, state: state, doing: "stopping the control plane")
             try await onAll(
-                members.filter { $0 != target }, EtcdBackup.setAsideScript(note.id), state: state, doing: "moving etcd's old data aside")
-            try await login.run(EtcdBackup.activateRestoreScript(note.id), on: target, state: state, doing: "putting the snapshot in place")
+                members.filter { $0 != target }, EtcdBackup.setAsideScript(entry.id), state: state, doing: "moving etcd's old data aside")
+            try await login.run(
+                EtcdBackup.activateRestoreScript(entry.id), on: target, state: state, doing: "putting the snapshot in place")
         }
         try await start(on: target, state: state, context: context)
         try await login.run(
-            EtcdBackup.finishRestoreScript(note.id, version), on: target, state: state, doing: "removing the records of old API servers")
-        try await context.record(.restoring(note.inPlace))
+            EtcdBackup.finishRestoreScript(entry.id, version), on: target, state: state, doing: "removing the records of old API servers")
+        try await context.record(.restoring(entry.inPlace))
         return .changed
     }
 

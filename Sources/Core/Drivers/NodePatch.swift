@@ -45,10 +45,10 @@ enum NodePatch {
     }
 
     /// Sets or removes the annotation that lists the pods to wait for after an in-place change.
-    static func returning(_ node: NodeObservation, pods note: String?) -> JSONValue? {
-        guard node.annotations[MovedPods.returningAnnotation] != note else { return nil }
+    static func returning(_ node: NodeObservation, pods record: String?) -> JSONValue? {
+        guard node.annotations[MovedPods.returningAnnotation] != record else { return nil }
         return patch(
-            node, metadata: ["annotations": .object([MovedPods.returningAnnotation: note.map { .string($0) } ?? .null])], spec: [:])
+            node, metadata: ["annotations": .object([MovedPods.returningAnnotation: record.map { .string($0) } ?? .null])], spec: [:])
     }
 
     /// Cordons the node. An existing cordon isn't marked as Slipway's, so that Slipway never lifts it.

@@ -52,7 +52,7 @@ struct RolloutRecord: Equatable {
     private var old = Int.max
 
     /// Records the rollout's status and returns whether it is a new best.
-    mutating func note(_ rollout: Rollout) -> Bool {
+    mutating func track(_ rollout: Rollout) -> Bool {
         guard rollout.isSeen else { return false }
         let before = self
         (updated, ready, old) = (max(updated, rollout.updated), max(ready, rollout.ready), min(old, rollout.old))

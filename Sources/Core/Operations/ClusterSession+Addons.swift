@@ -16,7 +16,7 @@ extension ClusterSession {
         state.keepVersions(before: desired)
         state.desired = desired
         let access = try await clusterAccess(state.refreshed(by: seen.cloud))
-        let notes = AddonRecord.all(in: try await access.get(path: AddonRecord.listPath), cluster: state.identity)
+        let addonRecords = AddonRecord.all(in: try await access.get(path: AddonRecord.listPath), cluster: state.identity)
         for index in steps {
             let version: KubernetesVersion? =
                 if case .cluster(.applyAddon(_, let version)) = plan.steps[index].action { version } else { nil }
@@ -26,8 +26,8 @@ extension ClusterSession {
             let addon = desired.spec.wantedAddons.first { $0.name == name }
             let objects = try addon?.objects(input) ?? []
             let wanted = objects.map(AddonRecord.Reference.init)
-            let note = notes.first { $0.name == name }
-            let left = (note?.objects ?? []).filter { !wanted.contains($0) }
+            let record = addonRecords.first { $0.name == name }
+            let left = (record?.objects ?? []).filter { !wanted.contains($0) }
             let leftovers = try await ownership.leftovers(of: left)
             let deleted = leftovers.compactMap { DeletedObject($0, deletesCustomObjects: drain.deletesCustomObjects == true) }
             plan.steps[index].deletes = deleted.isEmpty ? nil : deleted
@@ -37,7 +37,7 @@ extension ClusterSession {
                     "\(name): these stay in the cluster, because they may hold data, unless you pass --delete-custom-objects: "
                         + stays.joined(separator: ", "))
             }
-            let isUpgrade = note?.wasInstalled ?? false
+            let isUpgrade = record?.wasInstalled ?? false
             let now = objects.filter { ChartHook($0)?.isFor(upgrade: isUpgrade) != false }
             plan.warnings += try await warnings(on: now, of: name, ownership: ownership, access: access)
         }

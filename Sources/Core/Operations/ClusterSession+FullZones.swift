@@ -6,7 +6,7 @@ import StateStore
 actor FullZones {
     private(set) var byPool: [String: Set<String>] = [:]
 
-    func note(_ machines: [DesiredMachine]) {
+    func track(_ machines: [DesiredMachine]) {
         for machine in machines { byPool[machine.pool, default: []].insert(machine.zone) }
     }
 }
@@ -22,7 +22,7 @@ extension ClusterSession {
         let refused = plan.newMachines.filter { names.contains($0.name) }
         // A machine's recorded intent may predate its pool's `spot: false`. Its successor needs no spot capacity, so the zone isn't full.
         let onDemand = Set(desired.spec.pools.filter { !$0.spot }.map(\.name))
-        await fullZones.note(refused.filter { !onDemand.contains($0.pool) })
+        await fullZones.track(refused.filter { !onDemand.contains($0.pool) })
         let full = await fullZones.byPool
         var isAnyLeft = false
         for machine in refused {

@@ -26,7 +26,7 @@ struct ClusterSession: Sendable {
         private(set) var isAdmitted = false
         private(set) var isUpgradePrepared = false
         private var firstState: ClusterState?
-        func note(_ observation: Observation) { self.observation = observation }
+        func track(_ observation: Observation) { self.observation = observation }
 
         fileprivate func recordAdmitted() { isAdmitted = true }
 
@@ -72,7 +72,7 @@ struct ClusterSession: Sendable {
         try await AccountCheck.check(state, seen: observation.cloud, by: cloud, doing: "inspecting the cluster")
         try await Admission(context).check(state, secrets: try await secretsCache.existing()?.mark, seen: observation, in: cloud)
         await memory.recordAdmitted()
-        await memory.note(observation)
+        await memory.track(observation)
         return observation
     }
 
@@ -101,7 +101,7 @@ struct ClusterSession: Sendable {
 
     private func addingWorkload(to seen: Observation) async throws -> Observation {
         let observation = try await clients.addingWorkload(to: seen, state: try await session.known())
-        await memory.note(observation)
+        await memory.track(observation)
         return observation
     }
 

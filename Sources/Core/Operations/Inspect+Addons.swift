@@ -18,13 +18,13 @@ extension Inspect {
         let state = try await context.recoveredState(of: name)
         let infrastructure = try context.infrastructure(state.place)
         let clients = ClusterClients(infrastructure, secrets: try await context.store.readSecrets(name), run: context.run)
-        let (notes, lost) = try await clients.closing {
+        let (addonRecords, lost) = try await clients.closing {
             let located = state.refreshed(by: try await infrastructure.cloud.observe(state.identity))
             let access = try await clients.api.access(located)
-            let notes = AddonRecord.all(in: try await access.get(path: AddonRecord.listPath), cluster: state.identity)
-            return (notes, try await AddonRecord.lostObjects(of: notes, in: access))
+            let addonRecords = AddonRecord.all(in: try await access.get(path: AddonRecord.listPath), cluster: state.identity)
+            return (addonRecords, try await AddonRecord.lostObjects(of: addonRecords, in: access))
         }
-        let there = notes.digests
+        let there = addonRecords.digests
         let wanted = try DesiredContent(desired: state.desired, state: state, secretsVersion: nil).addons
         let spec = state.desired.spec
         let version = state.heldVersion ?? spec.kubernetesVersion

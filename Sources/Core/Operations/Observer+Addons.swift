@@ -11,18 +11,19 @@ extension Observer {
     func addons(
         _ access: any ClusterAccess, of state: ClusterState
     ) async throws -> (digests: [String: String]?, lost: [String: [String]]?, needs: [String: [String]]?, idle: [String: [IdleObject]]?) {
-        let notes = AddonRecord.all(in: try await access.get(path: AddonRecord.listPath), cluster: state.identity)
-        async let lost = AddonRecord.lostObjects(of: notes, in: access).mapValues { $0.map(\.title).sorted() }
-        let idle = workload == .health ? try await idleObjects(of: notes, spec: state.desired.spec, access) : [:]
-        let needs = AddonOrder.needs(of: notes).filter { !$0.value.isEmpty }.mapValues { $0.sorted() }
-        return (notes.isEmpty ? nil : notes.digests, try await lost.nilIfEmpty, needs.nilIfEmpty, idle.nilIfEmpty)
+        let addonRecords = AddonRecord.all(in: try await access.get(path: AddonRecord.listPath), cluster: state.identity)
+        async let lost = AddonRecord.lostObjects(of: addonRecords, in: access).mapValues { $0.map(\.title).sorted() }
+        let idle = workload == .health ? try await idleObjects(of: addonRecords, spec: state.desired.spec, access) : [:]
+        let needs = AddonOrder.needs(of: addonRecords).filter { !$0.value.isEmpty }.mapValues { $0.sorted() }
+        return (addonRecords.isEmpty ? nil : addonRecords.digests, try await lost.nilIfEmpty, needs.nilIfEmpty, idle.nilIfEmpty)
     }
 
-    private func idleObjects(of notes: [AddonRecord], spec: ClusterSpec, _ access: any ClusterAccess) async throws -> [String: [IdleObject]]
+    private func idleObjects(of addonRecords: [AddonRecord], spec: ClusterSpec, _ access: any ClusterAccess) async throws -> [String:
+        [IdleObject]]
     {
         let manifests = Set((spec.manifests ?? []).map(\.name))
-        let objects = notes.filter { !$0.digest.isEmpty }.flatMap { note in
-            note.objects.filter { Rollout.exists(for: $0.kind, isCustom: $0.isCustom) || $0.kind == "Job" }.map { (note.name, $0) }
+        let objects = addonRecords.filter { !$0.digest.isEmpty }.flatMap { record in
+            record.objects.filter { Rollout.exists(for: $0.kind, isCustom: $0.isCustom) || $0.kind == "Job" }.map { (record.name, $0) }
         }
         let found = try await objects.concurrentMap { addon, reference in
             try await Self.idleObject(reference, isBuiltIn: !manifests.contains(addon), access).map { (addon, $0) }

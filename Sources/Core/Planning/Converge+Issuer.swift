@@ -32,11 +32,11 @@ extension Converge {
     }
 
     private mutating func planPublication(of issuer: TokenIssuer) {
-        let note = input.state.issuerRecord
+        let entry = input.state.issuerRecord
         let difference = input.content.issuer.difference
-        guard difference != nil || note.publishing(issuer) != note else { return }
-        if let store = issuer.store?.url, note.stores == [store], let signer = note.accepted.first, signer != issuer.url,
-            note.providers.contains(signer)
+        guard difference != nil || entry.publishing(issuer) != entry else { return }
+        if let store = issuer.store?.url, entry.stores == [store], let signer = entry.accepted.first, signer != issuer.url,
+            entry.providers.contains(signer)
         {
             warnings.append(
                 "the new issuer's documents replace those in \(store): AWS may refuse the tokens that pods have, for up to an hour; "
@@ -56,11 +56,11 @@ extension Converge {
 
     /// Withdraws earlier issuers. They still publish the old key, so a stolen copy could assume the roles that trust them.
     private mutating func planWithdrawal(keeping issuer: TokenIssuer?) {
-        let note = input.state.issuerRecord
-        let providers = note.providers.filter { $0 != issuer?.url }
+        let entry = input.state.issuerRecord
+        let providers = entry.providers.filter { $0 != issuer?.url }
         // A user who hosts the documents may be serving them from a former store.
         let isUsers: Bool = issuer != nil && issuer?.store == nil
-        let stores: [String] = isUsers ? [] : note.stores.filter { $0 != issuer?.store?.url }
+        let stores: [String] = isUsers ? [] : entry.stores.filter { $0 != issuer?.store?.url }
         guard !providers.isEmpty || !stores.isEmpty else { return }
         // Both steps write the issuer record in the state, so they must run in order.
         let published = builder.steps.filter { $0.action.name == .publishIssuer }.map(\.id)
@@ -85,13 +85,13 @@ extension Planner {
 
     /// Returns the action that withdraws the issuers on delete, or nil if the cluster never had one.
     static func withdrawal(of state: ClusterState) -> CloudAction? {
-        var note = state.issuerRecord
+        var entry = state.issuerRecord
         // A rebuilt state has no record of where the issuer is published. An issuer that API servers don't accept may exist only in the
         // spec.
-        if state.network != nil, let issuer = TokenIssuer(state.desired.spec, uid: state.uid), note.accepted.contains(issuer.url) {
-            note = note.publishing(issuer)
+        if state.network != nil, let issuer = TokenIssuer(state.desired.spec, uid: state.uid), entry.accepted.contains(issuer.url) {
+            entry = entry.publishing(issuer)
         }
-        guard !note.providers.isEmpty || !note.stores.isEmpty else { return nil }
-        return CloudAction.withdrawIssuers(providers: note.providers, stores: note.stores)
+        guard !entry.providers.isEmpty || !entry.stores.isEmpty else { return nil }
+        return CloudAction.withdrawIssuers(providers: entry.providers, stores: entry.stores)
     }
 }

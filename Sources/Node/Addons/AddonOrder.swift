@@ -26,16 +26,16 @@ public enum AddonOrder {
     /// built-in ones, which provide load balancers and volumes.
     public static func needs(of notes: [AddonRecord]) -> [String: Set<String>] {
         var providers: [String: String] = [:]
-        for note in notes {
+        for record in notes {
             // A CRD is named PLURAL.GROUP.
-            for object in note.objects where object.kind == "CustomResourceDefinition" {
-                providers[String(object.name.drop { $0 != "." }.dropFirst())] = note.name
+            for object in record.objects where object.kind == "CustomResourceDefinition" {
+                providers[String(object.name.drop { $0 != "." }.dropFirst())] = record.name
             }
         }
         let own = notes.map(\.name).filter(Addon.isOwn)
-        return notes.reduce(into: [:]) { needs, note in
-            needs[note.name] = Set(note.objects.compactMap { providers[$0.group] } + (Addon.isOwn(note.name) ? [] : own))
-                .subtracting([note.name])
+        return notes.reduce(into: [:]) { needs, record in
+            needs[record.name] = Set(record.objects.compactMap { providers[$0.group] } + (Addon.isOwn(record.name) ? [] : own))
+                .subtracting([record.name])
         }
     }
 }

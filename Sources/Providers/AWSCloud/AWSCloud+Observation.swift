@@ -46,7 +46,7 @@ extension AWSCloud {
             async let groups = aws.pages(EC2.DescribeSecurityGroupsRequest(filters: owned))
             async let instances = aws.instances(owned)
             var found: [String: ClusterFootprint] = [:]
-            func note(_ tags: [EC2.Tag], machine: String?) {
+            func track(_ tags: [EC2.Tag], machine: String?) {
                 let tags = AWSTags.read(tags)
                 guard let uid = tags[Tag.clusterUID], let name = tags[Tag.cluster] else { return }
                 var footprint = found[uid] ?? ClusterFootprint(identity: ClusterIdentity(name: name, uid: uid), store: nil, machines: [])
@@ -55,10 +55,10 @@ extension AWSCloud {
                 if let machine { footprint.machines.append(machine) }
                 found[uid] = footprint
             }
-            for vpc in try await vpcs.flatMap(\.vpcs) { note(vpc.tags, machine: nil) }
-            for group in try await groups.flatMap(\.securityGroups) { note(group.tags, machine: nil) }
+            for vpc in try await vpcs.flatMap(\.vpcs) { track(vpc.tags, machine: nil) }
+            for group in try await groups.flatMap(\.securityGroups) { track(group.tags, machine: nil) }
             for instance in try await instances where instance.status != .terminated {
-                note(instance.tags, machine: AWSTags.read(instance.tags)[AWSTags.machine])
+                track(instance.tags, machine: AWSTags.read(instance.tags)[AWSTags.machine])
             }
             return found.values.sorted { ($0.identity.name, $0.identity.uid) < ($1.identity.name, $1.identity.uid) }
         }

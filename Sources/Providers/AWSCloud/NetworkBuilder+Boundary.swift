@@ -9,8 +9,8 @@ extension NetworkBuilder {
             let name = names.profile(role)
             try await setBoundary(of: name)
             // Record it only afterwards, so that a user who isn't allowed to change it can revert the spec.
-            let note = AWSTags.iam([AWSTags.boundary: desired.boundary ?? ""])
-            _ = try await aws.send(IAM.TagInstanceProfileRequest(instanceProfileName: name, tags: note))
+            let marker = AWSTags.iam([AWSTags.boundary: desired.boundary ?? ""])
+            _ = try await aws.send(IAM.TagInstanceProfileRequest(instanceProfileName: name, tags: marker))
         }
     }
 

@@ -5,10 +5,10 @@ import ClusterModel
 /// Applies changes to the user's custom tags to existing resources. New resources get the tags when they are created.
 extension NetworkBuilder {
     func changeOwnTags() async throws {
-        let note = found.note(AWSTags.ownKeys)
+        let tracked = found.trackedList(AWSTags.ownKeys)
         let keys = Array(desired.tags.keys)
-        guard note != TrackedList(keys) || found.ownTags != desired.tags else { return }
-        let gone = note.items.filter { desired.tags[$0] == nil }
+        guard tracked != TrackedList(keys) || found.ownTags != desired.tags else { return }
+        let gone = tracked.items.filter { desired.tags[$0] == nil }
         // Each step removes tags first, because the number of tags is limited and IAM's keys are case-insensitive.
         try await trackingChange(AWSTags.ownKeys, keys) {
             try await retagEC2(without: gone)
@@ -63,7 +63,7 @@ extension NetworkBuilder {
 extension AWSInventory {
     /// The user's custom tags. Those on the workers' security group represent all resources.
     var ownTags: [String: String] {
-        let recorded = note(AWSTags.ownKeys)
+        let recorded = trackedList(AWSTags.ownKeys)
         let tags = AWSTags.read(groups[.worker]?.tags ?? [])
         var own: [String: String] = [:]
         for key in recorded.items { own[key] = recorded.isSettled ? tags[key] : TrackedList.changing }

@@ -7,12 +7,12 @@ extension NetworkBuilder {
     func changeOwnGroups() async throws {
         for role in MachineRole.nodeRoles {
             let wanted: [String] = desired.ownGroups[role] ?? []
-            let note = found.note(AWSTags.ownGroups(role))
-            guard note != TrackedList(wanted) else { continue }
+            let tracked = found.trackedList(AWSTags.ownGroups(role))
+            guard tracked != TrackedList(wanted) else { continue }
             try await trackingChange(AWSTags.ownGroups(role), wanted) {
                 for instance in found.instances where instance.role == role && instance.status != .terminated {
                     let present = Set(instance.securityGroups.compactMap(\.groupId))
-                    var groups = present.subtracting(note.items).union(wanted)
+                    var groups = present.subtracting(tracked.items).union(wanted)
                     if let own = found.groups[role]?.groupId { groups.insert(own) }
                     guard groups != present else { continue }
                     _ = try await aws.send(EC2.ModifyInstanceAttributeRequest(groups: groups.sorted(), instanceId: instance.instanceId))

@@ -20,8 +20,8 @@ extension NetworkBuilder {
         }
     }
 
-    func write(_ note: TrackedList, as key: String, on profile: String) async throws {
-        let tags = AWSTags.iam([key: note.iamText])
+    func write(_ record: TrackedList, as key: String, on profile: String) async throws {
+        let tags = AWSTags.iam([key: record.iamText])
         _ = try await aws.send(IAM.TagInstanceProfileRequest(instanceProfileName: profile, tags: tags))
     }
 }

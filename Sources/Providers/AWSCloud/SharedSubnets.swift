@@ -72,10 +72,10 @@ struct SharedSubnets: Sendable, Equatable {
                     "\(id), \(range), is not within vpcCIDR, \(desired.vpcCIDR), the range that is allowed in as the cluster's network")
             }
             let routes = found.tables[id]?.routes ?? []
-            let route = routes.first { $0.isDefault && $0.state != "blackhole" }
-            if route == nil {
+            let defaultRoute = routes.first { $0.isDefault && $0.state != "blackhole" }
+            if defaultRoute == nil {
                 problems.append("\(id) has no internet access: its route table has no working 0.0.0.0/0")
-            } else if wanted.use == .edge || !desired.isPrivate, route?.gatewayId?.hasPrefix("igw-") != true {
+            } else if wanted.use == .edge || !desired.isPrivate, defaultRoute?.gatewayId?.hasPrefix("igw-") != true {
                 problems.append("\(id) is not a public subnet: its 0.0.0.0/0 does not route to an internet gateway")
             }
             guard wanted.use == .machines else { continue }

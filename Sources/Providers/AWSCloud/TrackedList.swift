@@ -46,19 +46,19 @@ struct TrackedList: Sendable, Equatable {
 
 extension AWSInventory {
     /// Returns a list stored on the workers' security group, since the network has no tag to spare.
-    func note(_ key: String) -> TrackedList { TrackedList(key, ec2: groups[.worker]?.tags ?? []) }
+    func trackedList(_ key: String) -> TrackedList { TrackedList(key, ec2: groups[.worker]?.tags ?? []) }
 }
 
 extension NetworkBuilder {
     /// Marks the list as changing, runs `work`, then stores `wanted`. A workers' group that doesn't exist yet gets its lists at creation.
     func trackingChange(_ key: String, _ wanted: [String], _ work: () async throws -> Void) async throws {
-        try await note(key, found.note(key).transitioning(to: wanted))
+        try await store(key, found.trackedList(key).transitioning(to: wanted))
         try await work()
-        try await note(key, TrackedList(wanted))
+        try await store(key, TrackedList(wanted))
     }
 
-    private func note(_ key: String, _ note: TrackedList) async throws {
+    private func store(_ key: String, _ tracked: TrackedList) async throws {
         guard let id = found.groups[.worker]?.groupId else { return }
-        _ = try await aws.send(EC2.CreateTagsRequest(resources: [id], tags: AWSTags.ec2([key: note.ec2Text])))
+        _ = try await aws.send(EC2.CreateTagsRequest(resources: [id], tags: AWSTags.ec2([key: tracked.ec2Text])))
     }
 }

@@ -125,7 +125,7 @@ extension HostsCloud {
         let failures = try await keepers.filter { $0.tags != next }.concurrentMap { [next] keeper -> SlipwayError? in
             do {
                 try await self.run(script, on: keeper.host, token: keeper.token, doing: "recording the cluster's tags")
-                await self.note(next, on: keeper.host)
+                await self.track(next, on: keeper.host)
                 return nil
             } catch let error as SlipwayError {
                 return error
@@ -134,5 +134,5 @@ extension HostsCloud {
         if let failure = failures.first, failures.count == keepers.count { throw failure }
     }
 
-    private func note(_ tags: NetworkTags, on host: HostSpec) { amendSurvey(of: host) { $0.tags = tags } }
+    private func track(_ tags: NetworkTags, on host: HostSpec) { amendSurvey(of: host) { $0.tags = tags } }
 }

@@ -78,9 +78,9 @@ public struct RestoreRecord: Codable, Sendable, Equatable {
 
     /// A copy with `isInPlace` set.
     public var inPlace: RestoreRecord {
-        var note = self
-        note.isInPlace = true
-        return note
+        var stored = self
+        stored.isInPlace = true
+        return stored
     }
 }
 
@@ -239,9 +239,9 @@ extension ClusterState {
         case .moving(let store): movingTo = store
         case .account(let name): account = name
         case .rolling(let ordinals): rolling = ordinals
-        case .restoring(let note): restoring = note
+        case .restoring(let stored): restoring = stored
         case .planBegun(let digest): begunPlan = digest
-        case .issuers(let note): issuers = note
+        case .issuers(let stored): issuers = stored
         }
     }
 }
@@ -299,9 +299,9 @@ extension StateChange {
         case .moving(let store): "moving to \(store ?? "nowhere")"
         case .account(let name): "account \(name)"
         case .rolling(let ordinals): ordinals == nil ? "no roll of all" : "roll of all"
-        case .restoring(let note): note.map { "restore \($0.id) of \($0.backup)" + ($0.isInPlace ? ", in place" : "") } ?? "no restore"
+        case .restoring(let stored): stored.map { "restore \($0.id) of \($0.backup)" + ($0.isInPlace ? ", in place" : "") } ?? "no restore"
         case .planBegun(let digest): "planBegun \(digest.prefix(12))"
-        case .issuers(let note): "issuers \(note.accepted.joined(separator: " "))"
+        case .issuers(let stored): "issuers \(stored.accepted.joined(separator: " "))"
         }
     }
 }

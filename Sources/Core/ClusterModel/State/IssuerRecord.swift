@@ -12,17 +12,17 @@ public struct IssuerRecord: Codable, Sendable, Equatable {
 
     /// Returns a copy with `url` as the signing issuer.
     public func signing(as url: String) -> IssuerRecord {
-        var note = self
-        note.accepted = [url] + accepted.filter { $0 != url }
-        return note
+        var record = self
+        record.accepted = [url] + accepted.filter { $0 != url }
+        return record
     }
 
     /// Returns a copy that includes the locations where `issuer` is published.
     public func publishing(_ issuer: TokenIssuer) -> IssuerRecord {
-        var note = self
-        if !providers.contains(issuer.url) { note.providers.append(issuer.url) }
-        if let store = issuer.store?.url, !stores.contains(store) { note.stores.append(store) }
-        return note
+        var record = self
+        if !providers.contains(issuer.url) { record.providers.append(issuer.url) }
+        if let store = issuer.store?.url, !stores.contains(store) { record.stores.append(store) }
+        return record
     }
 }
 
@@ -33,9 +33,9 @@ extension ClusterState {
     /// Switches the issuer immediately if the cluster has no resources yet, and therefore no tokens to keep valid.
     mutating func setInitialIssuer(as spec: ClusterSpec) {
         guard etcd == EtcdMark.none, network == nil, machines.isEmpty, let next = nextIssuer(for: spec) else { return }
-        var note = issuerRecord
-        note.accepted = IssuerRecord().signing(as: next).accepted
-        issuers = note
+        var record = issuerRecord
+        record.accepted = IssuerRecord().signing(as: next).accepted
+        issuers = record
     }
 
     /// Returns the issuer in `spec` if API servers don't sign as it yet.

@@ -36,12 +36,12 @@ extension RestoreCluster {
     /// for any other cluster.
     func begunOriginal(of name: String, _ wanted: String?) async throws -> Original? {
         // A lost state is handled later.
-        guard let note = try? await context.store.readState(name)?.restoring, let source = note.from,
-            [nil, note.backup].contains(wanted)
+        guard let entry = try? await context.store.readState(name)?.restoring, let source = entry.from,
+            [nil, entry.backup].contains(wanted)
         else { return nil }
         // The backup is no longer needed once etcd serves its data.
-        guard !note.isInPlace else { return try? await original(source, note.backup) }
-        return try await original(source, note.backup)
+        guard !entry.isInPlace else { return try? await original(source, entry.backup) }
+        return try await original(source, entry.backup)
     }
 
     /// Creates the copy's state from the backup's spec, with new secrets. The original's encryption keys are kept only for reading.
@@ -81,11 +81,11 @@ extension ClusterSession {
     /// Finishes a restore once the cluster matches its spec, and removes traces of earlier keys that the backup brought back.
     func finishRestore() async throws {
         let state = try await session.known()
-        guard let note = state.restoring else { return }
+        guard let entry = state.restoring else { return }
         let access = try await clusterAccess(state)
-        if try await secretsCache.secrets().generation > 0 || note.from != nil { try await access.forgetPublishedAuthorities() }
+        if try await secretsCache.secrets().generation > 0 || entry.from != nil { try await access.forgetPublishedAuthorities() }
         // After this, the original's key can no longer decrypt the copy's Secrets.
-        if note.from != nil { try await access.rewriteSecrets() }
+        if entry.from != nil { try await access.rewriteSecrets() }
         try await session.record(.restoring(nil))
     }
 }

@@ -39,13 +39,13 @@ public struct RestoreCluster: Sendable {
                 command: .restore, planners: [{ open, desired, _ in try await open.plan(desired, intent: .restore) }])
             let progress = try await RestoreProgress(state.restoring, asked: original?.record.id ?? brought?.id ?? wanted, machines)
             var found: LocatedBackup?
-            if case .inPlace(let note) = progress {
-                context.say("backup \(note.backup) is already in place: running the remaining restore steps")
-                if yes, !note.isInPlace { try await session.record(.restoring(note.inPlace)) }
+            if case .inPlace(let entry) = progress {
+                context.say("backup \(entry.backup) is already in place: running the remaining restore steps")
+                if yes, !entry.isInPlace { try await session.record(.restoring(entry.inPlace)) }
             } else {
                 let source =
-                    if case .begun(let note, let holder?) = progress {
-                        LocatedBackup(id: note.backup, machine: holder)
+                    if case .begun(let entry, let holder?) = progress {
+                        LocatedBackup(id: entry.backup, machine: holder)
                     } else if let original {
                         try await open(original, for: name)
                     } else if let brought { brought } else { try await find(wanted, progress, machines, secrets: secrets, yes: yes) }
@@ -90,11 +90,11 @@ public struct RestoreCluster: Sendable {
         }
         var chosen = wanted
         // A later backup proves that etcd has served since, which means that the restore was abandoned.
-        if case .begun(let note, _) = progress, snapshots[note.backup] != nil || known().contains(note.backup),
-            !known().contains(where: { $0.prefix(16) > max(note.id.prefix(16), note.backup.prefix(16)) })
+        if case .begun(let entry, _) = progress, snapshots[entry.backup] != nil || known().contains(entry.backup),
+            !known().contains(where: { $0.prefix(16) > max(entry.id.prefix(16), entry.backup.prefix(16)) })
         {
-            context.say("the restore of backup \(note.backup) was interrupted: resuming it")
-            chosen = note.backup
+            context.say("the restore of backup \(entry.backup) was interrupted: resuming it")
+            chosen = entry.backup
         } else if wanted == nil, let created = try await snapshotRemainingData(machines, yes: yes) {
             guard yes else { return created }
             snapshots = try await machines.backups()

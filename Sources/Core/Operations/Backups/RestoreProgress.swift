@@ -11,23 +11,23 @@ enum RestoreProgress: Sendable {
     case inPlace(RestoreRecord)
 
     /// - Parameters:
-    ///   - note: the record of the most recently started restore.
+    ///   - record: the record of the most recently started restore.
     ///   - asked: the id of the backup to restore now, or nil if the user named none.
-    init(_ note: RestoreRecord?, asked: String?, _ machines: ControlPlaneMachines) async throws {
-        guard let note, asked == nil || asked == note.backup else {
+    init(_ record: RestoreRecord?, asked: String?, _ machines: ControlPlaneMachines) async throws {
+        guard let record, asked == nil || asked == record.backup else {
             self = .new
             return
         }
-        let holder = try await machines.answers(to: EtcdBackup.isInPlaceScript(note.id)).keys.min()
+        let holder = try await machines.answers(to: EtcdBackup.isInPlaceScript(record.id)).keys.min()
         let hasLeader = try await ControlPlaneMachines.leader(machines.facts()) != nil
         self =
-            switch (hasLeader, note.isInPlace || holder != nil) {
-            case (true, true): .inPlace(note)
+            switch (hasLeader, record.isInPlace || holder != nil) {
+            case (true, true): .inPlace(record)
             // The earlier restore ended before it stopped anything.
             case (true, false): .new
             // The restored data has since been lost.
-            case (false, _) where note.isInPlace: .new
-            case (false, _): .begun(note, machine: holder)
+            case (false, _) where record.isInPlace: .new
+            case (false, _): .begun(record, machine: holder)
             }
     }
 }

@@ -18,7 +18,7 @@ public final class KeeperBoard: Sendable {
 
     init(now: @escaping @Sendable () -> Date) { self.now = now }
 
-    func note(_ status: KeeperStatus, of cluster: String) {
+    func track(_ status: KeeperStatus, of cluster: String) {
         entries.withLock { $0[cluster, default: Entry(status: status)].status = status }
     }
 

@@ -136,13 +136,13 @@ final class KeptCluster: Sendable {
     ) async throws -> (verdict: KeeperVerdict, history: KeeperHistory, isSettled: Bool) {
         let stored = try await files.history(uid: state.uid)
         await scaler.loadInstanceTypes(of: state, by: context)
-        scaler.note(state, history: stored)
+        scaler.track(state, history: stored)
         memory.withLock { $0.status.isBlind = true }
         let observation = try await context.observation(at: state, scaleRequests: scaler.scaleRequests)
         memory.withLock { $0.status.isBlind = observation.observationProblem != nil }
         let time = now
         let watch = memory.withLock { memory -> FaultTracker in
-            memory.watch.note(observation, at: time)
+            memory.watch.track(observation, at: time)
             return memory.watch
         }
         let history = stored.settled(by: observation)
@@ -269,7 +269,7 @@ final class KeptCluster: Sendable {
             memory.lastMessage = memory.status.text
             return memory.lastMessage
         }
-        scaler.note(status)
+        scaler.track(status)
         if let update { keeper.say(update, of: name) }
         try await beat()
     }
@@ -281,7 +281,7 @@ final class KeptCluster: Sendable {
             memory.status.time = time
             return memory
         }
-        keeper.board.note(known.status, of: name)
+        keeper.board.track(known.status, of: name)
         guard known.leads else { return }
         if let stored = known.stored, stored.text == known.status.text, abs(time.timeIntervalSince(stored.time)) < KeeperStatus.heartbeat {
             return

@@ -18,13 +18,13 @@ public final class PoolScaler: Sendable {
         /// Pools with a scale request that arrived after the keeper's round began, so the round's verdict doesn't apply to it.
         var unseen: Set<String> = []
 
-        mutating func note(_ state: ClusterState, history: KeeperHistory) {
+        mutating func track(_ state: ClusterState, history: KeeperHistory) {
             let before: [String: ScaledPool] = state.uid == self.state?.uid ? pools : [:]
             self.state = state
             pools = [:]
             for spec in state.desired.spec.pools where spec.scales {
                 var pool = before[spec.name] ?? ScaledPool(spec)
-                pool.note(spec, of: state, leaving: history.leaving)
+                pool.track(spec, of: state, leaving: history.leaving)
                 if before[spec.name] == nil { pool.recall(history) }
                 pools[spec.name] = pool
             }
@@ -105,17 +105,17 @@ public final class PoolScaler: Sendable {
 
     func wakeKeeper() { memory.withLock { $0.wakeSignal }.request() }
 
-    func note(_ state: ClusterState, history: KeeperHistory) { memory.withLock { $0.note(state, history: history) } }
+    func track(_ state: ClusterState, history: KeeperHistory) { memory.withLock { $0.track(state, history: history) } }
 
     /// Applies a newer state during a pass. Two tasks deliver states, and an older one would bring back a deleted machine.
     func follow(_ state: ClusterState?) {
         memory.withLock { memory in
             guard let state, let known = memory.state, state.serial > known.serial else { return }
-            memory.note(state, history: KeeperHistory())
+            memory.track(state, history: KeeperHistory())
         }
     }
 
-    func note(_ status: KeeperStatus) {
+    func track(_ status: KeeperStatus) {
         let obstacle: String? = status.phase == .held || status.phase == .needsPerson ? status.text : nil
         memory.withLock { memory in
             memory.status = status
@@ -125,16 +125,16 @@ public final class PoolScaler: Sendable {
         }
     }
 
-    func begin(_ repair: KeeperRepair) { note(repair, failure: nil) }
+    func begin(_ repair: KeeperRepair) { track(repair, failure: nil) }
 
     func fail(_ repair: KeeperRepair, because error: SlipwayError) {
-        note(repair, failure: ScaledPool.Failure("\(error)", lacksCapacity: error.lacksCapacity))
+        track(repair, failure: ScaledPool.Failure("\(error)", lacksCapacity: error.lacksCapacity))
     }
 
-    private func note(_ repair: KeeperRepair, failure: ScaledPool.Failure?) {
+    private func track(_ repair: KeeperRepair, failure: ScaledPool.Failure?) {
         memory.withLock { memory in
             guard var pool = memory.pools[repair.pool] else { return }
-            pool.note(repair, failure: failure)
+            pool.track(repair, failure: failure)
             memory.pools[repair.pool] = pool
         }
     }

@@ -137,10 +137,10 @@ public struct RecoverCluster: Sendable {
         var state = rebuilt.state
         if let recorded = old?.issuers {
             // No machine knows where issuers were published.
-            var note = state.issuerRecord
-            note.providers = recorded.providers + note.providers.filter { !recorded.providers.contains($0) }
-            note.stores = recorded.stores
-            state.issuers = note
+            var entry = state.issuerRecord
+            entry.providers = recorded.providers + entry.providers.filter { !recorded.providers.contains($0) }
+            entry.stores = recorded.stores
+            state.issuers = entry
         }
         // The cluster's tags were found in this account.
         state.account = try await infrastructure.cloud.account()

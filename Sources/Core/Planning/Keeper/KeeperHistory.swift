@@ -146,7 +146,7 @@ public struct FaultTracker: Sendable, Equatable {
 
     public init() {}
 
-    public mutating func note(_ observation: KeeperObservation, at now: Date) {
+    public mutating func track(_ observation: KeeperObservation, at now: Date) {
         let before = faults
         faults = [:]
         guard observation.observationProblem == nil else { return }

@@ -94,7 +94,7 @@ public struct ScaledPool: Sendable {
     // MARK: Updates from the keeper
 
     /// - Parameter begun: The machines whose removal a keeper has started.
-    public mutating func note(_ spec: PoolSpec, of state: ClusterState, leaving begun: Set<String> = []) {
+    public mutating func track(_ spec: PoolSpec, of state: ClusterState, leaving begun: Set<String> = []) {
         self.spec = spec
         members = state.machines.values.filter { $0.pool == spec.name }.sorted { $0.ordinal < $1.ordinal }
         leaving = leaving.union(begun).intersection(members.map { $0.design.name })
@@ -109,7 +109,7 @@ public struct ScaledPool: Sendable {
     }
 
     /// - Parameter failure: The error, or nil when the keeper retries.
-    public mutating func note(_ repair: KeeperRepair, failure: Failure?) {
+    public mutating func track(_ repair: KeeperRepair, failure: Failure?) {
         guard repair.kind != .stopped, repair.kind != .shrink else { return }
         self.failure = failure
         failed = failure == nil ? [] : coming

@@ -128,13 +128,13 @@ public struct StateRebuild: Sendable {
         let settled: [String] = servers.flatMap { $0.settledIssuers }
         let shared: [String] = first.filter { url in servers.allSatisfy { $0.issuers?.contains(url) == true } }
         let all: [String] = settled + shared + [TokenIssuer.inCluster]
-        var note = state.issuerRecord
-        note.accepted = []
-        for url in all where !note.accepted.contains(url) { note.accepted.append(url) }
+        var stored = state.issuerRecord
+        stored.accepted = []
+        for url in all where !stored.accepted.contains(url) { stored.accepted.append(url) }
         // The next plan records where the spec's issuer is published.
         let own: String? = TokenIssuer(state.desired.spec, uid: state.uid)?.url
-        note.providers = note.accepted.filter { $0 != TokenIssuer.inCluster && $0 != own }
-        if note != state.issuerRecord { state.issuers = note }
+        stored.providers = stored.accepted.filter { $0 != TokenIssuer.inCluster && $0 != own }
+        if stored != state.issuerRecord { state.issuers = stored }
     }
 
     /// Adds entries for etcd members that have neither a machine nor a node. They count against the quorum until they are removed.
