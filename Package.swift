@@ -115,7 +115,7 @@ let package = Package(
             "Operations", in: .core,
             [
                 "Engine", "Drivers", "Planning", "PlanAudit", "SimulatedCloud", "PKI", "StateStore", "SpecFormat", "Bootstrap", "Addons",
-                "Redaction", "ClusterModel", crypto, cryptoExtras,
+                "Redaction", "HostFiles", "ClusterModel", crypto, cryptoExtras,
             ]),
         target("Redaction", in: .core, ["Addons", "ClusterModel", yams]),
         target("Engine", in: .core, ["ClusterModel"]),

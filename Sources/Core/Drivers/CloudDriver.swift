@@ -11,12 +11,12 @@ public struct CloudDriver: Driver {
     private let store: String
     private let storeID: String?
     /// Serializes writes to the network's tags, so that an older high-water mark never overwrites a newer one.
-    private let networkTags = SerialQueue()
+    private let networkTags = WorkQueue()
     /// The machines that this run will create.
     private let unintended: UnintendedMachines
     /// The replacement machines that this run will create, keyed by the machine they replace.
     private let successors: [String: DesiredMachine]
-    private let intents = SerialQueue()
+    private let intents = WorkQueue()
 
     public init(
         cloud: any Cloud, secretsCache: SecretsCache, assets: @escaping @Sendable (String, Architecture) throws -> any AssetSource,

@@ -14,7 +14,7 @@ public struct ClusterDriver: Driver {
     /// The run ID that is written on cordoned nodes.
     let runID: String
     /// Serializes cordons, so that two nodes can't each count the other as available.
-    let cordons = SerialQueue()
+    let cordons = WorkQueue()
     let watch = NodeWatch()
     let returning = ReturningNodes()
     private let podNetwork = PodNetworkCheck()

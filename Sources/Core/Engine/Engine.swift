@@ -12,7 +12,7 @@ public struct Engine: Sendable {
     private let interrupt: Interrupt
     private let approve: (@Sendable (Step) async -> Bool)?
     private let emit: @Sendable (RunEvent) -> Void
-    private let questions = SerialQueue()
+    private let questions = WorkQueue()
 
     /// - Parameter approve: called before each step, one at a time. Returning false stops the run like an interrupt. Nil approves all.
     public init(

@@ -1,48 +1,43 @@
 import ClusterModel
-import Foundation
 import Glibc
+import HostFiles
 
-/// An unlinked temporary file.
+/// An unlinked temporary file whose errors tell the user how to make room.
 final class TemporaryFile: Sendable {
-    private let descriptor: Int32
+    private let descriptor: Descriptor
 
     /// A path that is valid while this process has the file open.
-    var path: String { "/proc/\(getpid())/fd/\(descriptor)" }
+    var path: String { descriptor.openPath }
 
-    init() throws {
-        let name = "\(FileManager.default.temporaryDirectory.path)/slipway-\(UUID().uuidString)"
-        descriptor = Glibc.open(name, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
-        guard descriptor >= 0 else { throw Self.failure("creating a temporary file") }
-        unlink(name)
-    }
+    init() throws { descriptor = try Self.explaining("creating") { try Descriptor.temporary() } }
 
-    deinit { close(descriptor) }
-
-    func append(_ bytes: [UInt8]) throws {
-        var written = 0
-        while written < bytes.count {
-            let count = bytes[written...].withUnsafeBytes { write(descriptor, $0.baseAddress, $0.count) }
-            if count >= 0 { written += count } else if errno != EINTR { throw Self.failure("writing a temporary file") }
-        }
-    }
+    func append(_ bytes: [UInt8]) throws { try Self.explaining("writing") { try descriptor.write(bytes) } }
 
     /// The size in bytes. Leaves the file offset at the end, where `append` writes.
-    var size: Int { Int(lseek(descriptor, 0, SEEK_END)) }
+    var size: Int { Int(lseek(descriptor.number, 0, SEEK_END)) }
 
     /// Reads `count` bytes from `offset`, or fewer at the end of the file.
     func read(from offset: Int, count: Int) throws -> [UInt8] {
         var bytes = [UInt8](repeating: 0, count: count)
         var done = 0
         while done < count {
-            let got = bytes[done...].withUnsafeMutableBytes { pread(descriptor, $0.baseAddress, $0.count, off_t(offset + done)) }
+            let got = try Self.explaining("reading") {
+                try SystemError.check(descriptor.path) {
+                    bytes[done...].withUnsafeMutableBytes { pread(descriptor.number, $0.baseAddress, $0.count, off_t(offset + done)) }
+                }
+            }
             if got == 0 { break }
-            if got > 0 { done += got } else if errno != EINTR { throw Self.failure("reading a temporary file") }
+            done += got
         }
         return Array(bytes.prefix(done))
     }
 
-    private static func failure(_ doing: String) -> SlipwayError {
-        SlipwayError(
-            .failed, doing: doing, cause: String(cString: strerror(errno)), hint: "set $TMPDIR to a folder with enough free space")
+    private static func explaining<Value>(_ verb: String, _ work: () throws -> Value) throws -> Value {
+        do {
+            return try work()
+        } catch let error as SystemError {
+            throw SlipwayError(
+                .failed, doing: "\(verb) a temporary file", cause: error.reason, hint: "set $TMPDIR to a folder with enough free space")
+        }
     }
 }

@@ -1,3 +1,4 @@
+import ClusterModel
 import Glibc
 
 /// The failure of a system call on a file.
@@ -16,7 +17,7 @@ public struct SystemError: Error, CustomStringConvertible {
     public var isMissing: Bool { number == ENOENT || number == ENOTDIR }
 
     /// The strerror(3) text.
-    public var reason: String { String(cString: strerror(number)) }
+    public var reason: String { SystemErrorText.text(errno: number) }
 
     public var description: String { "\(path): \(reason)" }
 

@@ -39,7 +39,7 @@ final class InputReader {
         case .file(let path):
             let descriptor = open(path, O_RDONLY | O_CLOEXEC)
             // All properties are initialized, so `deinit` runs if this throws.
-            guard descriptor >= 0 else { throw LocalFileFailure(path: path, reason: SystemFailure.text(errno)) }
+            guard descriptor >= 0 else { throw LocalFileFailure(path: path, reason: SystemErrorText.text(errno: errno)) }
             file = (descriptor, path)
         }
     }
@@ -78,7 +78,7 @@ final class InputReader {
         guard let open = file else { return 0 }
         let count = read(open.descriptor, buffer.baseAddress, buffer.count)
         if count > 0 { return count }
-        let reason = SystemFailure.text(errno)
+        let reason = SystemErrorText.text(errno: errno)
         file = nil
         Glibc.close(open.descriptor)
         guard count == 0 else { throw LocalFileFailure(path: open.path, reason: reason) }

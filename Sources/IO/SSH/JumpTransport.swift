@@ -51,7 +51,7 @@ final class JumpTransport: SSHTransport {
 
         var ends: [Int32] = [-1, -1]
         let kind = SOCK_STREAM.rawValue | SOCK_NONBLOCK.rawValue | SOCK_CLOEXEC.rawValue
-        guard socketpair(AF_UNIX, Int32(kind), 0, &ends) == 0 else { throw TransportFailure(reason: SystemFailure.text(errno)) }
+        guard socketpair(AF_UNIX, Int32(kind), 0, &ends) == 0 else { throw TransportFailure(reason: SystemErrorText.text(errno: errno)) }
         let request = ChannelRequest(address: host.address, port: host.port, socket: ends[1], wakeUp: waiter.wakeUp)
         do {
             try awaitChannel(

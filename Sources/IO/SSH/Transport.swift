@@ -26,7 +26,7 @@ struct TCPTransport: SSHTransport {
     func connect(to host: HostEndpoint, options: SSHOptions, waiter: Waiter, until deadline: Deadline) throws -> Int32 {
         let kind = SOCK_STREAM.rawValue | SOCK_NONBLOCK.rawValue | SOCK_CLOEXEC.rawValue
         let descriptor = socket(AF_INET, Int32(kind), 0)
-        guard descriptor >= 0 else { throw TransportFailure(reason: SystemFailure.text(errno)) }
+        guard descriptor >= 0 else { throw TransportFailure(reason: SystemErrorText.text(errno: errno)) }
         do {
             set(descriptor, TCP_NODELAY, 1)
             // Drop the connection if the peer silently disappears. Keep-alives ensure that there is always something to acknowledge.
@@ -34,7 +34,7 @@ struct TCPTransport: SSHTransport {
             try connect(descriptor, to: host)
             try waiter.wait(for: descriptor, Int16(POLLOUT), until: deadline)
             let failure = pendingError(descriptor)
-            guard failure == 0 else { throw TransportFailure(reason: SystemFailure.text(failure)) }
+            guard failure == 0 else { throw TransportFailure(reason: SystemErrorText.text(errno: failure)) }
             return descriptor
         } catch {
             Glibc.close(descriptor)
@@ -52,7 +52,7 @@ struct TCPTransport: SSHTransport {
                 Glibc.connect(descriptor, $0, socklen_t(MemoryLayout<sockaddr_in>.size))
             }
         }
-        guard status == 0 || errno == EINPROGRESS else { throw TransportFailure(reason: SystemFailure.text(errno)) }
+        guard status == 0 || errno == EINPROGRESS else { throw TransportFailure(reason: SystemErrorText.text(errno: errno)) }
     }
 
     private func set(_ descriptor: Int32, _ option: Int32, _ value: Int32) {

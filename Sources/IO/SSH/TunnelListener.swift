@@ -59,7 +59,7 @@ final class TunnelListener: Sendable {
     private static func listenOnLoopback(_ command: RemoteCommand) throws -> (descriptor: Int32, port: UInt16) {
         let kind = SOCK_STREAM.rawValue | SOCK_NONBLOCK.rawValue | SOCK_CLOEXEC.rawValue
         let descriptor = socket(AF_INET, Int32(kind), 0)
-        guard descriptor >= 0 else { throw command.slipway(.failed, SystemFailure.text(errno)) }
+        guard descriptor >= 0 else { throw command.slipway(.failed, SystemErrorText.text(errno: errno)) }
         var address = sockaddr_in()
         address.sin_family = sa_family_t(AF_INET)
         address.sin_addr.s_addr = loopback.rawValue.bigEndian
@@ -71,7 +71,7 @@ final class TunnelListener: Sendable {
             }
         }
         guard isBound, Glibc.listen(descriptor, 128) == 0 else {
-            let reason = SystemFailure.text(errno)
+            let reason = SystemErrorText.text(errno: errno)
             Glibc.close(descriptor)
             throw command.slipway(.failed, "cannot listen on a port of 127.0.0.1: \(reason)")
         }

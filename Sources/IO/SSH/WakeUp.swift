@@ -10,7 +10,7 @@ final class WakeUp: Sendable {
     init() throws {
         descriptor = eventfd(0, Int32(EFD_CLOEXEC | EFD_NONBLOCK))
         guard descriptor >= 0 else {
-            throw SlipwayError(.failed, doing: "preparing a connection", cause: SystemFailure.text(errno))
+            throw SlipwayError(.failed, doing: "preparing a connection", cause: SystemErrorText.text(errno: errno))
         }
     }
 
@@ -25,15 +25,5 @@ final class WakeUp: Sendable {
     func clear() {
         var count: UInt64 = 0
         _ = read(descriptor, &count, MemoryLayout<UInt64>.size)
-    }
-}
-
-/// The C library's messages for `errno` values.
-enum SystemFailure {
-    static func text(_ number: Int32) -> String {
-        var buffer = [CChar](repeating: 0, count: 256)
-        // The XSI variant, which is what Swift sees, writes into the buffer.
-        guard strerror_r(number, &buffer, buffer.count) == 0 else { return "error \(number)" }
-        return String(decoding: buffer.prefix { $0 != 0 }.map(UInt8.init(bitPattern:)), as: UTF8.self)
     }
 }

@@ -5,7 +5,7 @@ import NIOHTTP1
 struct Downloads: Sendable {
     let cache: AssetCache
     let requests: Requests
-    private let semaphore = AsyncSemaphore(Downloads.atOnce)
+    private let queue = WorkQueue(width: Downloads.atOnce)
 
     static let atOnce = 4
 
@@ -23,7 +23,7 @@ struct Downloads: Sendable {
         largest: Int, progress: @escaping @Sendable (AssetProgress.Kind, _ received: Int, _ total: Int?) -> Void = { _, _, _ in }
     ) async throws -> AssetFile {
         try await cache.store(digest, at: path, waiting: requests.context) { begun in
-            try await semaphore.with {
+            try await queue.runUnlessCancelled {
                 var download = Download(
                     url, digest, by: digestSource, into: begun, requests, headers: headers, largest: largest, progress: progress)
                 return try await download.run()

@@ -7,7 +7,7 @@ extension AWSCloud {
         try await at(Address(.route, machine), doing: "setting the route of \(podCIDR)") {
             let instance = try await id(of: machine, cluster)
             let tables = try await part("route table", of: cluster) { $0.routeTables.isEmpty ? nil : $0.routeTables }
-            try await each(tables) { try await self.setRoute(podCIDR, to: instance, in: $0) }
+            try await tables.concurrentForEach { try await self.setRoute(podCIDR, to: instance, in: $0) }
         }
     }
 
@@ -25,7 +25,7 @@ extension AWSCloud {
 
     public func deleteRoute(_ cluster: ClusterIdentity, podCIDR: IPv4CIDR) async throws {
         try await at(Address(.network, cluster.name), doing: "removing the route of \(podCIDR)") {
-            try await each(try await ids(cluster).routeTables) { table in
+            try await ids(cluster).routeTables.concurrentForEach { table in
                 try await self.unlessDone("InvalidRoute.NotFound") {
                     _ = try await self.aws.send(EC2.DeleteRouteRequest(destinationCidrBlock: "\(podCIDR)", routeTableId: table))
                 }

@@ -14,7 +14,7 @@ extension NetworkBuilder {
             for try await (role, id) in tasks { ids[role] = id }
         }
         let all = ids
-        try await each(all.keys) { try await rules($0, all) }
+        try await all.keys.concurrentForEach { try await rules($0, all) }
     }
 
     private func group(_ role: MachineRole, _ vpc: String) async throws -> String {

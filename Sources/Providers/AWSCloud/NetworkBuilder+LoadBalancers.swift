@@ -34,7 +34,7 @@ extension NetworkBuilder {
     }
 
     func loadBalancers(subnets: [AWSSubnetUse: [String: String]], targets: [String: String]) async throws {
-        try await each(desired.loadBalancers) { loadBalancer in
+        try await desired.loadBalancers.concurrentForEach { loadBalancer in
             let own = subnets[desired.use(by: loadBalancer)] ?? [:]
             let zones = desired.controlPlaneZones.compactMap { own[$0] }
             try await self.loadBalancer(loadBalancer, subnets: zones, target: targets[loadBalancer.suffix])

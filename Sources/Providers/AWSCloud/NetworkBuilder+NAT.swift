@@ -91,7 +91,7 @@ extension AWSCloud {
     func end(_ gateways: [EC2.NatGateway]) async throws {
         let ids = gateways.compactMap(\.natGatewayId)
         guard !ids.isEmpty else { return }
-        try await each(ids) { id in
+        try await ids.concurrentForEach { id in
             try await self.unlessDone("NatGatewayNotFound") {
                 _ = try await self.aws.send(EC2.DeleteNatGatewayRequest(natGatewayId: id))
             }

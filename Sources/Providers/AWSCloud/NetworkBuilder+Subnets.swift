@@ -59,7 +59,7 @@ extension NetworkBuilder {
         _ vpc: String, subnets: [AWSSubnetUse: [String: String]], gateway: String, natGateways: [String: String]
     ) async throws {
         let associated = found.tableOfSubnet
-        try await each(desired.tables) { kind in
+        try await desired.tables.concurrentForEach { kind in
             let ids = desired.subnets.filter { desired.table(of: $0) == kind }.compactMap { subnets[$0.use]?[$0.zone] }
             let id = try await routeTable(kind, vpc)
             for subnet in ids where associated[subnet] != kind { try await associate(subnet, id) }

@@ -127,7 +127,7 @@ struct NetworkBuilder: Sendable {
     }
 
     private func roles() async throws {
-        try await each(MachineRole.nodeRoles.filter { found.profiles[$0]?.roles.isEmpty != false }) { role in
+        try await MachineRole.nodeRoles.filter { found.profiles[$0]?.roles.isEmpty != false }.concurrentForEach { role in
             let name = names.profile(role)
             var recorded = self.tags(name)
             let creation = IAM.CreateRoleRequest(

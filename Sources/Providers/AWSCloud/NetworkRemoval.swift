@@ -37,7 +37,7 @@ struct NetworkRemoval: Sendable {
     }
 
     private func loadBalancers() async throws {
-        try await each(found.loadBalancers.values) { loadBalancer in
+        try await found.loadBalancers.values.concurrentForEach { loadBalancer in
             if let arn = loadBalancer.loadBalancer?.loadBalancerArn {
                 // This also deletes its listeners.
                 _ = try await aws.send(ELBv2.DeleteLoadBalancerRequest(loadBalancerArn: arn))
@@ -86,7 +86,7 @@ struct NetworkRemoval: Sendable {
 
     private func natGateways() async throws {
         try await cloud.end(found.natGateways)
-        try await each(found.addresses.compactMap(\.allocationId)) { id in
+        try await found.addresses.compactMap(\.allocationId).concurrentForEach { id in
             try await explainingBlockers("InvalidIPAddress.InUse", on: "address of a NAT gateway") {
                 try await cloud.unlessDone("InvalidAllocationID.NotFound") {
                     _ = try await aws.send(EC2.ReleaseAddressRequest(allocationId: id))
@@ -101,7 +101,7 @@ struct NetworkRemoval: Sendable {
                 _ = try await aws.send(EC2.DisassociateRouteTableRequest(associationId: association.routeTableAssociationId))
             }
         }
-        try await each(found.ownSubnets) { subnet in
+        try await found.ownSubnets.concurrentForEach { subnet in
             try await explainingBlockers("DependencyViolation", on: "subnet \(subnet.availabilityZone ?? "")") {
                 try await cloud.unlessDone("InvalidSubnetID.NotFound") {
                     _ = try await aws.send(EC2.DeleteSubnetRequest(subnetId: subnet.subnetId))
@@ -122,7 +122,7 @@ struct NetworkRemoval: Sendable {
         guard let pods = AWSTags.read(found.home?.tags ?? [])[Tag.podCIDR].flatMap({ IPv4CIDR($0) }) else { return }
         for table in found.sharedTables {
             let ranges = table.routes.compactMap(\.destinationCidrBlock).filter { IPv4CIDR($0).map { pods.contains($0) } ?? false }
-            try await each(ranges) { range in
+            try await ranges.concurrentForEach { range in
                 try await cloud.unlessDone("InvalidRoute.NotFound") {
                     _ = try await aws.send(EC2.DeleteRouteRequest(destinationCidrBlock: range, routeTableId: table.routeTableId))
                 }
@@ -159,7 +159,7 @@ struct NetworkRemoval: Sendable {
     private func profiles() async throws {
         let keepers: [String] = KeeperPermission.allCases.map(\.rawValue)
         let hasKeeper: Bool = found.permitted.contains { $0.hasPrefix(KeeperPermission.cluster.rawValue) }
-        try await each(MachineRole.nodeRoles) { role in
+        try await MachineRole.nodeRoles.concurrentForEach { role in
             let name = names.profile(role)
             if let profile = found.profiles[role] {
                 // Revoke these before deleting the profile whose tags list them.

@@ -21,12 +21,12 @@ public actor HostLogins {
     private var jumpHosts: [JumpHostSpec: HostEndpoint] = [:]
     /// Sudo results, including failures, because more attempts with a wrong password could lock the account.
     private var sudo: [LoginKey: Result<UserLogin.Sudo?, SlipwayError>] = [:]
-    private var sudoTurns: [LoginKey: SerialQueue] = [:]
+    private var sudoTurns: [LoginKey: WorkQueue] = [:]
     private var silences: [LoginKey: (error: SlipwayError, until: ContinuousClock.Instant)] = [:]
     private let lookup: NameLookup
-    private let lookupTurns = SerialQueue()
+    private let lookupTurns = WorkQueue()
     private var names: [String: (answer: Result<IPv4Address, SlipwayError>, until: ContinuousClock.Instant)] = [:]
-    private let asking = SerialQueue()
+    private let asking = WorkQueue()
     private var password: Secret??
 
     public init(ssh: any HostAccess, localUser: Operator, failureCacheDuration: Duration = .seconds(30)) {
@@ -68,7 +68,7 @@ public actor HostLogins {
         var endpoint = try await endpoint(of: host, claimedKey: claimedKey)
         guard endpoint.user != HostLogin.defaultUser else { return endpoint }
         if sudo[loginKey] == nil {
-            let turns = sudoTurns[loginKey] ?? SerialQueue()
+            let turns = sudoTurns[loginKey] ?? WorkQueue()
             sudoTurns[loginKey] = turns
             try await turns.run { [endpoint] in try await self.cacheSudo(of: loginKey, on: endpoint, timeout: timeout) }
         }

@@ -35,9 +35,9 @@ public actor HostsCloud: CloudWithDefaults {
     var isPublished = false
     var networkTags = NetworkTags()
     /// Operations on all hosts are serialized, so that a second caller finds the work already done.
-    nonisolated let surveying = SerialQueue()
-    nonisolated let publishing = SerialQueue()
-    nonisolated let tagging = SerialQueue()
+    nonisolated let surveying = WorkQueue()
+    nonisolated let publishing = WorkQueue()
+    nonisolated let tagging = WorkQueue()
 
     public init(_ inventory: HostInventory, logins: HostLogins, say: @escaping @Sendable (String) -> Void) {
         self.inventory = inventory

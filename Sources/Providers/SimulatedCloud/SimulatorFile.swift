@@ -89,7 +89,7 @@ public final class SimulatorFile: Sendable {
         } catch {
             throw failure("writing it", "\(error)")
         }
-        guard rename(temporary, path) == 0 else { throw failure("writing it", String(cString: strerror(errno))) }
+        guard rename(temporary, path) == 0 else { throw failure("writing it", SystemErrorText.text(errno: errno)) }
         known.withLock { $0 = stamp() }
     }
 

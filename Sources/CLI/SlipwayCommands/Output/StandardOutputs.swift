@@ -1,3 +1,4 @@
+import ClusterModel
 import Glibc
 import Synchronization
 
@@ -47,7 +48,7 @@ final class StandardOutputs: Sendable {
         state.withLock { state in
             guard !state.isReported, state.data != nil || state.messages != nil else { return }
             let losses = [("standard output", state.data), ("standard error", state.messages)].compactMap { name, number in
-                number.map { "\(name) could not be written (\(String(cString: strerror($0))))" }
+                number.map { "\(name) could not be written (\(SystemErrorText.text(errno: $0)))" }
             }
             state.isReported = Self.send(line("output was lost: \(losses.joined(separator: ", "))"), to: messages) == nil
         }

@@ -2,7 +2,6 @@ import ClusterModel
 import Foundation
 import Operations
 import StateStore
-import Synchronization
 
 /// Builds the `OperationContext` for a command from its options and environment.
 enum CommandContext {
@@ -66,23 +65,13 @@ enum CommandContext {
     }
 }
 
-/// Creates the clients for each cloud on first use, and caches them.
-final class ConnectionScope: Sendable {
-    private let make: @Sendable (CloudLocation) throws -> Infrastructure
-    private let created = Mutex<[CloudLocation: Infrastructure]>([:])
+/// The clients of each cloud that a command has used.
+typealias ConnectionScope = LazyCache<CloudLocation, Infrastructure>
 
-    init(make: @escaping @Sendable (CloudLocation) throws -> Infrastructure) { self.make = make }
-
-    func infrastructure(_ place: CloudLocation) throws -> Infrastructure {
-        try created.withLock { created in
-            if let known = created[place] { return known }
-            let infrastructure = try make(place)
-            created[place] = infrastructure
-            return infrastructure
-        }
-    }
+extension ConnectionScope {
+    func infrastructure(_ location: CloudLocation) throws -> Infrastructure { try value(for: location) }
 
     func close() async {
-        for infrastructure in created.withLock({ Array($0.values) }) { await infrastructure.hosts.close() }
+        for infrastructure in values { await infrastructure.hosts.close() }
     }
 }

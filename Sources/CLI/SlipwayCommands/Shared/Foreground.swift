@@ -33,12 +33,12 @@ enum Foreground {
         var child = pid_t()
         let failure = posix_spawn(&child, program, &actions, &attributes, &words, &variables)
         guard failure == 0 else {
-            throw SlipwayError(.failed, doing: "starting \(program)", cause: String(cString: strerror(failure)))
+            throw SlipwayError(.failed, doing: "starting \(program)", cause: SystemErrorText.text(errno: failure))
         }
         var status: Int32 = 0
         while waitpid(child, &status, 0) < 0 {
             guard errno == EINTR else {
-                throw SlipwayError(.failed, doing: "waiting for \(program)", cause: String(cString: strerror(errno)))
+                throw SlipwayError(.failed, doing: "waiting for \(program)", cause: SystemErrorText.text(errno: errno))
             }
         }
         let signalled = status & 0x7F

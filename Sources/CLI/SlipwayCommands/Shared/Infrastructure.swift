@@ -8,7 +8,6 @@ import KubernetesAPI
 import LocalCloud
 import Operations
 import SSH
-import Synchronization
 
 extension Infrastructure {
     /// Creates the production cloud, SSH and HTTP clients. No other code chooses their implementations.
@@ -31,7 +30,8 @@ extension Infrastructure {
         }
         let sources = sources(say)
         var infrastructure = Infrastructure(
-            cloud: cloud, hosts: ssh, assets: { try sources.source($0, $1) }, connect: { try KubernetesClient(endpoint: $0) },
+            cloud: cloud, hosts: ssh, assets: { try sources.value(for: SourceKey(text: $0, architecture: $1)) },
+            connect: { try KubernetesClient(endpoint: $0) },
             mirrors: { MirrorFolder.known() })
         infrastructure.forInventory = forInventory
         return infrastructure
@@ -47,31 +47,14 @@ extension Infrastructure {
         }
     }
 
-    private static func sources(_ say: @escaping @Sendable (String) -> Void) -> AssetSourceCache {
-        let lines = DownloadLog(say: say)
-        return AssetSourceCache { try AssetSources.resolve($0, architecture: $1, progress: { lines.show($0) }) }
-    }
-}
-
-/// Caches asset sources, because each one remembers what it has verified. Their connections close when the cache is released.
-private final class AssetSourceCache: Sendable {
-    private struct Name: Hashable {
+    private struct SourceKey: Hashable {
         var text: String
         var architecture: Architecture
     }
 
-    private let make: @Sendable (String, Architecture) throws -> any AssetSource
-    private let created = Mutex<[Name: any AssetSource]>([:])
-
-    init(make: @escaping @Sendable (String, Architecture) throws -> any AssetSource) { self.make = make }
-
-    func source(_ text: String, _ architecture: Architecture) throws -> any AssetSource {
-        try created.withLock { created in
-            let name = Name(text: text, architecture: architecture)
-            if let known = created[name] { return known }
-            let source = try make(text, architecture)
-            created[name] = source
-            return source
-        }
+    /// Asset sources are cached because each one remembers what it has verified. Their connections close when the cache is released.
+    private static func sources(_ say: @escaping @Sendable (String) -> Void) -> LazyCache<SourceKey, any AssetSource> {
+        let lines = DownloadLog(say: say)
+        return LazyCache { try AssetSources.resolve($0.text, architecture: $0.architecture, progress: { lines.show($0) }) }
     }
 }

@@ -40,7 +40,7 @@ struct SSHSession {
         let key = host.endpoint.identity.reveal()
         var ends: [Int32] = [0, 0]
         guard pipe(&ends) == 0 else {
-            throw SlipwayError(.failed, doing: "starting an ssh-agent", cause: String(cString: strerror(errno)))
+            throw SlipwayError(.failed, doing: "starting an ssh-agent", cause: SystemErrorText.text(errno: errno))
         }
         for end in ends { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }
         defer { close(ends[0]) }
@@ -51,7 +51,7 @@ struct SSHSession {
         guard access("/usr/bin/ssh-agent", X_OK) == 0 else {
             throw SlipwayError(
                 .failed, at: Address(.machine, host.endpoint.machine), doing: "starting /usr/bin/ssh-agent",
-                cause: String(cString: strerror(errno)), hint: "install the package openssh-client")
+                cause: SystemErrorText.text(errno: errno), hint: "install the package openssh-client")
         }
         return try Foreground.run(
             "/bin/sh", ["-c", Self.start, Self.script] + arguments + (command.isEmpty ? [] : ["--"] + command),

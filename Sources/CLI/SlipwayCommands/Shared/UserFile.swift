@@ -1,3 +1,4 @@
+import ClusterModel
 import Foundation
 import Glibc
 
@@ -11,7 +12,7 @@ enum UserFile {
         let number: Int32
 
         var isMissing: Bool { number == ENOENT || number == ENOTDIR }
-        var description: String { String(cString: strerror(number)) }
+        var description: String { SystemErrorText.text(errno: number) }
         var errorDescription: String? { description }
 
         /// The message for a failed read.

@@ -74,7 +74,7 @@ private struct EditedFile {
     init(_ text: String, name: String) throws {
         var template = Array((FileManager.default.temporaryDirectory.appendingPathComponent("slipway-edit.XXXXXX").path).utf8CString)
         guard mkdtemp(&template) != nil else {
-            throw SlipwayError(.failed, doing: "creating a file to edit", cause: String(cString: strerror(errno)))
+            throw SlipwayError(.failed, doing: "creating a file to edit", cause: SystemErrorText.text(errno: errno))
         }
         let folder = template.withUnsafeBufferPointer { buffer in
             String(decoding: buffer.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)

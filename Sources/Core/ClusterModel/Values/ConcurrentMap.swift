@@ -18,4 +18,10 @@ extension Sequence where Element: Sendable {
             return results.sorted { $0.key < $1.key }.map(\.value)
         }
     }
+
+    /// Runs the work for all elements at once. The first error cancels the rest.
+    public func concurrentForEach(_ work: @escaping @Sendable (Element) async throws -> Void) async throws {
+        let elements = Array(self)
+        _ = try await elements.concurrentMap(atOnce: elements.count, work)
+    }
 }

@@ -18,7 +18,7 @@ final class Lease: Sendable {
     private let context: RunContext
     private let status: Mutex<Status>
     /// Serializes all access to the lock object, so that no check sees an ETag before it is recorded.
-    private let queue = SerialQueue()
+    private let queue = WorkQueue()
     private let renewalTask = Mutex<Task<Void, Never>?>(nil)
 
     private struct Status {

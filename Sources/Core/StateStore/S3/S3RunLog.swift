@@ -8,7 +8,7 @@ final class S3RunLog: RunLog {
     private let keys: ClusterKeys
     private let id: String
     private let status: Mutex<Status>
-    private let queue = SerialQueue()
+    private let queue = WorkQueue()
 
     /// A part is written once it reaches `partSize` bytes, or `pause` after its first event.
     private static let partSize = 256 << 10

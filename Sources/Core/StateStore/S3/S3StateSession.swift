@@ -10,7 +10,7 @@ public actor S3StateSession: StateSession {
     nonisolated let lease: Lease
     var phase = SessionPhase.empty
     /// Serializes writes.
-    let queue = SerialQueue()
+    let queue = WorkQueue()
 
     // The stored state document.
     var stored: S3Object?

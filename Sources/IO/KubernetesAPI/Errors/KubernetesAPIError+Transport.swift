@@ -1,4 +1,5 @@
 import AsyncHTTPClient
+import ClusterModel
 import Foundation
 import NIOCore
 import NIOHTTP1
@@ -41,7 +42,7 @@ extension KubernetesAPIError {
         case ECONNREFUSED: self = .unreachable("connection refused; no API server listens there")
         case EHOSTUNREACH, ENETUNREACH: self = .unreachable("there is no route to it")
         case ETIMEDOUT: self = .unreachable("connecting timed out; nothing answers there")
-        default: self = .interrupted("the connection broke: \(String(cString: strerror(error.errnoCode)))")
+        default: self = .interrupted("the connection broke: \(SystemErrorText.text(errno: error.errnoCode))")
         }
     }
 

@@ -120,7 +120,7 @@ final class HTTPTransport: AWSTransport {
             ]
             return timeouts.contains(error)
                 ? TransportFailure("no answer within \(time)", isTimeout: true) : TransportFailure(error.shortDescription)
-        case let error as IOError: return TransportFailure(String(cString: strerror(error.errnoCode)))
+        case let error as IOError: return TransportFailure(SystemErrorText.text(errno: error.errnoCode))
         case let error as NIOConnectionError:
             guard let first = error.connectionErrors.first?.error else {
                 return TransportFailure("the name \(error.host) cannot be resolved")
