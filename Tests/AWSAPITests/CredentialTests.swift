@@ -52,10 +52,12 @@ import Testing
         ]
         let found = try await find(environment, transport)
         #expect(found.accessKeyID == "LENT" && found.sessionToken == Secret("t") && found.expiration != nil)
-        let error = await #expect(throws: SlipwayError.self) {
-            try await find(["AWS_CONTAINER_CREDENTIALS_FULL_URI": "http://evil.example.org/creds"], transport)
+        for host in ["evil.example.org", "127.example.org"] {
+            let error = await #expect(throws: SlipwayError.self) {
+                try await find(["AWS_CONTAINER_CREDENTIALS_FULL_URI": "http://\(host)/creds"], transport)
+            }
+            #expect(error?.cause.contains("plain HTTP") == true)
         }
-        #expect(error?.cause.contains("plain HTTP") == true)
         let relative = FakeTransport { message, _ in
             message.url == "http://169.254.170.2/v2/x" ? FakeTransport.xml(200, Self.credentialsResponse) : AWSHTTPResponse(status: 404)
         }

@@ -21,7 +21,7 @@ struct ContainerCredentials: CredentialSource {
         guard let url = URL(string: address), let host = url.host?.trimmingCharacters(in: ["[", "]"]) else {
             throw CredentialChain.error("the address of the container's credentials, '\(address)', is not valid", hint: nil)
         }
-        guard url.scheme == "https" || Self.trusted.contains(host) || host.hasPrefix("127.") else {
+        guard url.scheme == "https" || Self.trusted.contains(host) || (host.hasPrefix("127.") && IPv4Address(host) != nil) else {
             throw CredentialChain.error(
                 "the container's credentials would come from \(host) over plain HTTP",
                 hint: "$AWS_CONTAINER_CREDENTIALS_FULL_URI must use https or point to this host")
