@@ -80,8 +80,7 @@ final class Requests: Sendable {
             let status = Int(response.status.code)
             switch status {
             case 200: return response
-            case 206,
-                416 where headers.contains(name: "range"):
+            case 206 where headers.contains(name: "range"), 416 where headers.contains(name: "range"):
                 return response
             case 301, 302, 303, 307, 308: location = try Self.next(response, from: location)
             case 408, 425, 429, 500...:

@@ -32,7 +32,7 @@ extension AWSCloud {
         throw SlipwayError(
             .refused, at: Address(.cluster, spec.name), doing: "checking your permissions on AWS",
             cause: (["no policy of \(principal) allows \(list(certain))"] + warnings).joined(separator: "; "),
-            hint: "get these actions allowed\(scope), and run the same command again; docs/aws-reference.md has a complete policy")
+            hint: "get these actions allowed\(scope), and run the same command again; docs/reference/aws.md has a complete policy")
     }
 
     private static func unchecked(_ reason: String) -> String {

@@ -78,7 +78,7 @@ struct ManPage {
             "\(ManPage.escaped(name)) \\- \(ManPage.escaped(configuration.abstract))", ".SH SYNOPSIS",
         ]
         let usage = configuration.usage ?? (path.joined(separator: " ") + (configuration.subcommands.isEmpty ? " [options]" : " <command>"))
-        lines += [".nf", ManPage.escaped(usage), ".fi"]
+        lines += [".nf"] + usage.split(separator: "\n").map { ManPage.escaped(String($0)) } + [".fi"]
         if !configuration.discussion.isEmpty { lines += [".SH DESCRIPTION"] + ManPage.paragraphs(configuration.discussion) }
         let shown = configuration.subcommands.filter { $0.configuration.shouldDisplay }
         if !shown.isEmpty {

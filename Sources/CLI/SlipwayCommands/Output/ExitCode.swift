@@ -1,7 +1,7 @@
 import ClusterModel
 import Engine
 
-/// Maps error codes to exit codes. Every row is documented in docs/reference.md and covered by tests.
+/// Maps error codes to exit codes. Every row is documented in docs/reference/environment.md and covered by tests.
 enum SlipwayExit {
     static let done: Int32 = 0
 

@@ -46,6 +46,7 @@ extension ClusterFolder {
             hint = "use the version of Slipway that wrote it, or a newer one; nothing was changed"
         case .document(let text):
             cause = "\(state) is damaged: \(text)"
+            guard newestGoodBackup(files) != nil else { break }
             hint += "; to go back to it, move journal.jsonl away and copy it over state.json"
         case .journal(let line, let sequence, let text):
             let record = sequence.map { "record \($0) in" } ?? "the record in"

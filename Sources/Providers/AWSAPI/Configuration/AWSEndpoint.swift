@@ -30,7 +30,7 @@ struct AWSEndpoint: Sendable, Equatable {
         if let custom = try settings.endpoint(of: id) { return custom }
         let name = host(try AWSHosts(region: region, settings: settings))
         guard let url = URL(string: "https://\(name)") else {
-            throw SlipwayError(.bug, doing: "looking for AWS' endpoints", cause: "'\(name)' is not a valid host")
+            throw SlipwayError(.bug, doing: "resolving AWS endpoints", cause: "'\(name)' is not a valid host")
         }
         return url
     }

@@ -15,7 +15,7 @@ struct AWSHosts {
         isDualStack = try settings.usesDualStack()
         if isFIPS, partition == .china {
             throw SlipwayError(
-                .usage, doing: "looking for AWS' endpoints", cause: "FIPS endpoints are enabled, but region \(region) has none",
+                .usage, doing: "resolving AWS endpoints", cause: "FIPS endpoints are enabled, but region \(region) has none",
                 hint: "set AWS_USE_FIPS_ENDPOINT=false")
         }
     }

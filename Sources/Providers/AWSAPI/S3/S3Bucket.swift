@@ -92,7 +92,7 @@ public final class S3Bucket: Sendable {
 
     /// Returns the object's metadata, or nil if the object or the bucket doesn't exist.
     public func head(_ key: String) async throws -> S3Object? {
-        try await wrappingErrors("asking for \(key) in bucket \(name)") {
+        try await wrappingErrors("checking for \(key) in bucket \(name)") {
             do {
                 return Self.object(try await client.send(request("HEAD", key)))
             } catch let error as AWSError where error.status == 404 {

@@ -14,7 +14,7 @@ package enum AWSPartition: String, Sendable {
         let isName = region.wholeMatch(of: /[a-z]{2,5}(-[a-z]+)+-[0-9]+/) != nil
         guard isName, region.wholeMatch(of: /(us|eu)-iso[a-z]?-.*|eusc-.*/) == nil else {
             throw SlipwayError(
-                .usage, doing: "looking for AWS' endpoints", cause: "'\(region)' is not a region that Slipway knows",
+                .usage, doing: "resolving AWS endpoints", cause: "'\(region)' is not a region that Slipway knows",
                 hint: isName
                     ? "the region is in a separate partition: give the services' addresses with $AWS_ENDPOINT_URL_EC2 and so on"
                     : "set $AWS_REGION to a region such as eu-central-1")
