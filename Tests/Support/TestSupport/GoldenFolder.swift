@@ -10,6 +10,8 @@ public struct GoldenFolder: Sendable {
         url = URL(fileURLWithPath: file).deletingLastPathComponent().appendingPathComponent("Golden")
     }
 
+    public init(url: URL) { self.url = url }
+
     public func bytes(_ name: String) throws -> [UInt8] { try [UInt8](Data(contentsOf: url.appendingPathComponent(name))) }
 
     /// Returns the content of the golden file `name`. When refreshing, writes `text` to it first.

@@ -1,0 +1,61 @@
+import ArgumentParser
+import Foundation
+import TestSupport
+import Testing
+
+@testable import SlipwayCommands
+
+/// Generates the manual's command reference from the same data as `--help` and the man pages. `make golden` refreshes it.
+@Suite struct CommandReferenceTests {
+    /// An option that at least this many commands have is described once, at the top.
+    private static let sharedThreshold = 10
+
+    @Test func referenceMatchesTheHelp() throws {
+        let text = try Self.reference()
+        let folder = GoldenFolder(url: Manual.root.appending(path: "docs/reference"))
+        #expect(text == (try folder.wanted(for: text, in: "commands.md")))
+    }
+
+    private static func reference() throws -> String {
+        let pages = try ManPage.all().dropFirst().filter { $0.command.configuration.subcommands.isEmpty }
+        let rows = Dictionary(grouping: pages.flatMap(\.options).filter { $0.kind != "positional" }, by: row)
+        let shared = Set(rows.filter { $0.value.count >= sharedThreshold }.keys)
+        var lines = [
+            "# Commands", "", "<!-- Generated from the program's help by `make golden`. Don't edit. -->", "",
+            "Each command prints the same text with `--help`. Exit codes and variables are in [environment](environment.md).", "",
+            "| command | purpose |", "|---|---|",
+        ]
+        lines += pages.map { "| [\(title($0))](#\(title($0).replacing(" ", with: "-"))) | \(cell($0.command.configuration.abstract)) |" }
+        lines += ["", "## Common options", ""] + header + shared.sorted()
+        for page in pages {
+            let configuration = page.command.configuration
+            let usage = configuration.usage ?? "\(page.path.joined(separator: " ")) [options]"
+            let text = [usage, configuration.discussion].filter { !$0.isEmpty }.joined(separator: "\n\n")
+            lines += ["", "## \(title(page))", "", cell(configuration.abstract), "", "```text", text, "```"]
+            let own = page.options.map(row).filter { !shared.contains($0) }
+            if !own.isEmpty { lines += [""] + header + own }
+            let common = page.options.filter { shared.contains(row($0)) }.compactMap { names($0).first { $0.hasPrefix("--") } }
+                .filter { !["--help", "--version"].contains($0) }
+            if !common.isEmpty { lines += ["", "[Common options](#common-options): \(common.map { "`\($0)`" }.joined(separator: ", "))"] }
+        }
+        return lines.joined(separator: "\n") + "\n"
+    }
+
+    private static let header = ["| option | meaning |", "|---|---|"]
+
+    private static func title(_ page: ManPage) -> String { page.path.dropFirst().joined(separator: " ") }
+
+    private static func names(_ option: ManPage.Option) -> [String] {
+        (option.names ?? []).map { $0.kind == "short" ? "-\($0.name)" : "--\($0.name)" }
+    }
+
+    private static func row(_ option: ManPage.Option) -> String {
+        let value = option.kind == "flag" ? "" : option.valueName.map { "<\($0)>" } ?? ""
+        let form = [names(option).joined(separator: ", "), value].filter { !$0.isEmpty }.joined(separator: " ")
+        return "| `\(form.replacing("|", with: "\\|"))` | \(cell(option.abstract ?? "")) |"
+    }
+
+    private static func cell(_ text: String) -> String {
+        text.replacing("\n", with: " ").replacing(/[|<*$\[]/) { "\\\($0.0)" }
+    }
+}
