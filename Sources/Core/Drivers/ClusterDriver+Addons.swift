@@ -80,7 +80,7 @@ extension ClusterDriver {
         }
     }
 
-    private func track(of name: String, state: ClusterState, cluster: RetryingAccess) async throws -> AddonRecord? {
+    private func addonRecord(of name: String, state: ClusterState, cluster: RetryingAccess) async throws -> AddonRecord? {
         try await cluster.get(path: AddonRecord.path(of: name)).flatMap { AddonRecord($0, cluster: state.identity) }
     }
 
