@@ -5,6 +5,7 @@
 #   PEERS        NAME,BRIDGE[,POD...] for each machine to ping
 #   API_SERVICE  the address of the kubernetes Service
 #   PROXY        kube-proxy's health endpoint
+#   KUBELET      kubelet's health endpoint; containerd is tested with it
 #   DNS_SERVERS  addresses to send DNS_QUERY to; ROOT_QUERY goes to OUTSIDE_DNS
 #   UNITS        UNIT,PORT for each control plane component
 #   DISKS        folders whose file systems are checked
@@ -49,6 +50,19 @@ test_proxy() {
     status=$(http_status "http://$PROXY/livez")
     [ "$status" != 404 ] || status=$(http_status "http://$PROXY/healthz")
     [ "$status" = 200 ] || echo "proxy failed"
+}
+
+# Both daemons stay active when they hang. Only a timeout counts, because other checks report a daemon that is down.
+test_kubelet() {
+    curl --silent --noproxy '*' --max-time 8 --output /dev/null "http://$KUBELET/healthz"
+    [ $? != 28 ] || echo "hung kubelet"
+    started=$(systemctl show --value --property=ActiveEnterTimestampMonotonic kubelet)
+    echo "uptime $(($(cut -d . -f 1 /proc/uptime) - ${started:-0} / 1000000))"
+}
+
+test_containerd() {
+    timeout 8 ctr version >/dev/null 2>&1
+    [ $? != 124 ] || echo "hung containerd"
 }
 
 # response_code SERVER QUERY: prints nothing if the server doesn't answer.
@@ -96,6 +110,8 @@ for unit in $UNITS; do with_fields test_unit "$unit" & done
 for server in $DNS_SERVERS; do echo "dns $server $(response_code "$server" "$DNS_QUERY")" & done
 [ -z "$API_SERVICE" ] || test_service &
 [ -z "$PROXY" ] || test_proxy &
+[ -z "$KUBELET" ] || test_kubelet &
+[ -z "$KUBELET" ] || test_containerd &
 [ -z "$OUTSIDE_DNS" ] || test_outside &
 
 [ -z "$SOURCE" ] || [ "$(cat /proc/sys/net/ipv4/ip_forward)" = 1 ] || echo "forwarding off"

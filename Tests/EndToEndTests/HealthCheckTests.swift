@@ -29,8 +29,8 @@ struct HealthCheckTests {
 
         static func frozen(_ unit: String, on place: Place, line: String) -> Fault {
             Fault(
-                "a frozen \(unit)", on: place, cause: "systemctl kill --signal STOP \(unit)",
-                repair: "systemctl kill --signal CONT \(unit)", line: line)
+                "a frozen \(unit)", on: place, cause: "systemctl kill --kill-whom main --signal STOP \(unit)",
+                repair: "systemctl kill --kill-whom main --signal CONT \(unit)", line: line)
         }
 
         static func object(_ title: String, _ yaml: String, line: String) -> Fault {
@@ -90,6 +90,17 @@ struct HealthCheckTests {
             "a scheduler without permissions", on: .api, cause: "k delete clusterrolebinding system:kube-scheduler",
             repair: "k create clusterrolebinding system:kube-scheduler --clusterrole system:kube-scheduler --user system:kube-scheduler",
             line: "kube-scheduler has lost its permissions"),
+        Fault(
+            "a controller without permissions", on: .api, cause: "k delete clusterrolebinding system:controller:replicaset-controller",
+            repair: "r=system:controller:replicaset-controller; "
+                + "k create clusterrolebinding $r --clusterrole $r --serviceaccount kube-system:replicaset-controller",
+            line: "replicaset-controller may not watch pods"),
+        Fault(
+            "a kube-proxy without permissions", on: .api, cause: "k delete clusterrolebinding system:node-proxier",
+            repair: "k create clusterrolebinding system:node-proxier --clusterrole system:node-proxier --user system:kube-proxy",
+            line: "kube-proxy has lost its permissions"),
+        .frozen("containerd", on: .worker, line: "node/$NODE: containerd runs, but doesn't respond"),
+        .frozen("kubelet", on: .worker, line: "node/$NODE: kubelet runs, but doesn't respond"),
         .frozen("kube-proxy", on: .worker, line: "node/$NODE: kube-proxy fails its health check"),
         .firewall(
             "a small MTU", rules: ["INPUT -d $RANGE -p icmp -m length --length 1300:65535 -j DROP"],

@@ -142,6 +142,28 @@ import Testing
         }
     }
 
+    @Test func faultThatBlocksARunningCommandKeepsItsRemedy() async throws {
+        try await Harness.withCluster { harness in
+            harness.simulator.machine(Harness.controlPlaneNode) { $0.faults = [.frozenScheduler] }
+            let report = try await harness.context.locked("demo", "rolling-update") { _ in
+                try await ValidateCluster(harness.context)("demo")
+            }
+            #expect(report.conditions.flatMap(\.problems).map { $0.remedy.hasSuffix("systemctl restart kube-scheduler") } == [true])
+        }
+    }
+
+    @Test func interruptedRollIsAWarningUntilItIsResumed() async throws {
+        try await Harness.withCluster { harness in
+            harness.events.watch { if $0.kind == .stepStarted { harness.interrupt.request() } }
+            _ = try? await roll(harness)
+            let later = harness.other(store: "state")
+            let report = try await ValidateCluster(later.context)("demo")
+            #expect(report.warnings.first?.cause.hasPrefix("the last command, 'rolling-update', didn't finish") == true, "\(report)")
+            try await roll(later)
+            #expect(try await warnings(later) == [])
+        }
+    }
+
     // MARK: Rounds
 
     @Test func failureResetsPassCount() async throws {

@@ -44,6 +44,8 @@ import Testing
         (["w1": "peer w2 large-packets"], "node/w2: full-size packets from w1"),
         (["w1": "peer w2 pods\ndns 10.96.0.10", "w2": "forwarding off"], "node/w2: IP forwarding is off"),
         (["w1": "service failed\nproxy failed\ndns 10.96.0.10", "w2": "dns 10.96.0.10 0"], "node/w1: its pods can't reach Services"),
+        (["w1": "hung kubelet\nhung containerd"], "node/w1: containerd runs, but doesn't respond"),
+        (["w1": "hung kubelet"], "node/w1: kubelet runs, but doesn't respond"),
         (["w1": "proxy failed"], "node/w1: kube-proxy fails its health check"),
         (["w1": "dns 10.96.0.10", "w2": "dns 10.96.0.10 0"], "node/w1: its pods get no answer from the DNS Service"),
         (["w1": "dns 10.96.0.10", "w2": "dns 10.96.0.10 2"], "addon/dns: no node gets an answer"),

@@ -39,6 +39,8 @@ public struct ValidateCluster: Sendable {
         let state = try await context.recoveredState(of: name)
         let keeperStatus: KeeperStatus? = await status
         let keeper: KeeperStatus? = keeperStatus?.ifApplicable(state, at: asked)
+        // A command that ends during the check leaves problems in the report that are already gone.
+        let earlierHolder = try await context.store.lockHolder(name)
         let secrets = try await context.store.readSecrets(name)
         let place = try await context.place(of: state, following: spec?.spec.place)
         let clients = ClusterClients(try context.infrastructure(place), secrets: secrets, run: context.run)
@@ -64,12 +66,17 @@ public struct ValidateCluster: Sendable {
                     history: try await history(of: state, secrets: known), now: context.run.now()
                 ).all
             report = try await older(than: observation, name, in: clients.infrastructure.cloud).map(report.prefixed) ?? report
-            if let holder = try await context.store.lockHolder(name) {
+            if let holder = try await context.store.lockHolder(name) ?? (report.isHealthy ? nil : earlierHolder) {
                 report = report.during(holder.operation, startedBy: "\(holder.user)@\(holder.host)")
+            } else if !report.isHealthy, let last = try? await context.recentRuns(name, limit: 1).first,
+                [.killed, .interrupted].contains(last.outcome), last.command != "serve"
+            {
+                report = report.after(unfinished: last.command)
             }
             report = report.with(keeper, isExpected: state.desired.spec.keeper != nil, now: asked)
             if isDeep, report.isHealthy {
                 let state = state.refreshed(by: observation.cloud)
+                context.say("starting test pods; a pod or volume that never starts is reported after 90 seconds")
                 let check = DeepCheck(clients: clients, access: try await clients.api.access(state), state: state, run: context.run)
                 report = report.adding(try await check.conditions())
             }

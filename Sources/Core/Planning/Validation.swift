@@ -154,7 +154,10 @@ public enum Validation {
                 let address = Address(.host, entry.name)
                 return switch observation.hosts[entry.name] {
                 case .reached: nil
-                case .unreachable(let reason): problem(address, reason, "is it up? slipway get machines \(state.name)")
+                case .unreachable(let reason):
+                    problem(
+                        address, reason,
+                        "is it up? slipway get machines \(state.name); if it is, check its firewall and its sshd, or reboot it")
                 case nil: unseen(address)
                 }
             }

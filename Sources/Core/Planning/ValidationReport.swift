@@ -74,10 +74,29 @@ extension ValidationReport {
     public func during(_ command: String, startedBy user: String) -> ValidationReport {
         let remedy = "wait for the running command: slipway validate cluster \(cluster) --wait 10m"
         var report = replacingRemedies(with: remedy)
+        // A rolling update waits for these conditions and can't repair them, so their own remedies must stay visible.
+        for index in conditions.indices
+        where ["controllers", "extensions", "traffic", "capacity", "clocks"].contains(conditions[index].name) {
+            for (number, problem) in conditions[index].problems.enumerated() {
+                report.conditions[index].problems[number].remedy = "the running command may cause this; if it lasts, \(problem.remedy)"
+            }
+        }
         let running = Warning(
             name: "running", address: "\(Address(.cluster, cluster))",
             cause: TerminalText.clean("'\(command)' is running, started by \(user)"), remedy: remedy)
         report.warnings = [running] + warnings.filter { !["unfinished", "pending-roll"].contains($0.name) }
+        return report
+    }
+
+    /// Returns the report with a warning that the last command didn't finish, unless another warning already says so.
+    public func after(unfinished command: String) -> ValidationReport {
+        guard !warnings.contains(where: { $0.name == "unfinished" }) else { return self }
+        var report = self
+        report.warnings.insert(
+            Warning(
+                name: "unfinished", address: "\(Address(.cluster, cluster))",
+                cause: TerminalText.clean("the last command, '\(command)', didn't finish, which may explain the problems"),
+                remedy: "run the same command again"), at: 0)
         return report
     }
 

@@ -44,7 +44,7 @@ extension AWSInventory {
         for (role, profile) in profiles { parts[AWSNetworkPart.ownPermissions(role)] = profile.nodePermissions.part }
         for (key, value) in ownTags { parts[AWSNetworkPart.ownTag(key)] = value }
         for (role, profile) in profiles { parts[AWSNetworkPart.ownBoundary(role)] = profile.boundary }
-        for role in MachineRole.nodeRoles { parts[AWSNetworkPart.ownGroups(role)] = track(AWSTags.ownGroups(role)).part }
+        for role in MachineRole.nodeRoles { parts[AWSNetworkPart.ownGroups(role)] = trackedList(AWSTags.ownGroups(role)).part }
         for (role, profile) in profiles { parts[AWSNetworkPart.ownPolicies(role)] = profile.ownPolicies.part }
         return parts
     }

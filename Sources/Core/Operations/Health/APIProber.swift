@@ -32,7 +32,10 @@ struct APIProber: Sendable {
             test(\.pendingClaims) { try await pendingClaims(of: pods) },
             test(\.editedConfigMaps) { try await edited(among: configMaps) },
         ]
-        return try await results(of: [kubeletTest(kubelets)] + schedulingTests + more)
+        let permissions =
+            ["deployment", "daemon-set", "statefulset", "job", "endpointslice"].map(permissionTest(controller:))
+            + [permissionTest(.proxy, user: "system:kube-proxy", resource: "services")]
+        return try await results(of: [kubeletTest(kubelets)] + schedulingTests + permissions + more)
     }
 
     func namespacesWithNetworkPolicies() async throws -> Set<String> {
@@ -68,14 +71,25 @@ struct APIProber: Sendable {
             let refusal = try await access.probe(.createPod(TestObjects.dryRunPod))
             return { $0.podRefusal = refusal }
         }
-        // A component that has lost its cluster role can still renew its lease, which another role allows.
-        let permissions = ProbeRules.components.map { service -> Test in
-            {
-                let denial = try await access.probe(.authorize(user: "system:\(service.rawValue)", verb: "watch", resource: "pods"))
-                return { $0.missingPermissions[service] = denial }
-            }
-        }
+        let permissions = [
+            permissionTest(.scheduler, user: "system:kube-scheduler"),
+            permissionTest(.controllerManager, user: "system:kube-controller-manager"),
+            permissionTest(controller: "replicaset"),
+        ]
         return leases + permissions + [admission]
+    }
+
+    /// A component that has lost its cluster role stays healthy, and keeps its lease, which another role allows.
+    private func permissionTest(_ service: NodeService, user: String, resource: String = "pods") -> Test {
+        {
+            let denial = try await access.probe(.authorize(user: user, verb: "watch", resource: resource))
+            return { $0.missingPermissions[service] = $0.missingPermissions[service] ?? denial }
+        }
+    }
+
+    /// Each controller of the controller manager has a service account of its own.
+    private func permissionTest(controller: String) -> Test {
+        permissionTest(.controllerManager, user: "system:serviceaccount:kube-system:\(controller)-controller")
     }
 
     /// Leaves some of the client's eight connections to the other tests.

@@ -119,7 +119,7 @@ public struct HealthWarnings: Sendable {
                 "the ConfigMap \(map.namespace)/\(map.name) was edited, and the next change to its add-on will overwrite "
                     + map.fields.joined(separator: ", "),
                 "to reset it now: \(state.kubectl) delete configmap --namespace \(map.namespace) \(map.name); "
-                    + "then run: slipway update cluster \(state.name) --yes")
+                    + "then run: slipway update cluster \(state.name) --yes; then restart the pods that read it")
         }
     }
 

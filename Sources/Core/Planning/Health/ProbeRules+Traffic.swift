@@ -14,7 +14,9 @@ extension ProbeRules {
         var problems: [Problem] = []
         var faulty: Set<String> = []
         func report(_ machine: String, _ cause: String, _ remedy: String) {
-            if faulty.insert(machine).inserted { problems.append(Problem(Address(.node, machine), cause, remedy)) }
+            guard faulty.insert(machine).inserted else { return }
+            let isStarting = probes.machines[machine]?.result.uptime.map { $0 < Self.startupTime } == true
+            problems.append(Problem(Address(.node, machine), cause, isStarting ? "it has just started; if this lasts, \(remedy)" : remedy))
         }
         func checkFirewall(_ machine: String) -> String {
             "look for a rule that drops pod traffic: \(ssh(machine, "iptables-save")); then check the firewall between the machines"
@@ -44,7 +46,8 @@ extension ProbeRules {
         }
         let hasPodNetwork = problems.isEmpty
 
-        for (machine, result) in results {
+        // Restarting a kube-proxy that has lost its permissions doesn't help. The condition `controllers` reports that.
+        for (machine, result) in results where probes.api?.missingPermissions[.proxy] == nil {
             let remedy = "restart kube-proxy: \(ssh(machine, "systemctl restart kube-proxy"))"
             if !result.reachesService {
                 report(machine, "its pods can't reach Services: the kubernetes Service doesn't answer there", remedy)
@@ -54,7 +57,16 @@ extension ProbeRules {
         }
         // Queries are spread over all DNS pods, so one unreachable node makes them fail everywhere.
         if hasPodNetwork { problems += dnsProblems(ignoring: faulty) }
-        for (node, cause) in (probes.api?.kubeletFailures ?? [:]).sorted(by: { $0.key < $1.key }) {
+        for (machine, result) in results {
+            // A hung containerd can also hang kubelet's health check.
+            guard let daemon = [NodeService.containerd, .kubelet].first(where: result.hung.contains) else { continue }
+            problems.append(
+                Problem(
+                    Address(.node, machine), "\(daemon.rawValue) runs, but doesn't respond, so no pod can start or stop on it",
+                    restart(daemon, on: machine)))
+        }
+        let kubeletFailures = (probes.api?.kubeletFailures ?? [:]).filter { probes.machines[$0.key]?.result.hung.isEmpty != false }
+        for (node, cause) in kubeletFailures.sorted(by: { $0.key < $1.key }) {
             problems.append(
                 Problem(
                     Address(.node, node), "the API server can't reach its kubelet, so kubectl logs and exec fail: \(cause)",

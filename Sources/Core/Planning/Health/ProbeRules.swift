@@ -21,8 +21,9 @@ public struct ProbeRules: Sendable {
     public var conditions: [ValidationReport.Condition] {
         var all: [(name: String, summary: String, problems: [Problem])] = []
         if probes.api != nil {
+            let controllers = Self.components.flatMap(problems(of:)) + [permissionProblem(of: .proxy)].compactMap(\.self)
             all += [
-                ("controllers", "the scheduler and the controllers have a leader", Self.components.flatMap(problems(of:))),
+                ("controllers", "the scheduler and the controllers have a leader", controllers),
                 ("extensions", "webhooks and aggregated APIs answer", extensions()),
                 ("traffic", "pods, Services and kubelets are reachable", traffic()),
             ]
@@ -68,7 +69,7 @@ public struct ProbeRules: Sendable {
     /// Leases last 15 seconds, and a successor needs a few more to take over.
     private static let leaseTimeout = 30.0
     /// A component that has just started waits for the old lease to expire.
-    private static let startupTime = 45
+    static let startupTime = 45
 
     public static let components: [NodeService] = [.scheduler, .controllerManager]
 
@@ -85,18 +86,25 @@ public struct ProbeRules: Sendable {
             guard unit.health == .failed else { return nil }
             return Problem(address, "it runs, but fails its health check", restart(service, on: machine))
         }
-        if problems.isEmpty, let denial = probes.api?.missingPermissions[service], let machine = units.first?.machine {
-            return [
-                Problem(
-                    Address(.cluster, state.name), "\(service.rawValue) has lost its permissions, so \(effect(of: service)): \(denial)",
-                    "an API server restores the default roles when it starts: \(ssh(machine, "systemctl restart kube-apiserver"))")
-            ]
-        }
+        if problems.isEmpty, let problem = permissionProblem(of: service) { return [problem] }
         guard problems.isEmpty, !units.contains(where: { $0.unit.uptime < Self.startupTime }) else { return problems }
         return leaderProblem(of: service, on: units.first?.machine).map { [$0] } ?? []
     }
 
-    private func effect(of outage: NodeService) -> String { outage == .scheduler ? "no pod gets a node" : "no pod is replaced" }
+    private func effect(of outage: NodeService) -> String {
+        switch outage {
+        case .scheduler: "no pod gets a node"
+        case .proxy: "Service rules go stale"
+        default: "no pod is replaced"
+        }
+    }
+
+    private func permissionProblem(of service: NodeService) -> Problem? {
+        guard let denial = probes.api?.missingPermissions[service], let machine = state.machines.controlPlane.first else { return nil }
+        return Problem(
+            Address(.cluster, state.name), "\(service.rawValue) has lost its permissions, so \(effect(of: service)): \(denial)",
+            "an API server restores the default roles when it starts: \(ssh(machine.name, "systemctl restart kube-apiserver"))")
+    }
 
     private func leaderProblem(of service: NodeService, on machine: String?) -> Problem? {
         // Without a control plane machine's clock, the age of a lease can't be judged.

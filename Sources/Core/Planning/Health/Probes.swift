@@ -59,7 +59,7 @@ public struct Probes: Sendable {
         public var apiServices: [JSONValue] = []
         /// Why the API server can't reach a kubelet, by node.
         public var kubeletFailures: [String: String] = [:]
-        /// A permission that the scheduler or the controller manager needs, but lacks.
+        /// A permission that the scheduler, the controller manager or kube-proxy needs, but lacks.
         public var missingPermissions: [NodeService: String] = [:]
         public var editedConfigMaps: [EditedConfigMap] = []
         public var loadBalancers: [JSONValue] = []

@@ -22,7 +22,7 @@ public struct MachineProbe: Sendable {
     public var mtu: Int?
     public var peers: [Peer] = []
     public var apiService: IPv4Address?
-    /// The address that kube-proxy listens on.
+    /// The address that kube-proxy listens on. If it is set, kubelet and containerd are tested too.
     public var proxy: IPv4Address?
     public var dnsServers: [IPv4Address] = []
     /// The DNS server to query for a name outside the cluster.
@@ -41,6 +41,7 @@ public struct MachineProbe: Sendable {
             ("SOURCE", source?.description), ("MTU", mtu?.description),
             ("PEERS", peers.map { ([$0.name] + ([$0.bridge] + $0.pods).map(\.description)).joined(separator: ",") }.joined(separator: " ")),
             ("API_SERVICE", apiService?.description), ("PROXY", proxy.map { "\($0):\(NodePorts.proxyHealth)" }),
+            ("KUBELET", proxy == nil ? nil : "127.0.0.1:\(NodePorts.kubeletHealth)"),
             ("DNS_SERVERS", dnsServers.map(\.description).joined(separator: " ")), ("OUTSIDE_DNS", outsideDNS?.description),
             ("DNS_QUERY", Self.serviceQuery), ("ROOT_QUERY", Self.rootQuery), ("RESOLV_CONF", NodePaths.podResolvConf),
             ("UNITS", components.compactMap { unit in ports[unit].map { "\(unit.rawValue),\($0)" } }.joined(separator: " ")),
@@ -87,6 +88,10 @@ extension MachineProbe {
         public var peers: [String: Reach] = [:]
         public var reachesService = true
         public var isProxyHealthy = true
+        /// The daemons that are active, but don't respond.
+        public var hung: Set<NodeService> = []
+        /// The seconds since kubelet started.
+        public var uptime: Int?
         public var forwards = true
         public var resolvesOutside = true
         /// Whether each DNS server resolved the `kubernetes` Service, by address.
@@ -105,6 +110,8 @@ extension MachineProbe {
                 case ("peer", 3): peers[words[1]] = Reach(rawValue: words[2])
                 case ("service", 2): reachesService = false
                 case ("proxy", 2): isProxyHealthy = false
+                case ("hung", 2): hung.formUnion([NodeService(rawValue: words[1])].compactMap(\.self))
+                case ("uptime", 2): uptime = Int(words[1])
                 case ("forwarding", 2): forwards = false
                 case ("outside", 2): resolvesOutside = false
                 case ("dns", _): dns[words[1]] = words.last == "0"
