@@ -313,7 +313,7 @@ import Testing
     }
 
     /// Etcd rejects writes once its database reaches the quota.
-    @Test(arguments: [(6_800_000_000, []), (8_000_000_000, ["its data takes 93 % of the 8 GiB quota"])])
+    @Test(arguments: [(6_800_000_000, []), (8_000_000_000, ["its data takes 93 % of its 8 GiB quota"])])
     func nearlyFullEtcdIsReported(size: Int, warnings: [String]) async throws {
         defer { folder.remove() }
         // A process with etcd's quota flag. It exits when the folder is removed.

@@ -81,7 +81,7 @@ struct HostRefusalTests {
     }
 
     @Test("a full state disk exits 1 before anything is created, and the command resumes once there is space")
-    func fullStateDiskFailsEarly() async throws {
+    func createFailsEarlyIfStateStoreDiskIsFull() async throws {
         try await withHarness { harness in
             let state = "\(harness.folder)/state-full"
             try FileManager.default.createDirectory(atPath: state, withIntermediateDirectories: true)

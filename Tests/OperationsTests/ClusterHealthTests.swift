@@ -154,6 +154,7 @@ import Testing
 
     @Test func interruptedRollIsAWarningUntilItIsResumed() async throws {
         try await Harness.withCluster { harness in
+            harness.simulator.network(try await harness.uid) { $0.pods = [] }
             harness.events.watch { if $0.kind == .stepStarted { harness.interrupt.request() } }
             _ = try? await roll(harness)
             let later = harness.other(store: "state")

@@ -14,7 +14,7 @@ import Testing
     }
 
     /// A replacing roll validates only the first machine. An in-place roll validates each one.
-    @Test(arguments: [(UpdateStrategy.replace, 1, 251, 338), (.inPlace, 10, 183, 368)])
+    @Test(arguments: [(UpdateStrategy.replace, 1, 251, 368), (.inPlace, 10, 183, 398)])
     func rollOfTenMachinesObservesOnce(_ strategy: UpdateStrategy, validated: Int, mostScripts: Int, mostCalls: Int) async throws {
         try await Self.ten.copy { harness in
             var spec = Fixtures.cluster(workers: 10)

@@ -54,7 +54,7 @@ import Testing
         }
     }
 
-    @Test func upgradeWithoutLockWritesNoBackup() async throws {
+    @Test func upgradeOfLockedClusterFailsBeforeEtcdBackup() async throws {
         try await Self.one.copy { harness in
             let other = try await harness.store.lock(
                 "demo", as: .current(operation: "test", version: "0"), timeout: .zero, waiting: { _ in })

@@ -46,7 +46,9 @@ import Testing
     }
 
     @Test func everySetExampleIsAccepted() async throws {
-        let changes = try Manual.all.flatMap { $0.text.matches(of: /slipway set cluster \w+ ([^`#\n]+)/).map { String($0.1) } }
+        let changes = try Manual.all.flatMap {
+            $0.text.replacing("\\\n", with: "").matches(of: /slipway set cluster \w+ ([^`#\n]+)/).map { String($0.1) }
+        }
         #expect(changes.count > 8)
         for change in changes {
             let text = change.replacing("NEW/32", with: "203.0.113.7/32").replacing("BUCKET/PREFIX", with: "clusters/demo")

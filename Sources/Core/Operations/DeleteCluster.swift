@@ -51,7 +51,7 @@ public struct DeleteCluster: Sendable {
                 }
                 let seen = try await open.observeForDelete(identity, state: state, isNamedByUID: uid != nil)
                 if let state, !forgetsMachines {
-                    try await AccountCheck.check(state, seen: seen, by: cloud, doing: "planning the delete", forgetting: true)
+                    try await AccountCheck.check(state, seen: seen, by: cloud, doing: "planning the deletion", forgetting: true)
                 }
                 var plan = try Planner.delete(
                     identity, state: state, observation: seen, volumes: try await cloud.volumeService?.volumes(identity) ?? [],

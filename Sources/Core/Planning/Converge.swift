@@ -147,7 +147,8 @@ struct Converge {
             throw SlipwayError(
                 .refused, at: Address(.secrets, name), doing: "planning",
                 cause: "the cluster's secrets are missing from the store, and its machines depend on them",
-                hint: "put secrets.enc back from a copy of the store; or have them read from its control plane, with a key of "
+                hint:
+                    "put secrets.enc back from a copy of the store; or recover them from the control plane, with a private key that matches "
                     + "access.sshPublicKeys: slipway update cluster \(name) --recover --ssh-key FILE; where the store has a backup of the "
                     + "cluster, --recover alone is enough")
         }

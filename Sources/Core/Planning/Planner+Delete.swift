@@ -11,13 +11,13 @@ extension Planner {
     ) throws -> Plan {
         if let state, state.desired.spec.deletionProtection {
             throw SlipwayError(
-                .refused, at: Address(.cluster, cluster.name), doing: "planning the delete", cause: "spec.deletionProtection is true",
+                .refused, at: Address(.cluster, cluster.name), doing: "planning the deletion", cause: "spec.deletionProtection is true",
                 hint: "turn it off first: slipway set cluster \(cluster.name) spec.deletionProtection=false")
         }
         // Treat any value other than "false" as protected.
         if state == nil, let tag = observation.network?.tags[Tag.deletionProtection], tag != "false" {
             throw SlipwayError(
-                .refused, at: Address(.cluster, cluster.name), doing: "planning the delete",
+                .refused, at: Address(.cluster, cluster.name), doing: "planning the deletion",
                 cause: "its state is lost, and its network's tag \(Tag.deletionProtection) is \(tag)",
                 hint: "rebuild the state: slipway update cluster \(cluster.name) --recover; then turn off the protection: "
                     + "slipway set cluster \(cluster.name) spec.deletionProtection=false")

@@ -59,7 +59,7 @@ extension EC2.Instance {
     var remedy: String {
         let code = stateReason?.code ?? ""
         guard code == "Client.InternalError" || code.contains("KMS") else { return "fix that and run the same command again" }
-        return "most likely you may not use the key that encrypts its volume (volumeKey, or aws ec2 get-ebs-default-kms-key-id): "
+        return "you probably lack permission to use the key that encrypts its volume (volumeKey, or aws ec2 get-ebs-default-kms-key-id): "
             + "your policy and the key's must allow \(AWSCloud.keyActions.joined(separator: ", "))"
     }
 }

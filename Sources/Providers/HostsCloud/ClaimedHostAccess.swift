@@ -4,7 +4,7 @@ import ClusterModel
 struct ClaimedHostAccess: HostAccess {
     let cloud: HostsCloud
 
-    private static let otherMachine = "this host is no longer that machine: its receipt is gone, or is another one"
+    private static let otherMachine = "this host is no longer that machine: its claim file is missing or belongs to another machine"
 
     func run(_ script: String, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
         let result = try await cloud.logins.ssh.run(script, on: root(host, timeout), input: input, timeout: timeout)

@@ -234,13 +234,13 @@ extension LocalCloud {
             guard isAlive else {
                 throw SlipwayError(
                     .failed, doing: "starting the machine", cause: "the machine exited before its system was up",
-                    hint: "see its console's last lines",
+                    hint: "check the end of its console log",
                     retry: .transient)
             }
             try await RunContext.live.pause(.milliseconds(20))
         }
         throw SlipwayError(
             .failed, doing: "starting the machine", cause: "its system did not come up within a minute",
-            hint: "see its console's last lines", retry: .transient)
+            hint: "check the end of its console log", retry: .transient)
     }
 }

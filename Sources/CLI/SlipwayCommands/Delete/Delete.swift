@@ -38,7 +38,7 @@ struct DeleteClusterCommand: AsyncParsableCommand {
         let cloud = self.cloud ?? CloudProvider.byDefault.rawValue
         guard let provider = CloudProvider(rawValue: cloud) else {
             throw SlipwayError(
-                .usage, doing: "reading --cloud", cause: "there is no cloud '\(cloud)'",
+                .usage, doing: "reading --cloud", cause: "unknown cloud '\(cloud)'",
                 hint: "one of: \(CloudProvider.offered.map(\.rawValue).joined(separator: ", "))")
         }
         let (name, spec) = try await SpecFile.target(name: self.name, file: file, console: console)

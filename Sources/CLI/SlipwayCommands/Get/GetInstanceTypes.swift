@@ -57,7 +57,7 @@ struct GetInstanceTypes: AsyncParsableCommand {
     func run() async throws {
         guard let provider = CloudProvider.offered.first(where: { $0.rawValue == cloud }) else {
             throw SlipwayError(
-                .usage, doing: "reading --cloud", cause: "there is no cloud '\(cloud)'",
+                .usage, doing: "reading --cloud", cause: "unknown cloud '\(cloud)'",
                 hint: "one of: \(CloudProvider.offered.map(\.rawValue).joined(separator: ", "))")
         }
         let commandEnvironment = CommandEnvironment.current

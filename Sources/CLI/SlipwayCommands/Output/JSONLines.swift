@@ -6,7 +6,7 @@ import SpecFormat
 struct JSONLines: Sendable {
     private let began = Date()
 
-    /// Returns true if the arguments request a run with JSON output. Works on unparsed arguments, because usage errors must be JSON too.
+    /// Returns true if the arguments have both `--yes` and `-o json`. They are unparsed, because usage errors must be JSON too.
     static func isRequested(by arguments: [String]) -> Bool {
         let words = Array(arguments.prefix { $0 != "--" })
         guard words.contains("--yes") else { return false }

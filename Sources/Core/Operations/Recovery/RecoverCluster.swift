@@ -110,7 +110,7 @@ public struct RecoverCluster: Sendable {
         guard var secrets = try newestSecrets(survey.answers, stored, prefersBundles: old != nil && isBundleNewer),
             var desired = isBundleNewer ? bundle?.desired : given ?? old?.desired
         else {
-            throw SlipwayError(.bug, doing: "rebuilding the state", cause: "there are neither secrets nor a spec")
+            throw SlipwayError(.bug, doing: "rebuilding the state", cause: "the secrets or the spec are missing")
         }
         let isSpecLost = hasOlderSpec && !isBundleNewer && given == nil
         if isSpecLost, survey.seen.network?.tags[Tag.deletionProtection] == "true" { desired.spec.deletionProtection = true }
@@ -221,9 +221,9 @@ public struct RecoverCluster: Sendable {
             throw SlipwayError(
                 .refused, at: Address(.secrets, survey.cluster.name), doing: "recovering the secrets",
                 cause:
-                    "machines have later keys and certificate authorities than the store, "
+                    "machines have newer keys and certificate authorities than the store, "
                     + "and \(silent.joined(separator: ", ")) cannot provide them",
-                hint: "bring back a control plane machine, then run the same command again; or use a later copy of the store")
+                hint: "bring back a control plane machine, then run the same command again; or use a newer copy of the store")
         }
         context.say("the latest keys and certificate authorities no longer exist anywhere: using those that were found")
         return secrets.following(later)
@@ -386,7 +386,7 @@ public struct RecoverCluster: Sendable {
                 + (each.isEmpty ? ": it has none" : " (\(each.joined(separator: "; ")))")
                 + (isInitialised ? "; it was initialised once, and is never initialised again" : ""),
             hint: isLocked
-                ? "their key was rotated since this store was copied: bring a later copy of the store; or give the private key of one of "
+                ? "their key was rotated since this store was copied: bring a newer copy of the store; or give the private key of one of "
                     + "access.sshPublicKeys: slipway update cluster \(cluster.name) --recover --ssh-key FILE"
                 : isStopped && !request.mayStart
                     ? "add --yes to bring up the network and start the control plane, so that it can be read"

@@ -176,7 +176,7 @@ struct ControlPlaneChanges: Equatable {
         throw SlipwayError(
             .refused, at: Address(.machine, only.name), doing: "planning",
             cause: "this is the only control plane node, and no host is free to take its place",
-            hint: "a node can't change its zone or its address in the cluster, so list it with "
+            hint: "a node can't change its zone or its address in the cluster, so restore its entry in the spec to "
                 + "{address: \(host.address), clusterAddress: \(only.address ?? host.address), zone: \(host.zoneName)}; "
                 + "or move the control plane to a free host first")
     }
