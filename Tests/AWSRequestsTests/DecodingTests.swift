@@ -14,14 +14,14 @@ import Testing
         try Golden.expect(ResponseDump.text(output), equals: "\(name).txt")
     }
 
-    @Test func networks() throws {
+    @Test func networkResponsesAreDecoded() throws {
         try expect(EC2.DescribeVpcsRequest.self)
         try expect(EC2.DescribeSecurityGroupsRequest.self)
         try expect(EC2.DescribeNatGatewaysRequest.self)
         try expect(EC2.CreateRouteRequest.self)
     }
 
-    @Test func instances() throws {
+    @Test func instanceResponsesAreDecoded() throws {
         try expect(EC2.DescribeInstancesRequest.self)
         try expect(EC2.DescribeInstanceTypesRequest.self)
     }
@@ -31,7 +31,7 @@ import Testing
         try expect(ELBv2.DescribeTargetHealthRequest.self)
     }
 
-    @Test func identities() throws {
+    @Test func identityResponsesAreDecoded() throws {
         try expect(IAM.GetRoleRequest.self)
         try expect(STS.AssumeRoleRequest.self)
     }

@@ -25,7 +25,7 @@ import Testing
 
     private static let tags = [EC2.Tag(key: "Name", value: "a b&c=d é"), EC2.Tag(key: "slipway.dev/cluster", value: "")]
 
-    @Test func networks() throws {
+    @Test func networkRequestsAreEncoded() throws {
         try expect(
             [
                 EC2.CreateVpcRequest(
@@ -49,7 +49,7 @@ import Testing
             ], equal: "ec2-networks")
     }
 
-    @Test func instances() throws {
+    @Test func instanceRequestsAreEncoded() throws {
         try expect(
             [
                 EC2.RunInstancesRequest(
@@ -96,7 +96,7 @@ import Testing
             ], equal: "elbv2")
     }
 
-    @Test func identities() throws {
+    @Test func identityRequestsAreEncoded() throws {
         try expect(
             [
                 IAM.CreateRoleRequest(

@@ -61,7 +61,7 @@ import Testing
         try expectGolden(text, "changes.txt")
     }
 
-    @Test func manifests() throws {
+    @Test func manifestsMatchGoldenFile() throws {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
         let version = try #require(KubernetesVersion("1.20.2"))
