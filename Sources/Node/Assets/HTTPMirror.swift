@@ -154,7 +154,7 @@ public final class HTTPMirror: ClosableAssetSource {
     public func origin(of binary: NodeBinary) async throws -> BinaryOrigin? {
         let file = ReleaseFile.holding(binary, architecture)
         // Nodes can't reach a server on this machine's loopback address.
-        if let host = URLComponents(string: location(of: file))?.host, ["localhost", "[::1]"].contains(host) || host.hasPrefix("127.") {
+        if let host = URLComponents(string: location(of: file))?.host, host == "[::1]" || IPv4Address.isLoopback(host: host) {
             return nil
         }
         let (there, digest) = try await wrappingErrors("getting \(file.title) from \(name)", hint: { await self.hint(file, $0) }) {

@@ -17,7 +17,7 @@ public struct RegistryMirror: Hashable, Sendable {
     }
 
     /// Whether the host is a loopback name or address, so that each machine would connect to itself.
-    public var isLoopback: Bool { host == "localhost" || host.hasPrefix("127.") && IPv4Address(host) != nil }
+    public var isLoopback: Bool { IPv4Address.isLoopback(host: host) }
 
     public var text: String { "\(scheme)://\(host)\(port.map { ":\($0)" } ?? "")\(path)" }
 }

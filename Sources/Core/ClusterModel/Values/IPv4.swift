@@ -99,3 +99,8 @@ public struct IPv4CIDR: Hashable, Sendable {
 extension IPv4CIDR: CustomStringConvertible {
     public var description: String { "\(base)/\(prefix)" }
 }
+
+extension IPv4Address {
+    /// Returns whether a URL's host is `localhost` or an address in 127.0.0.0/8. A DNS name such as `127.example.org` is neither.
+    public static func isLoopback(host: String) -> Bool { host == "localhost" || host.hasPrefix("127.") && IPv4Address(host) != nil }
+}

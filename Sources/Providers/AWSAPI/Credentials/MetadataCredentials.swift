@@ -7,7 +7,7 @@ struct ContainerCredentials: CredentialSource {
     let transport: any AWSTransport
 
     /// The only hosts, besides 127.x.x.x, that may serve credentials over plain HTTP.
-    private static let trusted = ["169.254.170.2", "169.254.170.23", "fd00:ec2::23", "localhost", "::1"]
+    private static let trusted = ["169.254.170.2", "169.254.170.23", "fd00:ec2::23", "::1"]
 
     func credentials() async throws -> AWSCredentials? {
         let address: String
@@ -21,7 +21,7 @@ struct ContainerCredentials: CredentialSource {
         guard let url = URL(string: address), let host = url.host?.trimmingCharacters(in: ["[", "]"]) else {
             throw CredentialChain.error("the address of the container's credentials, '\(address)', is not valid", hint: nil)
         }
-        guard url.scheme == "https" || Self.trusted.contains(host) || (host.hasPrefix("127.") && IPv4Address(host) != nil) else {
+        guard url.scheme == "https" || Self.trusted.contains(host) || IPv4Address.isLoopback(host: host) else {
             throw CredentialChain.error(
                 "the container's credentials would come from \(host) over plain HTTP",
                 hint: "$AWS_CONTAINER_CREDENTIALS_FULL_URI must use https or point to this host")
