@@ -52,12 +52,16 @@ test_proxy() {
     [ "$status" = 200 ] || echo "proxy failed"
 }
 
+unit_uptime() {
+    started=$(systemctl show --value --property=ActiveEnterTimestampMonotonic "$1")
+    echo $(($(cut -d . -f 1 /proc/uptime) - ${started:-0} / 1000000))
+}
+
 # Both daemons stay active when they hang. Only a timeout counts, because other checks report a daemon that is down.
 test_kubelet() {
     curl --silent --noproxy '*' --max-time 8 --output /dev/null "http://$KUBELET/healthz"
     [ $? != 28 ] || echo "hung kubelet"
-    started=$(systemctl show --value --property=ActiveEnterTimestampMonotonic kubelet)
-    echo "uptime $(($(cut -d . -f 1 /proc/uptime) - ${started:-0} / 1000000))"
+    echo "uptime $(unit_uptime kubelet)"
 }
 
 test_containerd() {
@@ -89,8 +93,7 @@ test_unit() {
     *) health=failed ;;
     esac
     restarts=$(systemctl show --value --property=NRestarts "$1")
-    started=$(systemctl show --value --property=ActiveEnterTimestampMonotonic "$1")
-    echo "unit $1 $health ${restarts:-0} $(($(cut -d . -f 1 /proc/uptime) - ${started:-0} / 1000000))"
+    echo "unit $1 $health ${restarts:-0} $(unit_uptime "$1")"
 }
 
 # with_fields FUNCTION A,B,...

@@ -34,7 +34,7 @@ import Testing
             lines += ["", "## \(title(page))", "", cell(configuration.abstract), "", "```text", text, "```"]
             let own = page.options.map(row).filter { !shared.contains($0) }
             if !own.isEmpty { lines += [""] + header + own }
-            let common = page.options.filter { shared.contains(row($0)) }.compactMap { names($0).first { $0.hasPrefix("--") } }
+            let common = page.options.filter { shared.contains(row($0)) }.compactMap { $0.flags.first { $0.hasPrefix("--") } }
                 .filter { !["--help", "--version"].contains($0) }
             if !common.isEmpty { lines += ["", "[Common options](#common-options): \(common.map { "`\($0)`" }.joined(separator: ", "))"] }
         }
@@ -45,13 +45,9 @@ import Testing
 
     private static func title(_ page: ManPage) -> String { page.path.dropFirst().joined(separator: " ") }
 
-    private static func names(_ option: ManPage.Option) -> [String] {
-        (option.names ?? []).map { $0.kind == "short" ? "-\($0.name)" : "--\($0.name)" }
-    }
-
     private static func row(_ option: ManPage.Option) -> String {
         let value = option.kind == "flag" ? "" : option.valueName.map { "<\($0)>" } ?? ""
-        let form = [names(option).joined(separator: ", "), value].filter { !$0.isEmpty }.joined(separator: " ")
+        let form = [option.flags.joined(separator: ", "), value].filter { !$0.isEmpty }.joined(separator: " ")
         return "| `\(form.replacing("|", with: "\\|"))` | \(cell(option.abstract ?? "")) |"
     }
 

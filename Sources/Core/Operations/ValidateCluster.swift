@@ -76,7 +76,8 @@ public struct ValidateCluster: Sendable {
             report = report.with(keeper, isExpected: state.desired.spec.keeper != nil, now: asked)
             if isDeep, report.isHealthy {
                 let state = state.refreshed(by: observation.cloud)
-                context.say("starting test pods; a pod or volume that never starts is reported after 90 seconds")
+                let seconds = DeepCheck.startTimeout.components.seconds
+                context.say("starting test pods; a pod or volume that never starts is reported after \(seconds) seconds")
                 let check = DeepCheck(clients: clients, access: try await clients.api.access(state), state: state, run: context.run)
                 report = report.adding(try await check.conditions())
             }

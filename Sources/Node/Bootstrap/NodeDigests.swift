@@ -73,7 +73,7 @@ private struct Pattern: Sendable {
         return range
     }()
     private static let numbers = "203.0.113."
-    /// The same octets as they appear in the pod bridge's MAC address.
+    /// The dummy range's first three octets in hexadecimal, as they appear in the pod bridge's MAC address.
     private static let hexadecimal = "cb:00:71:"
 
     private enum Place {

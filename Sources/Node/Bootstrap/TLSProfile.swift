@@ -6,6 +6,6 @@ enum TLSProfile {
         "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384",
         "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256",
     ]
-    /// The same suites, with the last one under its older name, which is the only one that the security benchmark accepts for kubelet.
+    /// Kubelet's cipher suites. The last one has its older name, because the security benchmark accepts only that spelling.
     static let kubeletCipherSuites = cipherSuites.dropLast() + ["TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305"]
 }

@@ -61,7 +61,7 @@ extension Recorded {
         }
         """
 
-    /// As it stands a moment after its kubelet registered: taints of a newer server, nulls where Go has nil.
+    /// A node just after its kubelet registered, with the taints of a newer server, and JSON nulls for Go's nil values.
     static let youngNode = """
         {"kind":"Node","apiVersion":"v1","metadata":{"name":"demo-nodes-local-b-2","labels":null},
         "spec":{"taints":[{"key":"slipway.dev/startup","effect":"NoSchedule"}]},

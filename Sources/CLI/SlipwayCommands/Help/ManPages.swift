@@ -45,6 +45,9 @@ struct ManPage {
         var valueName: String?
         var abstract: String?
         var shouldDisplay: Bool?
+
+        /// The names as a user types them, such as `-f` and `--file`.
+        var flags: [String] { (names ?? []).map { $0.kind == "short" ? "-\($0.name)" : "--\($0.name)" } }
     }
 
     private struct Tool: Decodable { var command: Node }
@@ -97,7 +100,7 @@ struct ManPage {
     }
 
     private static func heading(_ option: Option) -> String {
-        let names = (option.names ?? []).map { $0.kind == "short" ? "-\($0.name)" : "--\($0.name)" }
+        let names = option.flags
         let value = option.valueName.map { " <\($0)>" } ?? ""
         switch option.kind {
         case "positional": return ".I \(escaped(String(value.dropFirst())))"

@@ -13,7 +13,7 @@ struct DeepCheck: Sendable {
     let run: RunContext
 
     /// A cloud takes about half a minute to create and attach a volume.
-    private static let startTimeout = Duration.seconds(90)
+    static let startTimeout = Duration.seconds(90)
     private static let cleanupTimeout = Duration.seconds(20)
 
     func conditions() async throws -> [ValidationReport.Condition] {

@@ -37,8 +37,9 @@ extension ClusterFolder {
     /// Returns an error that describes the damage and names the newest intact backup.
     private func refusal(_ damage: StateDamage, _ document: StateDocument?, _ files: FileSystem, _ name: String) -> SlipwayError {
         let cause: String
+        let backup = newestGoodBackup(files)
         var hint =
-            newestGoodBackup(files).map { "the newest good backup is \($0.path) (serial \($0.serial))" }
+            backup.map { "the newest good backup is \($0.path) (serial \($0.serial))" }
             ?? "there is no good backup: move state.json and journal.jsonl away, and add --recover, which rebuilds the state from the cluster itself"
         switch damage {
         case .newer(let text):
@@ -46,8 +47,7 @@ extension ClusterFolder {
             hint = "use the version of Slipway that wrote it, or a newer one; nothing was changed"
         case .document(let text):
             cause = "\(state) is damaged: \(text)"
-            guard newestGoodBackup(files) != nil else { break }
-            hint += "; to go back to it, move journal.jsonl away and copy it over state.json"
+            if backup != nil { hint += "; to go back to it, move journal.jsonl away and copy it over state.json" }
         case .journal(let line, let sequence, let text):
             let record = sequence.map { "record \($0) in" } ?? "the record in"
             cause = "\(record) line \(line) of \(journal) is damaged: \(text)"

@@ -110,7 +110,7 @@ extension MachineProbe {
                 case ("peer", 3): peers[words[1]] = Reach(rawValue: words[2])
                 case ("service", 2): reachesService = false
                 case ("proxy", 2): isProxyHealthy = false
-                case ("hung", 2): hung.formUnion([NodeService(rawValue: words[1])].compactMap(\.self))
+                case ("hung", 2): if let daemon = NodeService(rawValue: words[1]) { hung.insert(daemon) }
                 case ("uptime", 2): uptime = Int(words[1])
                 case ("forwarding", 2): forwards = false
                 case ("outside", 2): resolvesOutside = false
