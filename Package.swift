@@ -136,7 +136,7 @@ let package = Package(
             "Assets", in: .node, ["ProxiedHTTP", "HostFiles", "ClusterModel", http, nioCore, nioHTTP1, crypto, subprocess, systemPackage]),
         target("UnaryRPC", in: .io, ["ClusterModel", nioCore, nioPosix, nioHTTP2, nioHPACK]),
         target("ProxiedHTTP", in: .io, ["ClusterModel", http, nioCore, nioHTTP1]),
-        target("SSH", in: .io, ["ClusterModel", "CLibSSH2", crypto]),
+        target("SSH", in: .io, ["ClusterModel", "CLibSSH2", crypto, cryptoExtras]),
         .systemLibrary(name: "CLibSSH2", path: "Sources/IO/CLibSSH2", pkgConfig: "libssh2", providers: [.apt(["libssh2-1-dev"])]),
         .systemLibrary(name: "CZlib", path: "Sources/IO/CZlib", providers: [.apt(["zlib1g-dev"])]),
         target("AWSCloud", in: .providers, ["AWSAPI", "AWSRequests", "ClusterModel"]),

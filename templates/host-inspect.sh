@@ -11,7 +11,10 @@ awk '$1 == "MemTotal:" { print "memory", int($2 / 1024) }' /proc/meminfo
 folder=/var/lib/containerd
 [ -d "$folder" ] || folder=/var/lib
 df -Pm "$folder" | awk 'NR == 2 { print "disk", $4 }'
-[ -e /sys/fs/cgroup/cgroup.controllers ] || echo cgroup-v1
+controllers=$(cat /sys/fs/cgroup/cgroup.controllers 2>/dev/null || awk '$4 == 1 { print $1 }' /proc/cgroups)
+for controller in cpu cpuset memory pids; do
+    echo "$controllers" | grep -qw $controller || echo "cgroup $controller"
+done
 [ "$(cat /sys/fs/selinux/enforce 2>/dev/null)" != 1 ] || echo selinux
 for key in /etc/ssh/ssh_host_ed25519_key.pub /etc/ssh/ssh_host_ecdsa_key.pub; do
     [ ! -e "$key" ] || ssh-keygen -l -f "$key" | awk '{ print "key", $2 }'

@@ -1,4 +1,5 @@
 # Tries the ways between hosts while the others do the same, and prints a line for each that fails: `ADDRESS tcp|udp|large PORT`.
+# Where a smaller packet than the large one arrives, a line `fits ADDRESS bytes SIZE` follows.
 # It is Perl because Debian and Ubuntu always have that, and a check must install nothing.
 #
 # Arguments: own address, seconds, bytes of a large UDP packet, then any of
@@ -11,7 +12,9 @@ use IO::Socket::INET;
 use Socket;
 
 my ($own, $seconds, $large, @orders) = @ARGV;
-my (%listeners, %expected, %untried);
+my (%listeners, %expected, %untried, %tries, %fits);
+# Steps of 10 bytes below the usual MTU, and larger ones for jumbo frames.
+my @smaller = grep { $_ < $large } (map { 1472 - 10 * $_ } 0 .. 25), (map { 1972 + 500 * $_ } 0 .. 14);
 my $readers = IO::Select->new;
 for (@orders) {
     my ($verb, @what) = split /:/;
@@ -39,7 +42,8 @@ sub send_more {
         my $way = shift @waiting;
         my ($address, $kind, $port) = split / /, $way;
         if ($kind ne 'tcp') {
-            send($sender, $kind eq 'large' ? 'l' x $large : 'u', 0, pack_sockaddr_in($port, inet_aton($address)));
+            my @packets = $kind eq 'large' ? ('l' x $large, $tries{$way}++ ? map { 's' x $_ } @smaller : ()) : 'u';
+            send($sender, $_, 0, pack_sockaddr_in($port, inet_aton($address))) for @packets;
             next;
         }
         my $socket = IO::Socket::INET->new(LocalAddr => $own, PeerAddr => $address, PeerPort => $port, Blocking => 0) or next;
@@ -66,8 +70,10 @@ sub answer {
         my ($port, $address) = unpack_sockaddr_in($peer);
         my $way = inet_ntoa($address) . ($packet =~ /^l/ ? ' large' : ' udp');
         if ($listener) {
-            send($socket, substr($packet, 0, 1), 0, $peer);
+            send($socket, substr($packet, 0, 1) . length $packet, 0, $peer);
             delete $expected{"$way $listener->[1]"};
+        } elsif ($packet =~ /^s(\d+)$/) {
+            $fits{inet_ntoa($address)} = $1 if $1 > ($fits{inet_ntoa($address)} || 0);
         } else {
             delete $untried{"$way $port"};
         }
@@ -91,3 +97,4 @@ while ((%untried || %expected) && time < $end) {
     forget($_->[1]) for $round != time && @waiting ? values %connecting : ();
 }
 print "$_\n" for sort keys %untried;
+print "fits $_ bytes $fits{$_}\n" for sort keys %fits;

@@ -39,6 +39,7 @@ import Testing
         ("unreadable-table filter", "error firewall", "the table ip filter"),
         ("flushes", "warning firewall", "each reload of nftables"),
         ("resolver /etc/resolv.conf", "warning system", "loopback"),
+        ("cgroup memory", "error system", "cgroup controllers that are off: memory"),
         ("module vxlan", "error modules", "vxlan"),
         ("missing conntrack conntrack", "warning packages", "will install conntrack"),
         ("missing etcd etcd-server", "error packages", "system's own etcd"),

@@ -21,10 +21,13 @@ import Testing
             let text = try String(contentsOfFile: "\(folder)/known", encoding: .utf8)
             #expect(text.hasPrefix("|1|"))
             let files = ["\(folder)/absent", "\(folder)/known"]
-            let usual = await KnownHosts.fingerprints(of: "192.0.2.1", port: 22, in: files)
-            let other = await KnownHosts.fingerprints(of: "192.0.2.1", port: 2222, in: files)
-            let stranger = await KnownHosts.fingerprints(of: "192.0.2.10", port: 22, in: files)
-            let revoked = await KnownHosts.fingerprints(of: "192.0.2.1", port: 22, in: files + ["\(folder)/revoked"])
+            func fingerprints(of host: String, port: Int, in files: [String]) async -> [String] {
+                KnownHosts.fingerprints(in: await KnownHosts.lines(for: [KnownHosts.name(of: host, port: port)], in: files))
+            }
+            let usual = await fingerprints(of: "192.0.2.1", port: 22, in: files)
+            let other = await fingerprints(of: "192.0.2.1", port: 2222, in: files)
+            let stranger = await fingerprints(of: "192.0.2.10", port: 22, in: files)
+            let revoked = await fingerprints(of: "192.0.2.1", port: 22, in: files + ["\(folder)/revoked"])
             #expect(usual == [keys[0]])
             #expect(other == [keys[1]])
             #expect(stranger.isEmpty)
@@ -32,10 +35,11 @@ import Testing
         }
     }
 
-    @Test func certAuthoritiesAndRevokedKeysAreIgnored() {
+    @Test func certAuthoritiesAndRevokedAndRSAKeysAreIgnored() {
         let lines = """
             # host ssh-ed25519 DDDD
             @cert-authority * ssh-ed25519 AAAA
+            host ssh-rsa CCCC
             host ssh-ed25519 BBBB
             host ssh-ed25519 YWJj a comment
             host ssh-ed25519 YWJj

@@ -14,6 +14,10 @@ struct FencedHosts: HostAccess {
     }
 
     func tunnel(to port: UInt16, on host: HostEndpoint) async throws -> UInt16? { try await base.tunnel(to: port, on: host) }
+    func checkRoute(to port: UInt16, on host: HostEndpoint, isListening: Bool) async throws {
+        try await base.checkRoute(to: port, on: host, isListening: isListening)
+    }
+
     func login(to host: HostEndpoint) async throws -> HostEndpoint { try await base.login(to: host) }
     func close() async { await base.close() }
 }

@@ -15,7 +15,8 @@ final class JumpTransport: SSHTransport {
         let key = HostWorker.Key(host)
         let wasReached: Bool = reachedHosts.withLock { $0.contains(key) }
         var tried: Deadline?
-        guard host.personal != nil, !wasReached else {
+        // A proxy's failure may be its own, such as a jump host that drops logins beyond `MaxStartups`, so it gets all attempts.
+        guard let personal = host.personal, personal.proxy == nil, !wasReached else {
             return try reach(host, options, waiter, until: deadline, hostTimeout: nil, tried: &tried)
         }
         do {
@@ -39,6 +40,9 @@ final class JumpTransport: SSHTransport {
     ) throws -> Int32 {
         guard var jumpHost = host.via.last else {
             tried = Deadline.now
+            if let proxy = host.personal?.proxy {
+                return try ProxyTransport.connect(to: host, through: proxy, waiter: waiter, until: deadline)
+            }
             return try TCPTransport().connect(to: host, options: options, waiter: waiter, until: deadline)
         }
         jumpHost.via = Array(host.via.dropLast())
@@ -47,12 +51,24 @@ final class JumpTransport: SSHTransport {
             doing: "connecting through \(name) to \(host.machine)", script: "", input: .bytes([]), host: jumpHost,
             timeout: deadline - .now, isForJumpHost: true)
         try command.check()
-        try waiter.check()
+        do {
+            return try openChannel(to: host.address, port: host.port, command, options, waiter, until: deadline, hostTimeout, tried: &tried)
+        } catch let failure as ConnectionFailure {
+            throw TransportFailure(reason: "\(jumpHost.machine) cannot connect to \(host.address) port \(host.port): \(failure.reason)")
+        }
+    }
 
+    /// Returns a socket that the command's host forwards to an address.
+    /// - Throws: `ConnectionFailure` if the host doesn't open the channel, or any error of its login.
+    func openChannel(
+        to address: IPv4Address, port: UInt16, _ command: RemoteCommand, _ options: SSHOptions, _ waiter: Waiter, until deadline: Deadline,
+        _ hostTimeout: Duration?, tried: inout Deadline?
+    ) throws -> Int32 {
+        try waiter.check()
         var ends: [Int32] = [-1, -1]
         let kind = SOCK_STREAM.rawValue | SOCK_NONBLOCK.rawValue | SOCK_CLOEXEC.rawValue
         guard socketpair(AF_UNIX, Int32(kind), 0, &ends) == 0 else { throw TransportFailure(reason: SystemErrorText.text(errno: errno)) }
-        let request = ChannelRequest(address: host.address, port: host.port, socket: ends[1], wakeUp: waiter.wakeUp)
+        let request = ChannelRequest(address: address, port: port, socket: ends[1], wakeUp: waiter.wakeUp)
         do {
             try awaitChannel(
                 gateway(for: command, options: options), for: request, command, waiter, until: deadline, hostTimeout: hostTimeout)
@@ -61,9 +77,6 @@ final class JumpTransport: SSHTransport {
             tried = request.begun
             request.fail(error)
             Glibc.close(ends[0])
-            if let failure = error as? ConnectionFailure {
-                throw TransportFailure(reason: "\(jumpHost.machine) cannot connect to \(host.address) port \(host.port): \(failure.reason)")
-            }
             guard var shared = error as? SlipwayError, shared.address == command.address else { throw error }
             // The shared login may have been started for another host.
             shared.doing = command.doing

@@ -8,8 +8,20 @@ enum LibSSH2 {
     /// The linked version, such as `1.10.0`.
     static var version: String { libssh2_version(0).map { String(cString: $0) } ?? "unknown" }
 
-    /// Whether RSA keys can log in. Before 1.11, libssh2 requests only SHA-1 RSA signatures, which OpenSSH rejects.
-    static var signsWithRSA: Bool { libssh2_version(0x01_0B00) != nil }
+    /// Whether the library is 1.11 or later. Debian 12 has 1.10.
+    static var isRecent: Bool { libssh2_version(0x01_0B00) != nil }
+
+    /// Returns a description of the key's kind if this version can't log in with it. Version 1.10 frames these signatures incorrectly.
+    static func unsupportedKind(of key: PublicKeyBlob) -> String? {
+        guard !isRecent else { return nil }
+        if key.isHardwareKey { return "a hardware key" }
+        guard key.isCertificate, key.type?.hasPrefix("ecdsa-") != true else { return nil }
+        return key.isRSA ? "an RSA certificate" : "an ed25519 certificate"
+    }
+
+    /// Returns the key as it is passed to libssh2. Version 1.10 takes the signature algorithm from the key's type, and so would choose
+    /// SHA-1 for RSA. OpenSSH accepts a key that is named after the algorithm instead.
+    static func offeredForm(of key: PublicKeyBlob) -> PublicKeyBlob { key.isRSA && !isRecent ? key.renamed("rsa-sha2-512") : key }
 
     static let channelWindow: UInt32 = 2 << 20
     static let channelPacket: UInt32 = 32_768

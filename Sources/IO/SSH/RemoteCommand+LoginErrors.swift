@@ -9,9 +9,16 @@ extension RemoteCommand {
         let compare = "compare with `ssh-keygen -lf /etc/ssh/ssh_host_\(kind)_key.pub` on \(place)"
         let field = "`hostKey: \"\(found.presented)\"`"
         guard !host.acceptedFingerprints.isEmpty else {
-            return slipway(
-                .refused, "\(role)its host key is not known: it presents \(found.presented)",
-                hint: "\(compare), and if it is the same, add \(field) to \(line)")
+            let entry = host.personal?.knownHosts
+            let rsa = entry?.hasOnlyRSA == true ? "; known_hosts has only its RSA key, which Slipway can't check" : ""
+            let accept = entry == nil ? "" : ", or accept all new keys: slipway validate hosts -f FILE --accept-host-keys"
+            var error = slipway(
+                .refused, "\(role)its host key is not known: it presents \(found.presented)\(rsa)",
+                hint: "\(compare), and if it is the same, add \(field) to \(line)\(accept)")
+            error.unknownHostKey = entry.map {
+                UnknownHostKey(file: $0.file, name: $0.name, key: found.key.line, fingerprint: found.presented)
+            }
+            return error
         }
         let known = host.acceptedFingerprints.joined(separator: " or ")
         return slipway(
@@ -24,11 +31,29 @@ extension RemoteCommand {
         let keys = offered.joined(separator: ", ")
         let what = offered.isEmpty ? "there is no key to log in with as \(host.user)" : "it rejects the login as \(host.user) with \(keys)"
         let fields = isForJumpHost ? "; for a jump host, set `identity` and `user` on its line under `via`" : ""
-        return slipway(
-            .failed, role + ([what] + skipReasons).joined(separator: "; "),
-            hint: "add an ed25519 or ECDSA key that is authorized for \(host.user) to the agent (`ssh-add`), "
-                + "or set `login.identity` or `login.user` in the spec\(fields)")
+        return loginRefusal(
+            role + ([what] + skipReasons).joined(separator: "; "),
+            hint: "add a key that is authorized for \(host.user) to the agent (`ssh-add`), or \(Self.otherLogin)\(fields)")
     }
+
+    /// Returns the error for a login whose shell ended without running Slipway's command.
+    func scriptNotStarted(_ failure: ScriptNotStarted) -> SlipwayError {
+        let cause = "the login as \(host.user) succeeded, but didn't run Slipway's command"
+        // Without any output, the host may be shutting down.
+        guard !failure.output.isEmpty else { return slipway(.failed, cause, hint: "run the same command again", retry: .transient) }
+        let explained = "\(cause); the host says: \(failure.output.suffix(3).joined(separator: " "))"
+        guard host.personal != nil else { return slipway(.failed, explained, hint: "run the same command again", retry: .transient) }
+        return loginRefusal(explained, hint: Self.otherLogin)
+    }
+
+    func loginRefusal(_ cause: String, hint: String) -> SlipwayError {
+        var error = slipway(.failed, cause, hint: hint)
+        error.isLoginRefused = true
+        return error
+    }
+
+    private static let otherLogin =
+        "choose another login: `login.user` and `login.identity` in the spec, or SLIPWAY_SSH_USER and SLIPWAY_SSH_IDENTITY"
 
     private var role: String { isForJumpHost ? "it is a jump host, and " : "" }
 }

@@ -1,4 +1,5 @@
 internal import ClusterModel
+internal import Foundation
 
 /// A script and its input, to be run on a host.
 struct RemoteCommand: Sendable {
@@ -79,6 +80,7 @@ struct RemoteScript {
         let outer = """
             PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C.UTF-8
             export PATH LC_ALL
+            unset LANGUAGE
             slipway_token=\(token)
             echo "\(ScriptMarkers.begin) $slipway_token $$"
             echo "\(ScriptMarkers.begin) $slipway_token $$" >&2
@@ -96,9 +98,10 @@ struct RemoteScript {
     /// Returns a command that stops the process group that `timeout` leads. It needs sudo if the script runs as root.
     static func termination(of leader: Int32, sudo: UserLogin.Sudo? = nil) -> String { shell("kill -TERM \(leader)", sudo: sudo) }
 
+    /// Returns one line that every login shell reads the same way. Shells such as fish and tcsh differ in quoting and line breaks.
     private static func shell(_ lines: String, sudo: UserLogin.Sudo?) -> String {
         let prefix = sudo?.commandPrefix ?? ""
-        return "exec \(prefix)/bin/sh -c \(lines.shellQuoted)"
+        return "exec \(prefix)/bin/sh -c 'eval \"$(echo \(Data(lines.utf8).base64EncodedString()) | base64 -d)\"'"
     }
 }
 

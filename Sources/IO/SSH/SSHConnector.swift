@@ -119,7 +119,8 @@ struct SSHConnector: Sendable {
 
     private func open(_ command: RemoteCommand, _ waiter: Waiter, until deadline: Deadline) throws -> Int32 {
         // Allow time to connect and log in to each jump host.
-        let time = options.connectTimeout + (options.connectTimeout + options.handshakeTimeout) * command.host.via.count
+        let hops = command.host.via.count + ((command.host.via.first ?? command.host).personal?.proxy == nil ? 0 : 1)
+        let time = options.connectTimeout + (options.connectTimeout + options.handshakeTimeout) * hops
         do {
             return try transport.connect(to: command.host, options: options, waiter: waiter, until: min(deadline, .now + time))
         } catch is DeadlinePassed {

@@ -26,10 +26,17 @@ struct SudoRefused: Error {
     let log: [String]
 }
 
+/// The login shell ended without starting the script, as with a forced command or `nologin`.
+struct ScriptNotStarted: Error {
+    let output: [String]
+}
+
 /// The host's key doesn't match the pinned one.
 struct HostKeyMismatch: Error {
-    let presented: String
-    let isEd25519: Bool
+    let key: PublicKeyBlob
+
+    var presented: String { key.fingerprint }
+    var isEd25519: Bool { key.type == "ssh-ed25519" }
 }
 
 /// The worker was stopped.
@@ -59,6 +66,8 @@ extension RemoteCommand {
                 .failed, "sudo refuses to run commands as root for \(host.user): \(words)",
                 hint: "check that \(host.user) may run any command with sudo, without a terminal, or set another `login.user` in the spec",
                 log: error.log)
+        case let error as ScriptNotStarted:
+            return scriptNotStarted(error)
         case let error as LocalFileFailure:
             return slipway(.failed, "the local file \(error.path) cannot be used: \(error.reason)", hint: "fetch or build the file again")
         case is WorkerStopped:

@@ -54,7 +54,7 @@ public final class SSHHosts: HostAccess {
     }
 
     public func tunnel(to port: UInt16, on host: HostEndpoint) async throws -> UInt16? {
-        guard !host.via.isEmpty else { return nil }
+        guard host.needsTunnel else { return nil }
         let command = RemoteCommand(
             doing: "opening a tunnel to port \(port)", script: "", input: .bytes([]), host: host, timeout: options.connectBudget)
         try command.check()
@@ -65,6 +65,10 @@ public final class SSHHosts: HostAccess {
             listeners.append(listener)
             return listener.port
         }
+    }
+
+    public func checkRoute(to port: UInt16, on host: HostEndpoint, isListening: Bool) async throws {
+        try await RouteCheck(port: port, host: host, isListening: isListening, jumps: jumps, options: options).run()
     }
 
     public func close() async {

@@ -130,7 +130,11 @@ extension SSHSession {
             libssh2_channel_window_read_ex(channel, &queued, nil)
             guard queued == 0 else { continue }
             if libssh2_channel_eof(channel) != 0 {
-                if running.sudo != nil, running.leader == nil { throw SudoRefused(log: running.log) }
+                if running.leader == nil {
+                    guard running.sudo == nil else { throw SudoRefused(log: running.log) }
+                    let output = String(decoding: running.output.bytes.suffix(1 << 10), as: UTF8.self).lastLines() + running.log
+                    throw ScriptNotStarted(output: output.map { TerminalText.clean($0) })
+                }
                 throw CommandBroken(
                     reason: "the script was terminated before it reported its status\(ending(of: channel))", log: running.log)
             }

@@ -64,42 +64,8 @@ final class SSHSession {
         guard let key = libssh2_session_hostkey(handle, &count, &type) else {
             throw ConnectionFailure(reason: "the host presents no host key")
         }
-        let fingerprint = PublicKeyBlob(bytes: Array(UnsafeRawBufferPointer(start: key, count: count))).fingerprint
-        guard host.acceptedFingerprints.contains(fingerprint) else {
-            throw HostKeyMismatch(presented: fingerprint, isEd25519: type == LIBSSH2_HOSTKEY_TYPE_ED25519)
-        }
-    }
-
-    private func logIn(_ command: RemoteCommand, _ waiter: Waiter, until deadline: Deadline) throws {
-        if let personal = host.personal { return try logIn(as: personal, command, waiter, until: deadline) }
-        let status = try offer(SSHIdentity(host.identity), waiter, until: deadline)
-        switch status {
-        case 0:
-            return
-        case LIBSSH2_ERROR_AUTHENTICATION_FAILED, LIBSSH2_ERROR_PUBLICKEY_UNVERIFIED:
-            throw command.slipway(
-                .failed, "the host rejects the login as \(host.user) with this key",
-                hint: "check that the machine has the cluster's key in the authorized_keys of \(host.user)")
-        case LIBSSH2_ERROR_FILE:
-            throw command.slipway(.failed, "libssh2 cannot read the key to log in with: \(failureText(status))")
-        default:
-            throw ConnectionFailure(reason: "login failed: \(failureText(status))")
-        }
-    }
-
-    /// - Returns: libssh2's status, which is 0 if the login succeeded.
-    func offer(_ identity: SSHIdentity, _ waiter: Waiter, until deadline: Deadline) throws -> Int32 {
-        try host.user.withCString { user in
-            try identity.publicKey.withUnsafeBytes { publicKey in
-                try identity.privateKey.withUnsafeBytes { privateKey in
-                    try repeating(waiter, until: deadline) {
-                        libssh2_userauth_publickey_frommemory(
-                            handle, user, strlen(user), publicKey.bindMemory(to: CChar.self).baseAddress, publicKey.count,
-                            privateKey.bindMemory(to: CChar.self).baseAddress, privateKey.count, "")
-                    }
-                }
-            }
-        }
+        let presented = PublicKeyBlob(bytes: Array(UnsafeRawBufferPointer(start: key, count: count)))
+        guard host.acceptedFingerprints.contains(presented.fingerprint) else { throw HostKeyMismatch(key: presented) }
     }
 
     // MARK: Calls

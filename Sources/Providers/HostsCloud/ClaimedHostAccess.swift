@@ -26,7 +26,10 @@ struct ClaimedHostAccess: HostAccess {
 
     func login(to host: HostEndpoint) async throws -> HostEndpoint {
         let line = try await line(of: host)
-        return try await cloud.logins.endpoint(of: line, claimedKey: cloud.claimedKey(of: line))
+        let key = await cloud.claimedKey(of: line)
+        // A host that doesn't respond still has an endpoint, so that the caller can go on to the others.
+        if let endpoint = try? await cloud.logins.login(to: line, claimedKey: key, timeout: HostsCloud.responseTimeout) { return endpoint }
+        return try await cloud.logins.endpoint(of: line, claimedKey: key)
     }
 
     func close() async { await cloud.logins.ssh.close() }

@@ -17,15 +17,12 @@ public actor HostLogins {
     /// How long a failure is cached. A command contacts each host many times, so it waits for an unreachable host only once and then
     /// retries in the background at this interval.
     private let failureCacheDuration: Duration
-    private var endpoints: [LoginKey: HostEndpoint] = [:]
-    private var jumpHosts: [JumpHostSpec: HostEndpoint] = [:]
+    private let resolver: EndpointResolver
+    private var endpoints: [LoginKey: EndpointResolver.Resolved] = [:]
     /// Sudo results, including failures, because more attempts with a wrong password could lock the account.
     private var sudo: [LoginKey: Result<UserLogin.Sudo?, SlipwayError>] = [:]
     private var sudoTurns: [LoginKey: WorkQueue] = [:]
     private var silences: [LoginKey: (error: SlipwayError, until: ContinuousClock.Instant)] = [:]
-    private let lookup: NameLookup
-    private let lookupTurns = WorkQueue()
-    private var names: [String: (answer: Result<IPv4Address, SlipwayError>, until: ContinuousClock.Instant)] = [:]
     private let asking = WorkQueue()
     private var password: Secret??
 
@@ -35,29 +32,39 @@ public actor HostLogins {
 
     init(ssh: any HostAccess, localUser: Operator, failureCacheDuration: Duration, lookup: NameLookup) {
         self.ssh = ssh
-        self.lookup = lookup
+        resolver = EndpointResolver(localUser: localUser, lookup: lookup, lookupDuration: failureCacheDuration)
         self.failureCacheDuration = failureCacheDuration
         self.localUser = localUser
     }
 
     /// Returns the host's endpoint without connecting to it.
-    /// - Parameter claimedKey: the host key from the state. The spec's key takes precedence, and `known_hosts` is used only without either.
     func endpoint(of host: HostSpec, claimedKey: String?) async throws -> HostEndpoint {
         let loginKey = LoginKey(host: host, claimedKey: claimedKey)
-        if let known = endpoints[loginKey] { return known }
-        let login = host.login
-        var endpoint = try await endpoint(
-            JumpHostSpec(
-                address: "\(host.address)", user: login.user, port: login.port, identity: login.identity,
-                hostKey: host.hostKey ?? claimedKey))
-        for var hop in login.via ?? [] {
-            hop.user = hop.user ?? login.user
-            hop.identity = hop.identity ?? login.identity
-            let jumpHost = if let known = jumpHosts[hop] { known } else { try await self.endpoint(hop) }
-            jumpHosts[hop] = jumpHosts[hop] ?? jumpHost
-            endpoint.via.append(jumpHosts[hop] ?? jumpHost)
+        if let known = endpoints[loginKey] { return known.endpoint }
+        let resolved = try await resolver.resolve(host, claimedKey: claimedKey)
+        endpoints[loginKey] = endpoints[loginKey] ?? resolved
+        return (endpoints[loginKey] ?? resolved).endpoint
+    }
+
+    /// Returns the endpoint with a user that the host accepts. Connects only if neither the spec nor the SSH configuration names one.
+    func login(to host: HostSpec, claimedKey: String?, timeout: Duration) async throws -> HostEndpoint {
+        let loginKey = LoginKey(host: host, claimedKey: claimedKey)
+        var endpoint = try await endpoint(of: host, claimedKey: claimedKey)
+        guard let fallbackUser = endpoints[loginKey]?.fallbackUser else { return endpoint }
+        if let error = cachedFailure(of: loginKey, timeout: timeout) { throw error }
+        do {
+            _ = try await ssh.run(":", on: endpoint, timeout: timeout)
+        } catch let refusal as SlipwayError where refusal.isLoginRefused {
+            endpoint.user = fallbackUser
+            do {
+                _ = try await ssh.run(":", on: endpoint, timeout: timeout)
+            } catch let second as SlipwayError where second.isLoginRefused {
+                var both = refusal
+                if second.cause != refusal.cause { both.cause += "; the login as \(fallbackUser) fails too" }
+                throw both
+            }
         }
-        endpoints[loginKey] = endpoint
+        endpoints[loginKey] = EndpointResolver.Resolved(endpoint: endpoint)
         return endpoint
     }
 
@@ -65,7 +72,7 @@ public actor HostLogins {
     func root(on host: HostSpec, claimedKey: String?, timeout: Duration) async throws -> HostEndpoint {
         let loginKey = LoginKey(host: host, claimedKey: claimedKey)
         if let error = cachedFailure(of: loginKey, timeout: timeout) { throw error }
-        var endpoint = try await endpoint(of: host, claimedKey: claimedKey)
+        var endpoint = try await login(to: host, claimedKey: claimedKey, timeout: timeout)
         guard endpoint.user != HostLogin.defaultUser else { return endpoint }
         if sudo[loginKey] == nil {
             let turns = sudoTurns[loginKey] ?? WorkQueue()
@@ -112,35 +119,6 @@ public actor HostLogins {
         silences[loginKey] = nil
     }
 
-    private func endpoint(_ hop: JumpHostSpec) async throws -> HostEndpoint {
-        let port = hop.port ?? HostLogin.defaultPort
-        let pins =
-            if let key = hop.hostKey { [key] } else { await KnownHosts.fingerprints(of: hop.address, port: port, in: localUser.knownHosts) }
-        // A cancelled search finds no keys, and that result must not be cached.
-        try Task.checkCancellation()
-        let (key, login) = try localUser.key(hop.identity)
-        let resolved = try await address(of: hop.address)
-        var endpoint = HostEndpoint(
-            machine: hop.address, address: resolved, port: UInt16(clamping: port),
-            user: hop.user ?? HostLogin.defaultUser, acceptedFingerprints: pins, identity: key)
-        endpoint.personal = login
-        return endpoint
-    }
-
-    /// Resolves a jump host's name. All hosts behind it need the name at once, and share one lookup.
-    private func address(of name: String) async throws -> IPv4Address {
-        if let address = IPv4Address(name) { return address }
-        await lookupTurns.run { await self.cacheAddress(of: name) }
-        guard let known = names[name] else { throw CancellationError() }
-        return try known.answer.get()
-    }
-
-    private func cacheAddress(of name: String) async {
-        if let known = names[name], ContinuousClock.now < known.until { return }
-        guard let answer = await lookup.answer(for: name) else { return }
-        names[name] = (answer: answer, until: ContinuousClock.now + failureCacheDuration)
-    }
-
     // MARK: sudo
 
     /// Determines how to become root. A password is sent only if sudo needs one, because it would otherwise reach the script's stdin. It is
@@ -149,7 +127,8 @@ public actor HostLogins {
         func refusal(_ cause: String, _ hint: String) -> Result<UserLogin.Sudo?, SlipwayError> {
             .failure(SlipwayError(.refused, at: Address(.host, host.machine), doing: Self.becomingRoot, cause: cause, hint: hint))
         }
-        let rule = "put this line into /etc/sudoers.d/\(host.user.replacing(".", with: "_")): \(host.user) ALL=(ALL) NOPASSWD: ALL"
+        let file = "/etc/sudoers.d/\(host.user.replacing(".", with: "_"))"
+        let rule = "put this line into \(file): \(host.user) ALL=(ALL) NOPASSWD: ALL"
         let tried = try await ssh.run(
             "[ \"$(id -u)\" != 0 ] || exit 3; command -v sudo >/dev/null || exit 4; sudo -k -n /bin/sh -c :", on: host, timeout: timeout)
         switch tried.exitStatus {
@@ -158,7 +137,13 @@ public actor HostLogins {
         case 4: return refusal("\(host.user) is not root, and sudo is not installed", "install sudo, or log in as root: user: root")
         default: break
         }
-        guard tried.errorText.contains("password is required") else { return refusal(tried.errorSummary, rule) }
+        if tried.errorText.contains("must have a tty") {
+            return refusal(tried.errorSummary, "put this line into \(file): Defaults:\(host.user) !requiretty")
+        }
+        // Scripts run without a translation. The second wording is that of sudo-rs.
+        guard ["password is required", "authentication is required"].contains(where: { tried.errorText.contains($0) }) else {
+            return refusal(tried.errorSummary, rule)
+        }
         try await asking.run { try await self.askForPassword() }
         guard let password = password.flatMap(\.self) else {
             return refusal(
@@ -168,7 +153,7 @@ public actor HostLogins {
         let proof = try await ssh.run(
             "sudo -k -S -p '' /bin/sh -c :", on: host, input: password.reveal() + [UInt8(ascii: "\n")], timeout: .seconds(30))
         guard proof.exitStatus != 0 else { return .success(.password(password)) }
-        let isWrong = proof.errorText.contains("incorrect password") || proof.errorText.contains("try again")
+        let isWrong = ["incorrect password", "try again", "Authentication failed"].contains { proof.errorText.contains($0) }
         return isWrong
             ? refusal("sudo does not accept the password of \(host.user)", "give the right one, or \(rule)")
             : refusal(proof.errorSummary, rule)

@@ -24,7 +24,7 @@ struct HostRules {
 
     var findings: [Finding] {
         let all: [[Finding]] = [
-            system, owner, address, ports, ranges, clock, resolver, sharedRules, firewalld, firewall, modules, packages, versions, size,
+            system, owner, address, ports, ranges, clock, resolver, sharedRules, firewalld, firewall, modules, cgroups, packages, versions, size,
             disk,
         ]
         return all.flatMap(\.self)
@@ -208,6 +208,17 @@ struct HostRules {
         ]
     }
 
+    private var cgroups: [Finding] {
+        let lacking = facts.lines.all("cgroup")
+        guard !lacking.isEmpty else { return [] }
+        let options = lacking.map { "cgroup_enable=\($0)" }.joined(separator: " ")
+        return [
+            Finding(
+                .error, "system", "kubelet needs cgroup controllers that are off: \(lacking.joined(separator: ", "))",
+                remedy: "add \(options) to the kernel's command line (on a Raspberry Pi, in /boot/firmware/cmdline.txt), and reboot")
+        ]
+    }
+
     private var packages: [Finding] {
         let names = Set(facts.missing.map(\.package)).sorted()
         guard !names.isEmpty else { return [] }
@@ -273,6 +284,7 @@ extension HostReport.Finding {
         self.init(
             .error, error.doing == HostLogins.becomingRoot ? "sudo" : "login", error.cause,
             remedy: error.hint ?? "check that the host runs, and its line in the spec")
+        unknownHostKey = error.unknownHostKey
     }
 
     func refusal(of host: HostSpec) -> SlipwayError {

@@ -12,7 +12,20 @@ extension HostsCloud {
                 .unreachable, at: Address(.host, "\(address)"), doing: "checking who owns it", cause: error.cause,
                 hint: (error.hint.map { "\($0); " } ?? "") + "if the host is gone for good, remove its line from the spec")
         }
+        try reportRefusedLogins()
         return observation(of: cluster)
+    }
+
+    /// Keeps a refused login from passing for an outage. Throws if every machine refuses, because then the problem is the operator's login.
+    private func reportRefusedLogins() throws {
+        let failures = unreachableHosts
+        let claimed = members.values.filter { $0.address != nil }.map(\.host.address).sorted()
+        let refusals = claimed.compactMap { failures[$0] }.filter(\.isLoginRefused)
+        guard let first = refusals.first, !inventory.forgetsUnreachableHosts else { return }
+        if refusals.count == claimed.count, claimed.contains(where: { inventory.listed[$0] != nil }) { throw first }
+        guard !hasReportedRefusals else { return }
+        hasReportedRefusals = true
+        for refusal in refusals { say(refusal.description) }
     }
 
     public func observe(_ cluster: ClusterIdentity, only machines: Set<String>) async throws -> CloudObservation {

@@ -26,8 +26,8 @@ extension HostsCloud: HostChecking {
         preflighted = (hosts: Set(claimed.map(\.host.address)), until: ContinuousClock.now + Self.responseTimeout)
         let silent = unreachableHosts
         let errors = claimed.filter { inventory.listed[$0.host.address] != nil }.compactMap { silent[$0.host.address] }
-        // A changed host key or a wrong password is not an outage and won't clear by itself.
-        if let refusal = errors.first(where: { $0.code == .refused }) { throw refusal }
+        // A changed host key, a wrong password or a refused login is not an outage and won't clear by itself.
+        if let refusal = errors.first(where: { $0.code == .refused || $0.isLoginRefused }) { throw refusal }
         // If no host responds, the problem is on this side.
         if let error = errors.first, claimed.allSatisfy({ silent[$0.host.address] != nil }) { throw error }
         for member in claimed {
@@ -42,6 +42,7 @@ extension HostsCloud: HostChecking {
             }
         }
         try await checkMoves(of: claimed, in: spec.spec)
+        try await requireForwarding(on: claimed.filter { $0.design.role == .controlPlane && silent[$0.host.address] == nil }.map(\.host))
     }
 
     /// Checks the hosts of the given machines. Spare hosts aren't checked.
@@ -104,6 +105,11 @@ extension HostsCloud: HostChecking {
         }
         findClones(among: &lines)
         try await probe(&lines)
+        let controlPlane = lines.indices.filter { lines[$0].role == .controlPlane && lines[$0].report.errors.isEmpty }
+        let routes = try await controlPlane.map { lines[$0] }.concurrentMap { line in
+            try await self.checkAPIRoute(to: line.host, startsListener: line.inspection?.has("perl") == true)
+        }
+        for (index, finding) in zip(controlPlane, routes) { lines[index].report.findings += [finding].compactMap(\.self) }
         return HostReport(hosts: lines.map(\.report))
     }
 
@@ -170,8 +176,8 @@ extension HostsCloud: HostChecking {
                 lines[index].report.findings.append(
                     HostReport.Finding(
                         .error, "clone", "it has the \(what) of \(other): it is the same host, or a copy of it",
-                        remedy: "list a host once; on a copy: rm /etc/machine-id /etc/ssh/ssh_host_* && systemd-machine-id-setup "
-                            + "&& ssh-keygen -A && reboot"))
+                        remedy: "list a host once; on a copy: rm -f /etc/machine-id /var/lib/dbus/machine-id /etc/ssh/ssh_host_* "
+                            + "&& systemd-machine-id-setup && ssh-keygen -A && reboot"))
             }
             for (sign, _) in signs where owners[sign] == nil { owners[sign] = own }
         }
@@ -198,7 +204,8 @@ extension HostsCloud: HostChecking {
             }
             peers.append(ReachProbe.Peer(host: member.host, address: claimFile.address, role: claimFile.role, isNew: false))
         }
-        let probe = ReachProbe(peers: peers, tunnel: inventory.network.connectsPods ? inventory.settings.tunnel : nil)
+        let probe = ReachProbe(
+            peers: peers, tunnel: inventory.network.connectsPods ? inventory.settings.tunnel : nil, isTunnelFixed: peers.contains { !$0.isNew })
         let listening = try await peers.filter { !$0.isNew }.concurrentMap(atOnce: Self.atOnce) { peer in
             let ports = try? await self.attempt(
                 "ss -Hltn | awk '{ sub(/.*:/, \"\", $4); print $4 }'", on: peer.host, timeout: Self.responseTimeout)

@@ -25,6 +25,7 @@ public actor HostsCloud: CloudWithDefaults {
     /// Each host's latest survey, by login address.
     var surveys: [IPv4Address: Result<HostSurvey, SlipwayError>] = [:]
     var isSurveyed = false
+    var hasReportedRefusals = false
     /// The hosts that the preflight surveyed. An observation that immediately follows reuses their results.
     var preflighted: (hosts: Set<IPv4Address>, until: ContinuousClock.Instant)?
     /// The hosts that have responded at least once.

@@ -5,19 +5,22 @@ import Subprocess
 
 /// Looks up host keys in OpenSSH's known_hosts files. It uses `ssh-keygen`, which handles hashed names and patterns.
 enum KnownHosts {
-    /// Returns the `SHA256:...` fingerprints of the host's keys, or none if `ssh-keygen` isn't installed.
-    static func fingerprints(of host: String, port: Int, in files: [String]) async -> [String] {
+    static func name(of host: String, port: Int) -> String { port == HostLogin.defaultPort ? host : "[\(host)]:\(port)" }
+
+    /// Returns the lines that match any of the names, or none if `ssh-keygen` isn't installed.
+    static func lines(for names: [String], in files: [String]) async -> String {
         var lines = ""
-        for file in files where FileManager.default.isReadableFile(atPath: file) {
-            let found = try? await run(
-                .name("ssh-keygen"), arguments: ["-F", port == 22 ? host : "[\(host)]:\(port)", "-f", file],
-                output: .string(limit: 1 << 20), error: .discarded)
-            lines += found?.standardOutput ?? ""
+        for file in Set(files).sorted() where FileManager.default.isReadableFile(atPath: file) {
+            for name in Set(names).sorted() {
+                let found = try? await run(
+                    .name("ssh-keygen"), arguments: ["-F", name, "-f", file], output: .string(limit: 1 << 20), error: .discarded)
+                lines += found?.standardOutput ?? ""
+            }
         }
-        return fingerprints(in: lines)
+        return lines
     }
 
-    /// Parses known_hosts lines for one host, skipping certificate authorities and keys that any line revokes.
+    /// Parses known_hosts lines for one host, skipping certificate authorities, revoked keys, and RSA keys, which aren't negotiated.
     static func fingerprints(in lines: String) -> [String] {
         var known: [String] = []
         var revoked: Set<String> = []
@@ -27,7 +30,7 @@ enum KnownHosts {
             guard let blob = words.dropFirst(2).first.flatMap({ Data(base64Encoded: String($0)) }) else { continue }
             let fingerprint = SHA256.hash(data: blob).sshFingerprint
             if marker == "@revoked" { revoked.insert(fingerprint) }
-            if marker == nil, !known.contains(fingerprint) { known.append(fingerprint) }
+            if marker == nil, words.dropFirst().first != "ssh-rsa", !known.contains(fingerprint) { known.append(fingerprint) }
         }
         return known.filter { !revoked.contains($0) }
     }

@@ -2,7 +2,7 @@ import ClusterModel
 import Foundation
 import Glibc
 
-/// Resolves a jump host's name.
+/// Resolves the name of a host or jump host.
 struct NameLookup: Sendable {
     /// The resolver. It blocks while name servers don't respond.
     var resolve: @Sendable (String) -> Result<IPv4Address, SlipwayError> = { NameLookup.systemResolve($0) }
@@ -25,7 +25,9 @@ struct NameLookup: Sendable {
         defer { freeaddrinfo(found) }
         guard status == 0, let address = found?.pointee.ai_addr else {
             let cause = "\(name) has no IPv4 address: \(String(cString: gai_strerror(status)))"
-            return .failure(SlipwayError(.unreachable, doing: "finding the jump host", cause: cause, hint: "check the name in login.via"))
+            return .failure(
+                SlipwayError(
+                    .unreachable, doing: "looking up a name", cause: cause, hint: "check the name in the spec or your SSH configuration"))
         }
         let raw: UInt32 = address.withMemoryRebound(to: sockaddr_in.self, capacity: 1) { $0.pointee.sin_addr.s_addr }
         return .success(IPv4Address(rawValue: UInt32(bigEndian: raw)))

@@ -1,4 +1,5 @@
 public import ClusterModel
+import Foundation
 
 /// The credentials that the user running Slipway has for logging in to their hosts.
 public struct Operator: Sendable {
@@ -11,6 +12,12 @@ public struct Operator: Sendable {
     public var readKey: @Sendable (_ path: String) throws -> Secret
     /// Returns the sudo password, or nil if there is no way to get it. Called at most once, and only if a host needs it.
     public var sudoPassword: @Sendable () async throws -> Secret?
+
+    /// Nil ignores the user's SSH configuration.
+    public var client: SSHClient?
+    /// The user's own login on the hosts, which overrides the spec's.
+    public var user: String?
+    public var identity: String?
 
     /// The environment variable that names a file with the sudo password.
     public static let sudoPasswordVariable = "SLIPWAY_SUDO_PASSWORD_FILE"
@@ -26,13 +33,47 @@ public struct Operator: Sendable {
         self.sudoPassword = sudoPassword
     }
 
-    /// Returns the named key, or else the first readable one of OpenSSH's default keys. The key is empty if there is none.
-    func key(_ named: String?) throws -> (key: Secret, login: UserLogin) {
-        guard let named else {
-            let usual = ["id_ed25519", "id_ecdsa"].lazy.compactMap { name in home.flatMap { try? readKey("\($0)/.ssh/\(name)") } }
-            return (usual.first ?? Secret([]), UserLogin(agent: agent))
-        }
-        let path = named.hasPrefix("~/") ? (home ?? "~") + named.dropFirst() : named
-        return (try readKey(path), UserLogin(agent: agent, namedIdentity: path))
+    /// Returns the address that `ssh` would connect to for a name.
+    public func address(of name: String) async throws -> IPv4Address {
+        let target = try await client?.settings(for: name, user: user, port: nil)?.hostName ?? name
+        if let address = IPv4Address(target) { return address }
+        guard let answer = await NameLookup().answer(for: target) else { throw CancellationError() }
+        return try answer.get()
     }
+
+    /// Returns the keys to log in with: only the named one, or else those that `ssh` would offer.
+    /// - Throws: if the named key can't be read.
+    func login(identity named: String?, settings: SSHSettings?) throws -> UserLogin {
+        var login = UserLogin(agent: agent)
+        var paths = home.map { home in ["id_rsa", "id_ecdsa", "id_ed25519"].map { "\(home)/.ssh/\($0)" } } ?? []
+        var certificates: [String] = []
+        if let client, let settings {
+            login.agent = client.agent(in: settings, usual: agent, home: home)
+            login.identitiesOnly = settings.value("identitiesonly") == "yes"
+            paths = settings.all("identityfile").map { client.path($0, in: settings, home: home) }
+            certificates = settings.all("certificatefile").map { client.path($0, in: settings, home: home) }
+        }
+        if let named {
+            login.namedIdentity = named.hasPrefix("~/") ? (home ?? "~") + named.dropFirst() : named
+            paths = [login.namedIdentity].compactMap(\.self)
+        }
+        for path in paths {
+            // A `.pub` file selects a key in the agent.
+            let publicKey = Self.text(at: path.hasSuffix(".pub") ? path : path + ".pub")
+            do {
+                let isPublic = path.hasSuffix(".pub") && publicKey != nil
+                login.keyFiles.append(
+                    UserLogin.KeyFile(path: path, privateKey: isPublic ? Secret([]) : try readKey(path), publicKey: publicKey))
+            } catch let error as SlipwayError where named == nil {
+                if error.code != .notFound { login.keyProblems.append("\(path): \(error.cause)") }
+                if publicKey != nil { login.keyFiles.append(UserLogin.KeyFile(path: path, privateKey: Secret([]), publicKey: publicKey)) }
+            }
+        }
+        login.certificates = (certificates + paths.map { $0 + "-cert.pub" }).compactMap { path in
+            Self.text(at: path).map { UserLogin.KeyFile(path: path, privateKey: Secret([]), publicKey: $0) }
+        }
+        return login
+    }
+
+    private static func text(at path: String) -> String? { try? String(contentsOfFile: path, encoding: .utf8) }
 }

@@ -20,6 +20,11 @@ struct ReachProbe: Sendable {
     let peers: [Peer]
     /// The tunnel settings, or nil if Slipway doesn't provide the pod network.
     let tunnel: TunnelSpec?
+    /// Whether the cluster exists, so that the tunnel's MTU can no longer change.
+    var isTunnelFixed = false
+
+    /// The size of the IP and UDP headers.
+    private static let headers = 28
 
     /// Returns the connections to test, each as `KIND:PORT`.
     private func connections(from one: Peer, to other: Peer) -> [String] {
@@ -43,7 +48,7 @@ struct ReachProbe: Sendable {
             }
         }
         // The size of a tunnel packet without its IP and UDP headers.
-        let large = (tunnel?.mtu ?? 0) + TunnelSpec.overhead - 28
+        let large = (tunnel?.packetSize ?? 0) - Self.headers
         let program = "$0 = '\(Self.name)';\n" + HostTemplates.probeScript
         return "perl -e \(program.shellQuoted) \(own.address) \(Self.seconds) \(large) \(orders.joined(separator: " "))"
     }
@@ -61,11 +66,15 @@ struct ReachProbe: Sendable {
                 failed[target, default: [:]][Connection(kind: String(words[1]), port: port), default: []].append(source)
             }
         }
+        // One MTU applies to all hosts, so the narrowest path decides.
+        let pathMTU = outputs.values.flatMap { HostLines($0).rows("fits") }.compactMap { $0.last.flatMap { Int($0) } }.min().map {
+            $0 + Self.headers
+        }
         var found: [IPv4Address: [HostReport.Finding]] = [:]
         for (target, connections) in failed {
             let zone = Firewalld.zone(in: outputs[target] ?? "")
             let ordered = connections.sorted { ($0.key.port, $0.key.kind) < ($1.key.port, $1.key.kind) }
-            found[target] = ordered.map { finding($0.key, from: $0.value.sorted(), zone: zone) }
+            found[target] = ordered.map { finding($0.key, from: $0.value.sorted(), zone: zone, pathMTU: pathMTU) }
         }
         return found
     }
@@ -76,14 +85,21 @@ struct ReachProbe: Sendable {
     }
 
     /// - Parameter zone: the firewalld zone of the unreachable host, or nil if firewalld isn't running there.
-    private func finding(_ way: Connection, from sources: [IPv4Address], zone: String?) -> HostReport.Finding {
+    private func finding(_ way: Connection, from sources: [IPv4Address], zone: String?, pathMTU: Int?) -> HostReport.Finding {
         let names = sources.prefix(3).map { "\($0)" }.joined(separator: ", ") + (sources.count > 3 ? " and \(sources.count - 3) more" : "")
-        guard way.kind != "large" else {
-            let mtu = tunnel?.mtu ?? 0
+        if way.kind == "large", let tunnel {
+            let measured = pathMTU.map { "; the path carries \($0)" } ?? ""
+            let fitting = pathMTU.map { $0 - tunnel.overhead }.flatMap { TunnelSpec.mtuRange.contains($0) ? $0 : nil }
+            let remedy =
+                if isTunnelFixed {
+                    "raise the MTU of the links on the way to \(tunnel.packetSize), because an existing cluster's MTU can't change"
+                } else if let fitting {
+                    "set spec.cloud.hosts.tunnel.mtu: \(fitting)"
+                } else {
+                    "raise the MTU of the links on the way to at least \(TunnelSpec.mtuRange.lowerBound + tunnel.overhead)"
+                }
             return HostReport.Finding(
-                .error, "reach", "packets of \(mtu + TunnelSpec.overhead) bytes from \(names) do not arrive whole",
-                remedy:
-                    "take the smallest MTU on the way less \(TunnelSpec.overhead), for example: spec.cloud.hosts.tunnel.mtu: \(mtu - 100)")
+                .error, "reach", "packets of \(tunnel.packetSize) bytes from \(names) do not arrive whole\(measured)", remedy: remedy)
         }
         let networks: [IPv4CIDR] = Set(sources.compactMap(Self.network)).sorted { $0.base < $1.base }
         let example: String

@@ -18,7 +18,8 @@ struct RestoreClusterCommand: AsyncParsableCommand {
             Anything written to the API after the backup is lost. Workers and their pods keep running. A deleted cluster is re-created \
             with new machines. If interrupted, run the same command again to resume.
 
-            With --from, a new cluster is created from the spec and objects of another cluster, which keeps running.
+            With --from, a new cluster is created from the spec and objects of another cluster, which keeps running. On your own \
+            hosts, list the copy's hosts in a spec file, and add -f.
             """)
 
     @Argument(help: "The cluster's name.", completion: NameCompletion.clusters) var name: String
@@ -31,18 +32,22 @@ struct RestoreClusterCommand: AsyncParsableCommand {
                 + "machine or in a backup.",
             valueName: "id|file"))
     var backup: String?
+    @Option(name: .shortAndLong, help: ArgumentHelp("With --from: the copy's spec.", valueName: "file"), completion: .file())
+    var file: String?
     @OptionGroup var run: RunOptions
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     mutating func validate() throws {
         if from == name { throw ValidationError("--from must name a different cluster") }
+        if file != nil, from == nil { throw ValidationError("-f needs --from; to change the spec before a restore, use slipway replace") }
     }
 
     func run() async throws {
         let preview = Preview(console: Console.current, options: run)
+        let (_, spec) = try await SpecFile.target(name: name, file: file, console: Console.current)
         try await CommandContext.with(store, run: run) { context in
             for result in try await RestoreCluster(context)(
-                name, from: from, backup: backup, yes: run.yes, preview: { preview.show($0) })
+                name, from: from, spec: spec, backup: backup, yes: run.yes, preview: { preview.show($0) })
             {
                 try preview.finish(result)
             }

@@ -30,9 +30,15 @@ struct HostShell {
             "-o", "KnownHostsCommand=/bin/sh -c \"\(accept)\"", "-o", "LogLevel=ERROR", "-o", "PreferredAuthentications=publickey",
             "-p", "\(host.port)", "-l", host.user,
         ]
-        if let identity = host.personal?.namedIdentity { words += ["-i", identity, "-o", "IdentitiesOnly=yes"] }
-        if route.count > 1 {
-            let proxy = ["/usr/bin/ssh"] + arguments(route.dropLast(), forwardingTo: host)
+        if let login = host.personal {
+            words += Set(login.keyFiles.map(\.path) + [login.namedIdentity].compactMap(\.self)).sorted().flatMap { ["-i", $0] }
+            words += login.certificates.flatMap { ["-o", "CertificateFile=\"\($0.path)\""] }
+            if login.identitiesOnly || login.namedIdentity != nil { words += ["-o", "IdentitiesOnly=yes"] }
+            if let agent = login.agent { words += ["-o", "IdentityAgent=\"\(agent)\""] }
+        }
+        if let proxy = route.count > 1
+            ? ["/usr/bin/ssh"] + arguments(route.dropLast(), forwardingTo: host) : host.personal?.proxy?.arguments
+        {
             words += ["-o", "ProxyCommand=" + proxy.shellWords.replacing("%", with: "%%")]
         }
         if let next { words += ["-W", "\(next.address):\(next.port)"] }

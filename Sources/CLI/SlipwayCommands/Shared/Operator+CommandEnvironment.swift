@@ -11,6 +11,9 @@ extension Operator {
             home: home, agent: commandEnvironment.variable("SSH_AUTH_SOCK"),
             knownHosts: [home.map { "\($0)/.ssh/known_hosts" }, "/etc/ssh/ssh_known_hosts"].compactMap(\.self),
             readKey: { try PrivateKeyFile.read($0) }, sudoPassword: { try await Self.sudoPassword(commandEnvironment) })
+        client = SSHClient(environment: CommandEnvironment.forChildProcesses(commandEnvironment.environment), localName: NSUserName())
+        user = commandEnvironment.variable("SLIPWAY_SSH_USER")
+        identity = commandEnvironment.variable("SLIPWAY_SSH_IDENTITY")
     }
 
     private static func sudoPassword(_ commandEnvironment: CommandEnvironment) async throws -> Secret? {

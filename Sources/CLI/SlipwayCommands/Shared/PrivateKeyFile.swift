@@ -8,7 +8,9 @@ enum PrivateKeyFile {
         let doing = "reading the SSH key \(path)"
         let bytes = try PrivateFile.contents(at: path) { throw SlipwayError(.refused, doing: doing, cause: $0, hint: $1) }
         guard let bytes else {
-            throw SlipwayError(.notFound, doing: doing, cause: "there is no such file", hint: "specify the private key, not the .pub file")
+            throw SlipwayError(
+                .notFound, doing: doing, cause: "there is no such file",
+                hint: "correct the path; SLIPWAY_SSH_IDENTITY overrides the spec's identity")
         }
         return Secret(TextFile.body(bytes))
     }

@@ -2,6 +2,7 @@ import Assets
 import ClusterModel
 import Foundation
 import HostFiles
+import HostsCloud
 import KopsImport
 import SpecFormat
 
@@ -41,10 +42,12 @@ enum SpecFile {
         let assets = try CommandEnvironment.current.variable("SLIPWAY_ASSETS").map(AssetSources.canonical)
         let console = Console.current
         let manifests = ManifestFiles(folder: folder, environment: CommandEnvironment.current.environment, warn: { console.say($0) })
+        let localUser = Operator(CommandEnvironment.current)
         return try await BlockingWork.run {
             SpecDecoder.decode(
                 bytes, file: file, expectedName: name, assetsSource: assets,
-                files: { path, release in try BlockingWork.wait { try await manifests.read(path, for: release) } })
+                files: { path, release in try BlockingWork.wait { try await manifests.read(path, for: release) } },
+                resolveHost: { name in try BlockingWork.wait { try await localUser.address(of: name) } })
         }
     }
 

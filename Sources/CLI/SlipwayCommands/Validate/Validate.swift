@@ -69,17 +69,28 @@ struct ValidateHostsCommand: AsyncParsableCommand {
         discussion: """
             Logs in to every host, including spares, and tests the required ports between each pair. Prints problems and fixes. \
             Exits with 2 when a host cannot be used.
+
+            Unknown host keys are shown with their fingerprints. After comparing them, run the command again with --accept-host-keys. \
+            A key that has changed is never accepted.
             """)
 
     @Option(name: .shortAndLong, help: ArgumentHelp("A YAML spec file, or - for standard input.", valueName: "file"), completion: .file())
     var file: String
+    @Flag(help: "Add the keys of unknown hosts to your known_hosts file.") var acceptHostKeys = false
     @Option(name: .shortAndLong, help: "table, json or yaml.") var output: OutputFormat = .table
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func run() async throws {
         let console = Console.current
         let cluster = try await SpecFile.read(file, console: console)
-        let report = try await CommandContext.with(store) { try await ValidateHosts($0)(cluster) }
+        var report = try await CommandContext.with(store) { try await ValidateHosts($0)(cluster) }
+        // The keys of hosts behind a jump host become visible only once its key is accepted.
+        var accepted: Set<String> = []
+        while acceptHostKeys, case let keys = report.unknownHostKeys.filter({ accepted.insert($0.name).inserted }), !keys.isEmpty {
+            try KnownHostsFile.add(keys)
+            for key in keys { console.say("added \(key.name) (\(key.fingerprint)) to \(key.file)") }
+            report = try await CommandContext.with(store) { try await ValidateHosts($0)(cluster) }
+        }
         console.print(try Render.text("HostReport", report, as: output) { HostReportText.text(report) })
         if !report.isReady { throw SilentExit.no }
     }

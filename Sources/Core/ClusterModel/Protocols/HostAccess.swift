@@ -11,8 +11,13 @@ public protocol HostAccess: Sendable {
 
     /// Forwards a local port on 127.0.0.1 over SSH to a port on the host's 127.0.0.1. Connects on first use. The same arguments return the
     /// same port until `close`.
-    /// - Returns: the local port, or nil if there is no jump host and the host can be reached directly.
+    /// - Returns: the local port, or nil if the host can be reached directly.
     func tunnel(to port: UInt16, on host: HostEndpoint) async throws -> UInt16?
+
+    /// Checks that a connection to the port can take the route that `tunnel` chooses.
+    /// - Parameter isListening: whether a program is listening on the port. If not, a refused connection counts as success.
+    /// - Throws: `.refused` if sshd forbids forwarding, and `.unreachable` if the port can't be reached.
+    func checkRoute(to port: UInt16, on host: HostEndpoint, isListening: Bool) async throws
 
     /// Returns the resolved endpoint, so that another program can log in the same way.
     func login(to host: HostEndpoint) async throws -> HostEndpoint
@@ -23,6 +28,7 @@ public protocol HostAccess: Sendable {
 
 extension HostAccess {
     public func tunnel(to port: UInt16, on host: HostEndpoint) async throws -> UInt16? { nil }
+    public func checkRoute(to port: UInt16, on host: HostEndpoint, isListening: Bool) async throws {}
     public func login(to host: HostEndpoint) async throws -> HostEndpoint { host }
 
     public func run(_ script: String, on host: HostEndpoint, timeout: Duration = .seconds(60)) async throws -> HostResult {
@@ -72,34 +78,13 @@ public struct HostEndpoint: Sendable, Equatable {
             machine: machine, address: address, port: port, user: user, acceptedFingerprints: [hostKeyFingerprint], identity: identity)
     }
 
+    /// Whether the host's other ports are reachable only through its SSH connection.
+    public var needsTunnel: Bool { !via.isEmpty || personal?.proxy != nil || personal?.isRedirected == true }
+
     /// The first accepted host key, or an empty string. Setting it replaces all accepted keys.
     public var hostKeyFingerprint: String {
         get { acceptedFingerprints.first ?? "" }
         set { acceptedFingerprints = [newValue] }
-    }
-}
-
-/// Settings for logging in to the user's own host with the user's own keys. `HostEndpoint.identity` may then be empty or have a passphrase.
-/// Without accepted fingerprints, the login fails and reports the key that the host presented.
-public struct UserLogin: Sendable, Equatable {
-    /// How scripts become root.
-    public enum Sudo: Sendable, Equatable {
-        case withoutPassword
-        /// The password must have been verified, or sudo would read the script's lines as further attempts.
-        case password(Secret)
-    }
-
-    /// The socket of the user's SSH agent, if there is one.
-    public var agent: String?
-    /// The path of the identity, if the user specified one. No other key is offered in that case.
-    public var namedIdentity: String?
-    /// If nil, scripts run as the login user.
-    public var sudo: Sudo?
-
-    public init(agent: String? = nil, namedIdentity: String? = nil, sudo: Sudo? = nil) {
-        self.agent = agent
-        self.namedIdentity = namedIdentity
-        self.sudo = sudo
     }
 }
 

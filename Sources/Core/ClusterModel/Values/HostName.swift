@@ -10,6 +10,9 @@ public enum HostName {
         }
     }
 
+    /// Whether the text is a DNS name or an alias for `ssh`, which may also contain underscores.
+    public static func isSSHName(_ text: String) -> Bool { isDNSName(String(text.map { $0 == "_" ? "a" : $0 })) }
+
     public static func isAddressOrName(_ text: String) -> Bool { IPv4Address(text) != nil || isDNSName(text) }
 
     private static let hyphen = UInt8(ascii: "-")

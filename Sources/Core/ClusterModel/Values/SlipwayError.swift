@@ -49,6 +49,10 @@ public struct SlipwayError: Error, Sendable {
     public var isIncompatibleRelease = false
     /// True if a step found that the cluster has changed since it was planned. A new plan may succeed.
     public var isStalePlan = false
+    /// True if a host responded, but didn't let the user in. This is not an outage, and won't clear by itself.
+    public var isLoginRefused = false
+    /// The key that a host presented, if the error is that the key is unknown.
+    public var unknownHostKey: UnknownHostKey?
 
     public init(
         _ code: Code, at address: Address? = nil, doing: String, cause: String, hint: String? = nil, log: [String] = [],

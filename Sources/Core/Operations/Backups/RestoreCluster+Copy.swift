@@ -45,24 +45,52 @@ extension RestoreCluster {
     }
 
     /// Creates the copy's state from the backup's spec, with new secrets. The original's encryption keys are kept only for reading.
-    func begin(_ name: String, as original: Original, yes: Bool) async throws {
-        var desired = original.record.desired
+    func begin(_ name: String, as original: Original, spec: Cluster?, yes: Bool) async throws {
+        var desired = try spec.map { try Self.copySpec($0, of: original.record.desired) } ?? original.record.desired
         desired.metadata.name = name
         // Two clusters cannot share a DNS name, so the original keeps it.
-        if let dnsName = desired.spec.cloud.settings.dnsName {
+        if let dnsName = desired.spec.cloud.settings.dnsName, dnsName == original.record.desired.spec.cloud.settings.dnsName {
             desired.spec.cloud = desired.spec.cloud.withoutCustomAPIName
             context.say("\(dnsName) still points to \(original.record.cluster.name): the copy's API has no name yet")
         }
+        try OpenToWorld.check(desired, stored: original.record.desired, allowed: false)
         _ = try SpecValidation.check(desired)
         guard yes else {
             throw creationPreviewError(name, "a copy of \(original.record.cluster.name) would be created from", original.record)
         }
+        if desired.spec.cloud.provider.traits.usesExistingHosts { try await checkHosts(of: desired, isOwnSpec: spec != nil) }
         let secrets = try original.secrets.forCopy(named: name, now: context.run.now(), keepsTokens: desired.spec.hasNonExpiringTokens)
         var state = ClusterState(lineage: UUID().uuidString.lowercased(), uid: context.run.randomHex(8), desired: desired)
         state.restoring = RestoreRecord(
             id: RestoreRecord.newID(context.run), backup: original.record.id, from: original.record.cluster.name)
         try await begin(state, secrets: secrets.encoded(), imagesOf: original.record.cluster.name)
         context.say("began cluster \(name) from backup \(original.record.id) of \(original.record.cluster.name)")
+    }
+
+    /// - Throws: `.invalidSpec` if the spec differs from the original's in a field that the backup's objects depend on.
+    private static func copySpec(_ spec: Cluster, of original: Cluster) throws -> Cluster {
+        let copy = spec.resolved(as: original)
+        func fixed(_ spec: ClusterSpec) -> [(field: String, value: String)] {
+            [
+                ("cloud.provider", spec.cloud.provider.rawValue), ("kubernetesVersion", spec.kubernetesVersion?.description ?? ""),
+                ("network.podCIDR", "\(spec.network.podCIDR)"), ("network.serviceCIDR", "\(spec.network.serviceCIDR)"),
+                ("network.provider", (spec.network.provider ?? .bridge).rawValue),
+            ]
+        }
+        guard let (old, new) = zip(fixed(original.spec), fixed(copy.spec)).first(where: { $0.value != $1.value }) else { return copy }
+        throw SlipwayError(
+            .invalidSpec, at: Address(.cluster, spec.name), doing: "planning the restore",
+            cause: "spec.\(old.field) is \(new.value), but the backup has \(old.value)", hint: "set it to \(old.value)")
+    }
+
+    /// Checks the hosts before anything is stored, as `create` does.
+    private func checkHosts(of copy: Cluster, isOwnSpec: Bool) async throws {
+        do {
+            try await context.infrastructure(copy.spec.place).cloud.preflight(copy)
+        } catch var error as SlipwayError where !isOwnSpec {
+            error.hint = "to put the copy on other hosts, list them in a spec file, and add -f FILE"
+            throw error
+        }
     }
 
     /// - Throws: `.exists` if the cluster is not a copy of the original, because it couldn't decrypt the data.

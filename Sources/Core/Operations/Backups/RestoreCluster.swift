@@ -16,17 +16,18 @@ public struct RestoreCluster: Sendable {
     /// Resumes the restore if it was interrupted or failed. Once the cluster matches its spec, the same command starts a new restore.
     /// - Parameters:
     ///   - source: another cluster whose backup to restore, which makes this cluster a copy of it.
+    ///   - spec: the spec of a new copy. Nil uses that of the backup.
     ///   - wanted: a backup's id, or the path of a file created by `etcdctl snapshot save`. Nil restores the newest available data.
     /// - Throws: `.notFound` if there is no such backup; any error from planning or the run.
     public func callAsFunction(
-        _ name: String, from source: String? = nil, backup wanted: String? = nil, yes: Bool, preview: @Sendable (Plan) -> Void
+        _ name: String, from source: String? = nil, spec: Cluster? = nil, backup wanted: String? = nil, yes: Bool, preview: @Sendable (Plan) -> Void
     ) async throws -> [OperationResult] {
         let original: Original? = if let source { try await original(source, wanted) } else { try await begunOriginal(of: name, wanted) }
         let brought = try original == nil ? wanted.flatMap { BackupID.date($0) == nil ? try Self.file($0) : nil } : nil
         if context.recovery == nil, original == nil, try await context.isOnlyPreviewed(try await context.store.readState(name)) {
             try await recreate(name, wanted, yes: yes)
         } else if context.recovery == nil, try await context.store.readState(name) == nil {
-            if let original { try await begin(name, as: original, yes: yes) } else { try await recreate(name, wanted, yes: yes) }
+            if let original { try await begin(name, as: original, spec: spec, yes: yes) } else { try await recreate(name, wanted, yes: yes) }
         }
         _ = try await context.recoveredState(of: name)
         return try await context.locked(name, "restore") { session in

@@ -39,9 +39,10 @@ struct RollForecast {
             let pods = workload.pods.filter { $0.namespace == volume.namespace && $0.claims?.contains(volume.claim) == true }.map(\.title)
             let users = pods.isEmpty ? "" : "; \(pods.sorted().joined(separator: ", ")) cannot start elsewhere"
             let claim = "the volume of claim \(volume.namespace)/\(volume.claim)"
+            let fate = input.usesExistingHosts ? "stays on the host, where you must erase it yourself" : "is deleted with the machine"
             warnings.append(
                 volume.isOfMachine
-                    ? "\(claim) is on \(volume.nodes.joined(separator: ", ")) itself, and its data is deleted with the machine\(users)"
+                    ? "\(claim) is on \(volume.nodes.joined(separator: ", ")) itself, and its data \(fate)\(users)"
                     : "\(claim) stays in zone \(Set(zones).sorted().joined(separator: ", ")), where no machine is left\(users)")
         }
     }

@@ -22,16 +22,17 @@ extension TunnelSpec {
 
 extension HostLogin {
     fileprivate static let fields: [SpecField<HostLogin>] = [
-        SpecField("user", \.user, .text, "The SSH user; any user but root needs sudo. Default: \(HostLogin.defaultUser)."),
-        SpecField("port", \.port, .integer(from: 1), "The SSH port. Default: \(HostLogin.defaultPort)."),
-        SpecField("identity", \.identity, .text, "The path of a private key. Absent: the agent's keys, and OpenSSH's usual files."),
+        SpecField("user", \.user, .text, "The SSH user; any user but root needs sudo. Absent: as in your SSH configuration, or root."),
+        SpecField("port", \.port, .integer(from: 1), "The SSH port. Absent: as in your SSH configuration."),
+        SpecField("identity", \.identity, .text, "The path of a private key. Absent: the keys that ssh would offer."),
         SpecField<HostLogin>.jumpHosts(\.via),
     ]
 }
 
 extension HostSpec {
     static let fields: [SpecField<HostSpec>] = [
-        SpecField("address", \.address, .address, required: "address: 10.0.0.11", "The IPv4 address at which Slipway logs in."),
+        addressField,
+        SpecField("name", \.name, .text, "Its name or alias in your SSH configuration. Absent: its address."),
         SpecField("user", \.login.user, .text, "The SSH user. Absent: as in cloud.hosts.login."),
         SpecField("port", \.login.port, .integer(from: 1), "The SSH port. Absent: as in cloud.hosts.login."),
         SpecField("identity", \.login.identity, .text, "The path of a private key. Absent: as in cloud.hosts.login."),
@@ -42,13 +43,34 @@ extension HostSpec {
             "clusterAddress", \.clusterAddress, .address,
             "Where the other hosts reach it. Absent: its address in cloud.hosts.network, or else its address."),
     ]
+
+    /// A name is resolved when the spec is read, so that the stored spec means the same hosts to every operator.
+    private static var addressField: SpecField<HostSpec> {
+        let plain = SpecField<HostSpec>("address", \.address, .address, "")
+        let schema = SchemaBuilder.scalar("The IPv4 address at which Slipway logs in, or a name that ssh knows.")
+        return SpecField(
+            outline: FieldOutline(key: plain.key, remedy: "address: 10.0.0.11", schema: schema),
+            read: { reader, entry, host in
+                guard let name = entry.node.scalar?.string, HostName.isSSHName(name), let resolve = reader.resolveHost else {
+                    return plain.read(&reader, entry, &host)
+                }
+                do {
+                    (host.address, host.name) = (try resolve(name), name)
+                    reader.record(valueAt: entry.path)
+                } catch {
+                    reader.report(
+                        entry.path, (error as? SlipwayError)?.cause ?? "\(error)",
+                        suggestion: "correct the name, or give the address too: {address: 10.0.0.11, name: \(name)}")
+                }
+            }, write: plain.write)
+    }
 }
 
 extension JumpHostSpec {
     fileprivate static let fields: [SpecField<JumpHostSpec>] = [
-        SpecField("address", \.address, .text, required: "address: jump.example.com", "An IPv4 address or a DNS name."),
+        SpecField("address", \.address, .text, required: "address: jump.example.com", "An IPv4 address, or a name that ssh knows."),
         SpecField("user", \.user, .text, "The SSH user. Absent: as for the host behind it."),
-        SpecField("port", \.port, .integer(from: 1), "The SSH port. Default: \(HostLogin.defaultPort)."),
+        SpecField("port", \.port, .integer(from: 1), "The SSH port. Absent: as in your SSH configuration."),
         SpecField("identity", \.identity, .text, "The path of a private key. Absent: as for the host behind it."),
         SpecField("hostKey", \.hostKey, .fingerprint, "SHA256:... of its host key. Absent: as in known_hosts."),
     ]

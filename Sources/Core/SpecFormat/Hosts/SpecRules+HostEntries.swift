@@ -19,6 +19,9 @@ extension SpecRules {
         var hostKeys: [String: FieldPath] = [:]
         for (path, host) in lines {
             checkLogin(host.login, at: path)
+            if let name = host.name, !HostName.isSSHName(name) {
+                error(path.field("name"), "\(TerminalText.quoted(name)) is not a host name or alias", "letters, digits, '.', '_' and '-'")
+            }
             if let zone = host.zone { error(path.field("zone"), format.zoneProblem(zone, in: spec)) }
             let place = path.field("address")
             if let problem = SpecTextProblem.unreachable(host.address) {

@@ -2,9 +2,6 @@ import ClusterModel
 
 /// Rules for clusters on existing hosts: their settings, control plane and pools.
 extension SpecRules {
-    /// The upper bound leaves room for the tunnel's overhead in a jumbo frame.
-    static let tunnelMTUs = 1200...8950
-
     mutating func checkHosts() {
         checkHostSettings()
         let plane = spec.controlPlane
@@ -63,10 +60,10 @@ extension SpecRules {
         checkLogin(settings.login, at: path.field("login"))
         if let address = settings.apiAddress { checkAddressOrName(address, at: path.field("apiAddress")) }
         checkPort(settings.tunnel.port, at: path.field("tunnel").field("port"))
-        if !Self.tunnelMTUs.contains(settings.tunnel.mtu) {
+        if !TunnelSpec.mtuRange.contains(settings.tunnel.mtu) {
             error(
                 path.field("tunnel").field("mtu"), "an MTU of \(settings.tunnel.mtu) is out of range",
-                "\(Self.tunnelMTUs.lowerBound) to \(Self.tunnelMTUs.upperBound): the MTU of the hosts' links minus \(TunnelSpec.overhead)")
+                "\(TunnelSpec.mtuRange.lowerBound) to \(TunnelSpec.mtuRange.upperBound): the MTU of the hosts' links minus \(settings.tunnel.overhead)")
         }
         guard let network = settings.network else { return }
         for own in clusterRanges where own.range.overlaps(network) {

@@ -18,7 +18,7 @@ extension SpecRules {
         }
         for (index, jump) in (login.via ?? []).enumerated() {
             let place = path.field("via").index(index)
-            checkAddressOrName(jump.address, at: place.field("address"))
+            if !HostName.isSSHName(jump.address) { checkAddressOrName(jump.address, at: place.field("address")) }
             checkLogin(HostLogin(user: jump.user, port: jump.port, identity: jump.identity), at: place)
             if let key = jump.hostKey { checkHostKey(key, at: place.field("hostKey")) }
         }

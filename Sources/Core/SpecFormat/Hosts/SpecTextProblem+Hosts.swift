@@ -5,7 +5,7 @@ extension SpecTextProblem {
     static func address(_ text: String) -> SpecTextProblem {
         let quoted = TerminalText.quoted(text)
         if HostName.isDNSName(text) {
-            return SpecTextProblem("\(quoted) is a name: an IPv4 address is needed", "the address that it resolves to, such as 10.0.0.11")
+            return SpecTextProblem("\(quoted) is a name: an IPv4 address is needed", "write {address: ADDRESS, name: \(text)}")
         }
         // Users often write USER@HOST:PORT, as for ssh.
         let parts = text.split(whereSeparator: { $0 == "@" || $0 == ":" })

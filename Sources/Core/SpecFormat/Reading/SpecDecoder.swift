@@ -30,6 +30,9 @@ public enum SpecDecoder {
     /// Returns the text of a file that a spec refers to, or of the files in a folder, for the spec's Kubernetes release if it has one.
     public typealias FileReader = (_ path: String, _ release: KubernetesVersion?) throws -> [NamedText]
 
+    /// Returns the address of a host that is listed by name.
+    public typealias HostResolver = @Sendable (_ name: String) throws -> IPv4Address
+
     /// A `FileReader` that always throws, for specs that didn't come from a file.
     public static func noFiles(_ path: String, _ release: KubernetesVersion?) throws -> [NamedText] {
         throw SlipwayError(.usage, doing: "reading \(path)", cause: "only a spec that was read from a file can refer to other files")
@@ -44,12 +47,13 @@ public enum SpecDecoder {
     ///   - files: reads the files that the spec refers to.
     public static func decode(
         _ bytes: [UInt8], file: String, expectedName: String? = nil, instanceTypes: [InstanceType]? = nil, assetsSource: String? = nil,
-        files: FileReader = SpecDecoder.noFiles
+        files: FileReader = SpecDecoder.noFiles, resolveHost: HostResolver? = nil
     ) -> Result<ValidatedSpec, SpecDiagnostics> {
         do throws(SpecDiagnostics) {
             let source = try SpecText(bytes, file: file)
             let document = try SpecDocument(source, file: file)
             var reader = SpecReader(renamedKeys: document.renamedKeys)
+            reader.resolveHost = resolveHost
             guard var draft = reader.cluster(document.root) else {
                 let locator = FindingLocator(file: file, lines: source.lines, marks: reader.marks)
                 return .failure(SpecDiagnostics(reader.findings.map(locator.diagnostic)))

@@ -20,6 +20,8 @@ struct SpecReader {
     private(set) var values: Set<FieldPath> = []
     /// The files that each manifest's content was assembled from.
     private(set) var pieces: [FieldPath: [ManifestSourceFile]] = [:]
+    /// Nil if names of hosts can't be resolved here.
+    var resolveHost: SpecDecoder.HostResolver?
     private let renamedKeys: [SourceMark: String]
 
     init(renamedKeys: [SourceMark: String] = [:]) { self.renamedKeys = renamedKeys }

@@ -74,6 +74,7 @@ extension ClusterState {
         for (name, entry) in machines {
             guard let line = entry.host.flatMap({ listed[$0.address] }) else { continue }
             machines[name]?.host?.login = line.login
+            machines[name]?.host?.name = line.name
             machines[name]?.host?.hostKey = line.hostKey ?? entry.host?.hostKey
         }
     }

@@ -12,6 +12,8 @@ public struct HostReport: Codable, Sendable, Equatable {
         public var check: String
         public var cause: String
         public var remedy: String
+        /// The key that the user can accept to fix this.
+        public var unknownHostKey: UnknownHostKey?
 
         public init(_ severity: Severity, _ check: String, _ cause: String, remedy: String) {
             self.severity = severity
@@ -48,6 +50,12 @@ public struct HostReport: Codable, Sendable, Equatable {
     public init(hosts: [Host]) {
         self.hosts = hosts
         isReady = hosts.allSatisfy(\.errors.isEmpty)
+    }
+
+    /// The unknown keys, each once. Hosts behind the same jump host all report its key.
+    public var unknownHostKeys: [UnknownHostKey] {
+        var seen: Set<UnknownHostKey> = []
+        return hosts.flatMap(\.findings).compactMap(\.unknownHostKey).filter { seen.insert($0).inserted }
     }
 }
 

@@ -7,16 +7,18 @@ extension HostSpec {
             hostKey: try fields.decodeIfPresent(String.self, forKey: .hostKey),
             zone: try fields.decodeIfPresent(String.self, forKey: .zone),
             clusterAddress: try fields.decodeIfPresent(IPv4Address.self, forKey: .clusterAddress))
+        name = try fields.decodeIfPresent(String.self, forKey: .name)
     }
 
     public func encode(to encoder: any Encoder) throws {
         var fields = encoder.container(keyedBy: CodingKeys.self)
         try fields.encode(address, forKey: .address)
+        try fields.encodeIfPresent(name, forKey: .name)
         try fields.encodeIfPresent(hostKey, forKey: .hostKey)
         try fields.encodeIfPresent(zone, forKey: .zone)
         try fields.encodeIfPresent(clusterAddress, forKey: .clusterAddress)
         try login.encode(to: encoder)
     }
 
-    private enum CodingKeys: CodingKey { case address, hostKey, zone, clusterAddress }
+    private enum CodingKeys: CodingKey { case address, name, hostKey, zone, clusterAddress }
 }

@@ -4,6 +4,8 @@ public struct HostSpec: Codable, Sendable, Hashable {
 
     /// The address that Slipway logs in to. It is unique within a spec.
     public var address: IPv4Address
+    /// The name or alias that `ssh` knows the host by. It selects the host's settings in the operator's SSH configuration.
+    public var name: String?
     /// Overrides of the cluster's `login`.
     public var login: HostLogin
     /// The `SHA256:...` fingerprint of the host key. Defaults to the key at the time of the claim, and then to `known_hosts`.

@@ -19,8 +19,8 @@ public struct HostsCloudSpec: Codable, Sendable, Hashable {
 
 /// The VXLAN tunnel that carries packets between pods of different hosts.
 public struct TunnelSpec: Codable, Sendable, Hashable {
-    /// Bytes that the tunnel adds to each packet.
-    public static let overhead = 50
+    /// The upper bound leaves room for the tunnel's overhead in a jumbo frame.
+    public static let mtuRange = 1200...8950
 
     /// The UDP port.
     public var port: Int
@@ -31,6 +31,11 @@ public struct TunnelSpec: Codable, Sendable, Hashable {
         self.port = port
         self.mtu = mtu
     }
+
+    /// The bytes that the tunnel adds to each packet.
+    public var overhead: Int { 50 }
+    /// The size of the largest packet between hosts.
+    public var packetSize: Int { mtu + overhead }
 }
 
 extension HostsCloudSpec: CloudSettings {

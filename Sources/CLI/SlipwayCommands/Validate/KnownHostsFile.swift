@@ -1,0 +1,22 @@
+import ClusterModel
+import Foundation
+import HostFiles
+
+/// Adds host keys to the user's known_hosts file.
+enum KnownHostsFile {
+    static func add(_ keys: [UnknownHostKey]) throws {
+        for (path, keys) in Dictionary(grouping: keys, by: \.file) {
+            let folder = (path as NSString).deletingLastPathComponent
+            if mkdir(folder, 0o700) == 0 { SudoUser.current?.adopt(folder) }
+            do throws(UserFile.Problem) {
+                var bytes = FileManager.default.fileExists(atPath: path) ? try UserFile.read(path) : []
+                if let last = bytes.last, last != UInt8(ascii: "\n") { bytes.append(UInt8(ascii: "\n")) }
+                try UserFile.write(bytes + keys.flatMap { "\($0.name) \($0.key)\n".utf8 }, to: path)
+            } catch {
+                throw SlipwayError(
+                    .failed, doing: "adding host keys to \(path)", cause: SystemErrorText.text(errno: error.number),
+                    hint: "make the file writable, or put each host's `hostKey` into the spec")
+            }
+        }
+    }
+}

@@ -1,0 +1,113 @@
+import ClusterModel
+
+/// Combines a host's spec entry, the operator's overrides and their SSH configuration into an endpoint. Connects to no host.
+actor EndpointResolver {
+    /// An endpoint, and the login to try if the host rejects it.
+    struct Resolved: Sendable {
+        var endpoint: HostEndpoint
+        /// Set if nothing names a user. Slipway's default is root, but that of `ssh` is the local user's name.
+        var fallbackUser: String?
+    }
+
+    private struct JumpKey: Hashable {
+        var hop: JumpHostSpec
+        var isFirst: Bool
+    }
+
+    private let localUser: Operator
+    private let lookup: NameLookup
+    private let lookupDuration: Duration
+    private let lookupTurns = WorkQueue()
+    private var names: [String: (answer: Result<IPv4Address, SlipwayError>, until: ContinuousClock.Instant)] = [:]
+    private var jumpHosts: [JumpKey: HostEndpoint] = [:]
+
+    /// - Parameter lookupDuration: How long the result of a name lookup is cached.
+    init(localUser: Operator, lookup: NameLookup, lookupDuration: Duration) {
+        self.localUser = localUser
+        self.lookup = lookup
+        self.lookupDuration = lookupDuration
+    }
+
+    /// - Parameter claimedKey: the host key from the state. The spec's key takes precedence, and `known_hosts` is used only without either.
+    func resolve(_ host: HostSpec, claimedKey: String?) async throws -> Resolved {
+        let user = localUser.user ?? host.login.user
+        let identity = localUser.identity ?? host.login.identity
+        let target = JumpHostSpec(
+            address: host.name ?? "\(host.address)", user: user, port: host.login.port, identity: identity,
+            hostKey: host.hostKey ?? claimedKey)
+        var resolved = try await resolve(target, listedAddress: host.address, allowsProxy: host.login.via == nil)
+        for var hop in host.login.via ?? [] {
+            hop.user = hop.user ?? user
+            hop.identity = hop.identity ?? identity
+            let key = JumpKey(hop: hop, isFirst: resolved.endpoint.via.isEmpty)
+            let jumpHost =
+                if let known = jumpHosts[key] { known } else {
+                    try await resolve(hop, listedAddress: nil, allowsProxy: key.isFirst).endpoint
+                }
+            // Another host may have resolved it meanwhile, and equal endpoints share a connection.
+            jumpHosts[key] = jumpHosts[key] ?? jumpHost
+            resolved.endpoint.via.append(jumpHosts[key] ?? jumpHost)
+        }
+        return resolved
+    }
+
+    /// - Parameter listedAddress: The host's address in the spec, or nil for a jump host.
+    private func resolve(_ hop: JumpHostSpec, listedAddress: IPv4Address?, allowsProxy: Bool) async throws -> Resolved {
+        let client = localUser.client
+        var settings = try await client?.settings(for: hop.address, user: hop.user, port: hop.port)
+        let port = hop.port ?? settings?.port ?? HostLogin.defaultPort
+        let fallbackUser = settings?.hasDefaultUser == true ? settings?.user : nil
+        let user = hop.user ?? (fallbackUser == nil ? settings?.user : nil) ?? HostLogin.defaultUser
+        let hostName = settings?.hostName ?? hop.address
+        let isAlias = settings?.isAlias == true
+        // Another operator's machine may not know the name, so it is used only if the configuration maps it.
+        if let listedAddress, !isAlias { settings?.hostName = "\(listedAddress)" }
+
+        var login = try localUser.login(identity: hop.identity, settings: settings)
+        if allowsProxy, let client, let settings { login.proxy = client.proxy(in: settings) }
+        let address: IPv4Address
+        if let listedAddress {
+            address = isAlias && login.proxy == nil ? (try? await self.address(of: hostName)) ?? listedAddress : listedAddress
+            login.isRedirected = address != listedAddress
+        } else {
+            // A proxy resolves the name itself, so the address is only a placeholder.
+            address = login.proxy == nil ? try await self.address(of: hostName) : IPv4Address(hostName) ?? IPv4Address(rawValue: 0)
+        }
+
+        var pins = [hop.hostKey].compactMap(\.self)
+        if pins.isEmpty {
+            let name = settings?.value("hostkeyalias") ?? KnownHosts.name(of: hostName, port: port)
+            let own = settings?.files("userknownhostsfile") ?? []
+            let lines = await KnownHosts.lines(
+                for: [name] + [listedAddress].compactMap { $0.map { KnownHosts.name(of: "\($0)", port: port) } },
+                in: localUser.knownHosts + own + (settings?.files("globalknownhostsfile") ?? []))
+            pins = KnownHosts.fingerprints(in: lines)
+            // ssh takes the home folder from the account, and Slipway from $HOME.
+            let custom = own.first.flatMap { $0.hasSuffix("/.ssh/known_hosts") ? nil : $0 }
+            login.knownHosts = (custom ?? localUser.home.map { "\($0)/.ssh/known_hosts" }).map {
+                UserLogin.KnownHostsEntry(file: $0, name: name, hasOnlyRSA: pins.isEmpty && lines.contains(" ssh-rsa "))
+            }
+        }
+        // A cancelled search finds no keys, and that result must not be cached.
+        try Task.checkCancellation()
+        var endpoint = HostEndpoint(
+            machine: listedAddress.map { "\($0)" } ?? hop.address, address: address, port: UInt16(clamping: port), user: user,
+            acceptedFingerprints: pins, identity: Secret([]))
+        endpoint.personal = login
+        return Resolved(endpoint: endpoint, fallbackUser: fallbackUser == user ? nil : fallbackUser)
+    }
+
+    /// Resolves a name. All hosts behind a jump host need its name at once, and share one lookup.
+    private func address(of name: String) async throws -> IPv4Address {
+        if let address = IPv4Address(name) { return address }
+        await lookupTurns.run { await self.cacheAddress(of: name) }
+        guard let known = names[name] else { throw CancellationError() }
+        return try known.answer.get()
+    }
+
+    private func cacheAddress(of name: String) async {
+        if let known = names[name], ContinuousClock.now < known.until { return }
+        guard let answer = await lookup.answer(for: name) else { return }
+        names[name] = (answer: answer, until: ContinuousClock.now + lookupDuration)
+    }
+}
