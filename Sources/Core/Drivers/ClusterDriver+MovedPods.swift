@@ -69,7 +69,10 @@ extension ClusterDriver {
     ) async throws -> [MovedPods] {
         guard let found = try await find(node, cluster) else { return [] }
         var moved = Dictionary(MovedPods.recorded(in: annotation, of: found).map { ($0.path, $0) }, uniquingKeysWith: { first, _ in first })
-        for pods in try await readyPods(on: node, cluster: cluster) where pods.ready > moved[pods.path]?.ready ?? 0 {
+        // A pod whose volume is on the node runs again only if the node comes back.
+        let isReturning = annotation == MovedPods.returningAnnotation
+        for pods in try await readyPods(on: node, includingBound: isReturning, cluster: cluster)
+        where pods.ready > moved[pods.path]?.ready ?? 0 {
             moved[pods.path] = pods
         }
         let all = moved.values.sorted { $0.title < $1.title }
@@ -82,9 +85,11 @@ extension ClusterDriver {
     }
 
     /// Returns the node's ready pods that can run elsewhere, grouped by controller.
-    func readyPods(on node: String, cluster: any ClusterAccess) async throws -> [MovedPods] {
+    /// - Parameter includingBound: whether to include pods whose volumes only this node can mount.
+    func readyPods(on node: String, includingBound: Bool = false, cluster: any ClusterAccess) async throws -> [MovedPods] {
         let pods = try await cluster.pods(onNode: node).filter { $0.isReady && !$0.isEnding }
-        let claims = pods.contains { $0.claims?.isEmpty == false } ? try await claimsBound(to: node, cluster: cluster) : []
+        let claims =
+            !includingBound && pods.contains { $0.claims?.isEmpty == false } ? try await claimsBound(to: node, cluster: cluster) : []
         var moved: [String: MovedPods] = [:]
         for pod in pods where claims.isDisjoint(with: (pod.claims ?? []).map { "\(pod.namespace)/\($0)" }) {
             guard let controller = pod.controller, let path = MovedPods.path(of: controller, in: pod.namespace), moved[path] == nil,

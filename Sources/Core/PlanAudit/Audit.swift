@@ -62,15 +62,17 @@ struct Audit {
         return found
     }
 
-    /// Violations of the rule that a drained worker's pods run again before the plan moves on, if another worker can take them.
+    /// Violations of the rule that a drained node's workloads run again before the plan moves on, if another node can take them.
     private var strandedPods: [String] {
         guard !permissions.contains(.skipPodWait) else { return [] }
+        let spec = state.desired.spec
         let hasWorkers =
-            created.contains { $0.role == .worker } || serving.contains { state.machines[$0]?.role == .worker && !deleted.contains($0) }
+            spec.controlPlane.runsWorkloads || created.contains { $0.role == .worker }
+            || serving.contains { state.machines[$0]?.role == .worker && !deleted.contains($0) }
         let replaced = Set(plan.newMachines.compactMap(\.replaces))
         return plan.steps.compactMap { step in
             guard case .cluster(.drainNode(let options)) = step.action, let machine = state.machines[step.address.name],
-                machine.role == .worker
+                spec.runsWorkloads(on: machine.role)
             else { return nil }
             let isSafe =
                 deleted.contains(machine.name)

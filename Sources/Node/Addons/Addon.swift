@@ -75,8 +75,10 @@ public struct Addon: Sendable {
 public struct AddonInput: Sendable {
     public var version: KubernetesVersion
     public var network: NetworkSpec
-    /// The number of workers. If there are none, pods run on the control plane.
+    /// The number of nodes that run workloads. If there are none, pods run on the control plane anyway.
     public var workers: Int
+    /// The control plane's own taints, if pods have to tolerate them because there is no other node.
+    var taintsToTolerate: [Taint] = []
     /// Whether the machines can resolve names outside the cluster.
     public var resolvesOutside: Bool
     public var clusterName = ""
@@ -106,9 +108,11 @@ public struct AddonInput: Sendable {
         guard let version = version ?? spec.kubernetesVersion else {
             throw SlipwayError(.bug, doing: "rendering the add-ons", cause: "the Kubernetes version was not resolved")
         }
+        let workers = spec.pools.reduce(0) { $0 + $1.count }
         self.init(
-            version: version, network: spec.network, workers: spec.pools.reduce(0) { $0 + $1.count },
+            version: version, network: spec.network, workers: workers + (spec.controlPlane.runsWorkloads ? spec.controlPlane.count : 0),
             resolvesOutside: spec.hasEgress)
+        if workers == 0 { taintsToTolerate = (spec.controlPlane.taints ?? []).filter { !$0.isStandardForControlPlane } }
         clusterName = cluster.name
         imageTags = spec.assets.versions(for: version).images
         region = spec.cloud.place.region
@@ -127,10 +131,10 @@ extension AddonInput {
 
     /// Tolerations that allow the control plane only if there are no workers, because on AWS only the API port is open there.
     var tolerations: String {
-        let always = "{key: CriticalAddonsOnly, operator: Exists}"
-        guard workers == 0 else { return "[\(always)]" }
-        let keys = ["node-role.kubernetes.io/control-plane", "node-role.kubernetes.io/master"]
-        return "[\(([always] + keys.map { "{key: \($0), effect: NoSchedule}" }).joined(separator: ", "))]"
+        let roles = workers == 0 ? ["node-role.kubernetes.io/control-plane", "node-role.kubernetes.io/master"] : []
+        let own = taintsToTolerate.map { "{key: \"\($0.key)\", operator: Exists, effect: \($0.effect.rawValue)}" }
+        let all = ["{key: CriticalAddonsOnly, operator: Exists}"] + roles.map { "{key: \($0), effect: NoSchedule}" } + own
+        return "[\(all.joined(separator: ", "))]"
     }
 }
 
@@ -157,7 +161,8 @@ extension ClusterSpec {
     public func images(of addon: Addon, on role: MachineRole, for version: KubernetesVersion? = nil) -> [ContainerImage] {
         guard let version = version ?? kubernetesVersion else { return [] }
         let place: MachineRole = pools.contains { $0.count > 0 } ? .worker : .controlPlane
-        let isThere = addon.isOnAllNodes ? role.isNodeRole : role == (addon.usesCloud ? .controlPlane : place)
+        let takesPods = role == place || role == .controlPlane && controlPlane.runsWorkloads
+        let isThere = addon.isOnAllNodes ? role.isNodeRole : addon.usesCloud ? role == .controlPlane : takesPods
         return isThere ? addon.images(version, tags: assets.versions(for: version).images) : []
     }
 }

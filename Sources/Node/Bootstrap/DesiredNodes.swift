@@ -37,6 +37,7 @@ public enum DesiredNodes {
     ) -> DesiredNode {
         let pool = machine.role == .worker ? spec.pools.first { $0.name == machine.pool } : nil
         var node = node(for: machine, pool: pool, version: version, region: region)
+        if machine.role == .controlPlane, let taints = spec.controlPlane.taints { node.taints = taints }
         if machine.role == .controlPlane, spec.cloud.provider.traits.cloudController != nil, spec.pools.contains(where: { $0.count > 0 }) {
             node.labels[DesiredNode.excludeFromLoadBalancersLabel] = ""
         }

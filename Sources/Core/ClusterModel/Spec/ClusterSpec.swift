@@ -75,6 +75,9 @@ extension ClusterSpec {
     /// Whether machines and pods can reach addresses outside the cluster.
     public var hasEgress: Bool { cloud.provider.traits.alwaysHasEgress || network.egress == true }
 
+    /// Returns whether machines of a role run the user's workloads.
+    public func runsWorkloads(on role: MachineRole) -> Bool { role == .worker || role == .controlPlane && controlPlane.runsWorkloads }
+
     /// Changes the login for a registry, and adds or removes the registry's entry as needed.
     public mutating func login(to registry: String, _ login: (String?) -> String?) {
         var entries = registries ?? []
@@ -202,6 +205,8 @@ public struct ControlPlaneSpec: Codable, Sendable, Equatable {
     public var update: ControlPlaneUpdateSpec?
     /// The existing hosts. Hosts beyond `count` are spares. Nil on clouds that create machines.
     public var hosts: [HostSpec]?
+    /// The nodes' taints. If nil, they have the control plane's standard taint, which keeps workloads away.
+    public var taints: [Taint]?
 
     public init(count: Int, zones: [String], instanceType: String, update: ControlPlaneUpdateSpec? = nil) {
         self.count = count
@@ -211,6 +216,9 @@ public struct ControlPlaneSpec: Codable, Sendable, Equatable {
     }
 
     public var strategy: UpdateStrategy { update?.strategy ?? (count > 1 ? .replace : .inPlace) }
+
+    /// Whether the nodes are meant to run workloads, so that they need everything that workers need.
+    public var runsWorkloads: Bool { taints?.contains { $0.isStandardForControlPlane } == false }
 }
 
 /// Rolling update settings for the control plane.
@@ -284,6 +292,11 @@ public struct Taint: Codable, Sendable, Hashable {
         self.key = key
         self.value = value
         self.effect = effect
+    }
+
+    /// Whether this is the taint that control plane nodes have by default.
+    public var isStandardForControlPlane: Bool {
+        effect == .noSchedule && ["node-role.kubernetes.io/control-plane", "node-role.kubernetes.io/master"].contains(key)
     }
 
     /// Whether the key and effect match. A node can have only one such taint, whatever its value.

@@ -24,10 +24,12 @@ struct RollChecks: Sendable {
         return ProbeRules(state: state, probes: probes).problems(of: machine)
     }
 
-    /// Returns the reasons why a worker's pods wouldn't come back if it were drained now. A test that can't run doesn't block the drain.
+    /// Returns the reasons why a node's workloads wouldn't come back if it were drained now. A test that can't run doesn't block the drain.
     func blockers(toDraining machine: String, state: ClusterState) async throws -> [ValidationReport.Problem] {
         // A broken machine may be the cause of the problems, and then its replacement is the cure.
-        guard state.machines[machine]?.role == .worker, !broken.contains(machine) else { return [] }
+        guard let role = state.machines[machine]?.role, state.desired.spec.runsWorkloads(on: role), !broken.contains(machine) else {
+            return []
+        }
         let access = try await prober.clients.api.access(state)
         guard try await access.node(machine)?.isServing == true else { return [] }
         // Without a surge, the successor comes after the drain.

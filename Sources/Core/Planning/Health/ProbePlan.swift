@@ -16,8 +16,8 @@ public enum ProbePlan {
         protectedNamespaces: Set<String> = []
     ) -> [String: MachineProbe] {
         let sorted = machines.filter(\.isNode).sorted { $0.name < $1.name }
-        // Only workers are pinged: on AWS, the control plane accepts no pings from pods.
-        let workers = sorted.filter { $0.role == .worker && serving.contains($0.name) }
+        // On AWS, a control plane without workloads accepts no pings from pods.
+        let workers = sorted.filter { spec.runsWorkloads(on: $0.role) && serving.contains($0.name) }
         let positions = Dictionary(uniqueKeysWithValues: workers.enumerated().map { ($1.name, $0) })
         let ready = (pods ?? []).filter {
             $0.isReady && !$0.isEnding && $0.details?.usesHostNetwork != true && serving.contains($0.node ?? "")

@@ -130,7 +130,9 @@ extension Converge {
         let node = Address(.node, machine.entry.name)
         guard input.seen.nodes[node.name] != nil else { return after }
         let cordoned = builder.add(node, .cluster(.cordonNode), after: after, reason: machine.reason)
-        return [builder.add(node, .cluster(.drainNode(options: input.drain.options(nil))), after: [cordoned], reason: machine.reason)]
+        var options = input.drain.options(nil)
+        if input.desired.spec.controlPlane.runsWorkloads, input.drain.skipsPodWait != true { options.awaitsPods = true }
+        return [builder.add(node, .cluster(.drainNode(options: options)), after: [cordoned], reason: machine.reason)]
     }
 
     private mutating func leaveEtcd(_ name: String, after: [String], reason: Reason) -> String {

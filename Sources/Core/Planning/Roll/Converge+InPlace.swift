@@ -72,7 +72,7 @@ extension Converge {
             var options = input.drain.options(pool)
             // The disk is kept, so its volumes are safe.
             options.deletesVolumes = true
-            if !isControlPlane, input.drain.skipsPodWait != true { options.awaitsPodsOnReturn = true }
+            if input.desired.spec.runsWorkloads(on: design.role), input.drain.skipsPodWait != true { options.awaitsPodsOnReturn = true }
             before = [builder.add(node, .cluster(.cordonNode), after: before, takes: takes, guards: guards, reason: reason)]
             before = [builder.add(node, .cluster(.drainNode(options: options)), after: before, reason: reason)]
             var services = stoppable(services, on: change.machine)

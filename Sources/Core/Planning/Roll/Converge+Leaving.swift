@@ -198,8 +198,8 @@ extension Converge {
     /// Returns whether the drain waits for the evicted pods to run again. It doesn't if they have nowhere to go: no worker remains, or the
     /// pool allows no surge, so the replacement is created only after this machine is deleted.
     private func awaitsPods(of machine: String, in changeSet: PoolChanges) -> Bool {
-        guard input.drain.skipsPodWait != true, poolChanges.contains(where: { !$0.kept.isEmpty || !$0.added.isEmpty || !$0.swaps.isEmpty })
-        else { return false }
+        let hasWorkers = poolChanges.contains { !$0.kept.isEmpty || !$0.added.isEmpty || !$0.swaps.isEmpty }
+        guard input.drain.skipsPodWait != true, hasWorkers || input.desired.spec.controlPlane.runsWorkloads else { return false }
         return changeSet.budget?.surge != 0 || !changeSet.replaced.contains(machine)
     }
 

@@ -84,6 +84,9 @@ extension ControlPlaneSpec {
                     "strategy", \.givenStrategy, .choice("update strategy"),
                     "How machines that differ from the spec are updated. Absent: in place while there is only one.")
             ], example: "{strategy: replace}"),
+        SpecField(
+            "taints", listOf: \.taints, blank: Taint(key: "", effect: .noSchedule), Taint.fields,
+            example: "{key: dedicated, value: system, effect: NoSchedule}"),
         SpecField<ControlPlaneSpec>.hosts(\.hosts),
     ]
 

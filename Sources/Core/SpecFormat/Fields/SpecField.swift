@@ -150,6 +150,20 @@ extension SpecField {
             return SpecValue.Entry(key: key, value: .items(items))
         }
     }
+
+    /// Creates an optional list of mappings without names. An empty list differs from a missing one.
+    init<Item: CustomStringConvertible>(
+        _ key: String, listOf path: any WritableKeyPath<Root, [Item]?> & Sendable, blank: Item, _ fields: [SpecField<Item>], example: String
+    ) {
+        let list = SpecField<ListBox<Item>>(key, listOf: \.items, blank: blank, fields, example: example)
+        outline = list.outline
+        read = { reader, entry, root in
+            var box = ListBox<Item>()
+            list.read(&reader, entry, &box)
+            if reader.values.contains(entry.path) { root[keyPath: path] = box.items }
+        }
+        write = { root, cloud in root[keyPath: path].flatMap { list.write(ListBox(items: $0), cloud) } }
+    }
 }
 
 extension SpecField {

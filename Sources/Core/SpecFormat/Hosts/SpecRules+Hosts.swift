@@ -23,6 +23,9 @@ extension SpecRules {
             }
         }
         checkHostEntries()
+        if spec.pools.isEmpty, plane.taints == nil {
+            warning(.controlPlane, "there are no workers, and the control plane runs no workloads", "add a pool, or set taints: []")
+        }
     }
 
     /// Rejects host lists on clouds that create their machines.
@@ -63,7 +66,8 @@ extension SpecRules {
         if !TunnelSpec.mtuRange.contains(settings.tunnel.mtu) {
             error(
                 path.field("tunnel").field("mtu"), "an MTU of \(settings.tunnel.mtu) is out of range",
-                "\(TunnelSpec.mtuRange.lowerBound) to \(TunnelSpec.mtuRange.upperBound): the MTU of the hosts' links minus \(settings.tunnel.overhead)")
+                "\(TunnelSpec.mtuRange.lowerBound) to \(TunnelSpec.mtuRange.upperBound): the MTU of the hosts' links minus \(settings.tunnel.overhead)"
+            )
         }
         guard let network = settings.network else { return }
         for own in clusterRanges where own.range.overlaps(network) {

@@ -12,6 +12,7 @@ extension SpecRules {
         let controlPlane = spec.controlPlane
         let count = controlPlane.count
         let countPath = controlPlaneCountPath
+        checkTaints(controlPlane.taints ?? [], at: .controlPlane.field("taints"), isForControlPlane: true)
         // The zones and sizes of existing hosts have their own rules.
         let createsMachines = !cloud.listsHosts
         if createsMachines { checkZones(controlPlane.zones, at: .controlPlaneZones) }

@@ -16,14 +16,14 @@ extension SpecRules {
         }
     }
 
-    mutating func checkTaints(_ taints: [Taint], at path: FieldPath) {
+    mutating func checkTaints(_ taints: [Taint], at path: FieldPath, isForControlPlane: Bool = false) {
         var seen: Set<String> = []
         for (index, taint) in taints.enumerated() {
             let place = path.index(index)
             let keyPath = place.field("key")
             error(keyPath, KubernetesName.keyProblem(taint.key, what: "a taint's key"))
             if let value = taint.value { error(place.field("value"), KubernetesName.valueProblem(value, what: "a taint's value")) }
-            if KubernetesName.isReservedTaint(taint.key) {
+            if KubernetesName.isReservedTaint(taint.key), !(isForControlPlane && taint.isStandardForControlPlane) {
                 error(
                     keyPath, "the taint \(TerminalText.quoted(taint.key)) is set by Kubernetes or Slipway",
                     "a prefix of your own, for example example.com/")

@@ -113,6 +113,10 @@ public struct SecurityRule: Sendable, Hashable {
         if !spec.network.connectsPods {
             rules += MachineRole.nodeRoles.map { allow(.controlPlane, "-1", from: .group($0), "network of pods") }
         }
+        // Security groups filter by interface, so they can't tell the pods on a machine from its own services.
+        if spec.controlPlane.runsWorkloads {
+            rules += ([pods] + MachineRole.nodeRoles.map(Peer.group)).map { allow(.controlPlane, "-1", from: $0, "workloads") }
+        }
         // A range that is listed twice yields one rule.
         var seen: Set<String> = []
         return rules.filter { seen.insert($0.part).inserted }
