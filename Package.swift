@@ -60,7 +60,8 @@ let nodeTemplates = [
     "node-host-key-proof.sh", "node-host-key-stage.sh", "node-install.sh", "node-keeper.service", "node-keeper.sh",
     "node-kube-apiserver.service", "node-kube-proxy.service", "node-kubelet-prepare.sh", "node-kubelet-settings.sh", "node-kubelet.service",
     "node-network-gate.sh", "node-observe.sh", "node-pod-bridge.service", "node-pod-bridge.sh", "node-pod-probe.sh", "node-probe.sh",
-    "node-required-programs.sh", "node-spot-notice.service", "node-spot-notice.sh",
+    "node-required-programs.sh", "node-spot-notice.service", "node-spot-notice.sh", "node-apt.sh", "node-patch-check.sh",
+    "node-patch-run.sh", "node-patch-upgrade.sh",
 ]
 
 /// Scripts and configuration of local machines, under `templates/`.
@@ -73,7 +74,7 @@ let localTemplates = [
 let hostTemplates = [
     "host-api-proxy.service", "host-api-proxy.sh", "host-api-proxy.socket", "host-claim.sh", "host-common.sh", "host-inspect.sh",
     "host-originals.sh", "host-pod-tunnel.service", "host-pod-tunnel.sh", "host-pod-tunnel.timer", "host-probe.pl", "host-release.sh",
-    "host-survey.sh",
+    "host-survey.sh", "host-floating-address.service", "host-packages.sh",
 ]
 
 let package = Package(
@@ -174,7 +175,7 @@ let package = Package(
         tests("KubernetesAPI", [nioCore, nioPosix, nioHTTP1, nioSSL]),
         tests("UnaryRPC", []),
         tests("Assets", [crypto]),
-        tests("SSH", ["Bootstrap", crypto, subprocess]),
+        tests("SSH", ["Bootstrap", crypto, subprocess], exclude: ["security_key_agent.py"]),
         tests(
             "AWSCloud", ["AWSAPI", "AWSRequests", "Bootstrap", "PKI", "SpecFormat", crypto, subprocess, systemPackage],
             exclude: ["account.py", "company.py", "controller.py", "key_pair.py", "pod_role.py", "volume.py", "zones.py"]),

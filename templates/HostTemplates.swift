@@ -6,7 +6,10 @@ public enum HostTemplates {
     public static var inspectScript: String { text(PackageResources.host_inspect_sh) }
     /// A Perl script.
     public static var probeScript: String { text(PackageResources.host_probe_pl) }
-    public static var claimScript: String { text(PackageResources.host_originals_sh + PackageResources.host_claim_sh) }
+    public static var claimScript: String { packageFunctions + text(PackageResources.host_originals_sh + PackageResources.host_claim_sh) }
+    /// Defines `install_missing`.
+    public static var packageFunctions: String { text(PackageResources.node_apt_sh + PackageResources.host_packages_sh) }
+    public static var floatingAddressUnit: String { text(PackageResources.host_floating_address_service) }
     public static var releaseScript: String { text(PackageResources.host_originals_sh + PackageResources.host_release_sh) }
     public static var tunnelScript: String { text(PackageResources.host_pod_tunnel_sh) }
     public static var tunnelUnit: String { text(PackageResources.host_pod_tunnel_service) }

@@ -1,7 +1,8 @@
 #!/bin/sh
 # Makes this host a machine of a cluster: the receipt, then the originals, then the packages. Each part is done once, so a run that was
 # killed goes on. Ends with 77, and prints the receipt, where the host is somebody else's.
-# Environment: RECEIPT; TAGS, those of the cluster's network; MISSING, a script that names the programs that the host lacks.
+# Environment: RECEIPT; TAGS, those of the cluster's network; MISSING, a script that names the programs that the host lacks;
+# ENCRYPTION, not empty if the tunnel needs a key, whose public half is printed.
 lock
 if [ -e "$receipt" ] && ! is_ours; then
     cat "$receipt"
@@ -38,28 +39,12 @@ if [ -e /usr/lib/systemd/logind.conf.d/unattended-upgrades-logind-maxdelay.conf 
     ln -sfT 99-kubelet.conf /etc/systemd/logind.conf.d/zz-slipway.conf
 fi
 
-# Waits while somebody else, as the daily upgrade, has one of apt's locks: apt's own timeout is only for that of dpkg. Nothing that apt
-# starts is to inherit our lock.
-patient_apt() {
-    until said=$(apt-get "$@" 9<&- </dev/null 2>&1); do
-        if [ "$pauses" = 0 ] || ! echo "$said" | grep -q 'Could not get lock'; then
-            echo "$said" >&2
-            return 1
-        fi
-        pauses=$((pauses - 1))
-        sleep 3
-    done
-}
-pauses=150
+install_missing
 
-export DEBIAN_FRONTEND=noninteractive NEEDRESTART_MODE=l
-# An earlier claim may have lost its power in the middle. Where somebody else has dpkg's lock, apt waits for it below.
-if [ -e "$before/packages" ]; then dpkg --configure -a 9<&- </dev/null >&2 || :; fi
-packages=$(sh -c "$MISSING" | cut -d ' ' -f 2 | sort -u)
-[ -n "$packages" ] || exit 0
-echo "$packages" >>"$before/packages"
-sync "$before/packages"
-# One stale archive fails the update, and the others may have all that is needed.
-patient_apt update -qq || :
-# shellcheck disable=SC2086 # a list
-patient_apt install -qq --yes --no-install-recommends --no-remove $packages
+# The private key never leaves the host.
+if [ -n "${ENCRYPTION:-}" ]; then
+    [ -s "$kept/wireguard.key" ] || put "$kept/wireguard.key" 600 "$(wg genkey)"
+    public=$(wg pubkey <"$kept/wireguard.key")
+    put "$kept/wireguard.pub" 644 "$public"
+    echo "wireguard-key $public"
+fi

@@ -36,6 +36,11 @@ has_module br_netfilter /proc/sys/net/bridge || echo 'module br_netfilter'
 grep -qw overlay /proc/filesystems || has_module overlay '' || echo 'module overlay'
 # A container shows no modules. The link that is tried goes with its namespace.
 has_module vxlan '' || unshare --net ip link add probe type vxlan id 1 dstport 4789 2>/dev/null || echo 'module vxlan'
+case $MISSING in *:wireguard-tools*)
+    has_module wireguard '' || command -v wireguard-go >/dev/null || unshare --net ip link add probe type wireguard 2>/dev/null ||
+        echo 'module wireguard'
+    ;;
+esac
 
 [ ! -e /etc/slipway/content.json ] || echo 'foreign it is a machine of another cluster of Slipway (/etc/slipway/content.json)'
 for unit in kubelet k3s k3s-agent rke2-server rke2-agent k0scontroller k0sworker snap.microk8s.daemon-kubelite etcd docker containerd crio; do

@@ -1,7 +1,8 @@
 #!/bin/sh
 # Connects this host's pods with those of the others, from the table on its disk: no API is needed, so it works after any reboot.
 # Running it again repairs what others have removed. Environment: PEERS, a file with a line `RANGE ADDRESS ROLE` for each host; ADDRESS and
-# RANGE, this host's own; POD_CIDR; TUNNEL_ID, TUNNEL_PORT, TUNNEL_MTU.
+# RANGE, this host's own; POD_CIDR; TUNNEL_ID, TUNNEL_PORT, TUNNEL_MTU; TUNNEL_KEY, the file of the private key if the tunnel is WireGuard.
+# Each line of the table then ends with the host's public key.
 set -eu
 link=slipway0
 
@@ -55,7 +56,29 @@ iptables --wait -t nat -C "$@" 2>/dev/null || iptables --wait -t nat -A "$@"
 # shellcheck disable=SC2016 # for awk
 peer='{ base = $1; sub(/\/.*/, "", base); split(base, n, "."); mac = sprintf("0a:58:%02x:%02x:%02x:%02x", n[1], n[2], n[3], n[4]) }'
 
-if [ ! -e "/sys/class/net/$link" ]; then
+create_wireguard_link() {
+    ! ip link add $link type wireguard || return 0
+    # Some virtual servers run on a kernel without WireGuard. The program exits when its link is deleted.
+    program=$(command -v wireguard-go)
+    systemd-run --quiet --collect --unit slipway-wireguard "$program" --foreground $link
+    for _ in $(seq 100); do
+        ! wg show $link >/dev/null 2>&1 || return 0
+        sleep 0.1
+    done
+    return 1
+}
+
+if [ -n "${TUNNEL_KEY:-}" ]; then
+    [ -e "/sys/class/net/$link" ] || create_wireguard_link
+    key=$(cat "$TUNNEL_KEY")
+    # syncconf leaves the sessions of unchanged peers alone.
+    {
+        printf '[Interface]\nPrivateKey = %s\nListenPort = %s\n' "$key" "$TUNNEL_PORT"
+        awk -v own="$RANGE" -v port="$TUNNEL_PORT" '$1 != own && NF == 4 {
+            printf "[Peer]\nPublicKey = %s\nAllowedIPs = %s\nEndpoint = %s:%s\n", $4, $1, $2, port
+        }' "$PEERS"
+    } | wg syncconf $link /dev/stdin
+elif [ ! -e "/sys/class/net/$link" ]; then
     # Without an outer checksum, which some cards get wrong; the inner packet has its own.
     ip link add $link address "$(echo "$RANGE" | awk "$peer { print mac }")" type vxlan id "$TUNNEL_ID" local "$ADDRESS" \
         dstport "$TUNNEL_PORT" nolearning noudpcsum
@@ -64,11 +87,15 @@ ip link set $link mtu "$TUNNEL_MTU" up
 # What the host itself sends to pods has this address, so the answer comes back through the tunnel.
 ip address replace "${RANGE%/*}/32" dev $link
 
-awk -v own="$RANGE" -v link=$link "$peer"' $1 != own { print "fdb replace", mac, "dst", $2, "dev", link }' "$PEERS" | bridge -batch -
-awk -v own="$RANGE" -v link=$link "$peer"' $1 != own {
-    print "neigh replace", base, "lladdr", mac, "nud permanent dev", link
-    print "route replace", $1, "via", base, "dev", link, "onlink"
-}' "$PEERS" | ip -batch -
+if [ -n "${TUNNEL_KEY:-}" ]; then
+    awk -v own="$RANGE" -v link=$link '$1 != own { print "route replace", $1, "dev", link }' "$PEERS" | ip -batch -
+else
+    awk -v own="$RANGE" -v link=$link "$peer"' $1 != own { print "fdb replace", mac, "dst", $2, "dev", link }' "$PEERS" | bridge -batch -
+    awk -v own="$RANGE" -v link=$link "$peer"' $1 != own {
+        print "neigh replace", base, "lladdr", mac, "nud permanent dev", link
+        print "route replace", $1, "via", base, "dev", link, "onlink"
+    }' "$PEERS" | ip -batch -
+fi
 
 # Hosts that have left.
 ip -4 route show dev $link | awk 'NR == FNR { known[$1]; next } '"$peer"' !($1 in known) { print $1, base, mac }' "$PEERS" - |

@@ -4,6 +4,11 @@ say() { if [ -e "$2" ] && read -r line <"$2"; then printf '%s %s\n' "$1" "$line"
 say receipt "$receipt"
 say tags "$kept/tags.json"
 say peers "$kept/digest"
+say wireguard-key "$kept/wireguard.pub"
+# The control plane's tables have the keys of hosts that don't respond.
+if [ -e "$kept/wireguard.pub" ] && grep -qsF '"role":"control-plane"' "$receipt"; then
+    awk 'NF == 4 { print "peer-key", $1, $2, $4 }' "$kept/peers" 2>/dev/null || :
+fi
 say machine-id /etc/machine-id
 [ ! -e "$kept/stopped" ] || echo stopped
 echo "processor $(uname -m)"

@@ -162,7 +162,7 @@ public struct CreateCluster: Sendable {
         let replaced = Manifests.replacedAddons(in: cluster.spec)
         let hasOwnNetwork = cluster.spec.network.provider != .other
         let known = Addon.all(on: cluster.spec.cloud.provider).filter {
-            !replaced.contains($0.name) && (hasOwnNetwork || !$0.isForOwnNetwork)
+            !replaced.contains($0.name) && $0.isConfigured(in: cluster.spec) && (hasOwnNetwork || !$0.isForOwnNetwork)
         }
         for addon in known {
             guard addon.oldestMinor <= version.minor else {

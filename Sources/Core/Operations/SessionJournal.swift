@@ -25,6 +25,12 @@ extension Cluster {
         // A different pod network has its own policy enforcer.
         let changesNetwork = stored.spec.network.connectsPods && !spec.network.connectsPods
         cluster.spec.addons = spec.addons ?? stored.spec.addons?.filter { !changesNetwork || $0.name != AddonSpec.networkPolicies }
+        // Without a list, the load balancer comes and goes with its addresses.
+        let hasAddresses = spec.cloud.hosts?.loadBalancerAddresses != nil
+        if spec.addons == nil, hasAddresses != (stored.spec.cloud.hosts?.loadBalancerAddresses != nil) {
+            let others = (cluster.spec.addons ?? []).filter { $0.name != AddonSpec.loadBalancer }
+            cluster.spec.addons = others + (hasAddresses ? [AddonSpec(name: AddonSpec.loadBalancer)] : [])
+        }
         // A hand-written spec doesn't list loaded images.
         cluster.spec.images = spec.images ?? stored.spec.images
         // It doesn't list registry logins either.

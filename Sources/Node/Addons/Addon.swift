@@ -1,7 +1,7 @@
 public import ClusterModel
 
 /// An optional component that Slipway can install in a cluster. Each add-on has a folder here with its declaration and manifests, and an
-/// entry in `all`. No other code refers to an add-on by name.
+/// entry in `all`.
 public struct Addon: Sendable {
     public let name: String
     /// Whether the add-on supports a cloud.
@@ -48,6 +48,11 @@ public struct Addon: Sendable {
         defaultImages(version).map { $0.retagged(by: Self.isOwn(name) ? tags : nil) }
     }
 
+    /// Returns whether the spec has the settings that the add-on needs.
+    public func isConfigured(in spec: ClusterSpec) -> Bool {
+        name != AddonSpec.loadBalancer || !spec.cloud.provider.traits.usesExistingHosts || spec.cloud.hosts?.loadBalancerAddresses != nil
+    }
+
     /// Returns whether Slipway uses the name itself.
     public static func isReserved(_ name: String) -> Bool { isOwn(name) || [usersName, imagesName].contains(name) }
 
@@ -90,6 +95,9 @@ public struct AddonInput: Sendable {
     public var cloudTags: [String: String] = [:]
     /// The encryption key for persistent volumes, or nil for the cloud's default.
     public var volumeKey: String?
+    /// Whether the machines are existing hosts, which share no disk.
+    var isOnHosts = false
+    var loadBalancerAddresses: IPv4Range?
     /// The machine range and cluster UID. Both are nil when manifests are only compared, because a cloud may pick the range after planning.
     public var machineRange: IPv4CIDR?
     public var clusterUID: String?
@@ -114,6 +122,8 @@ public struct AddonInput: Sendable {
             resolvesOutside: spec.hasEgress)
         if workers == 0 { taintsToTolerate = (spec.controlPlane.taints ?? []).filter { !$0.isStandardForControlPlane } }
         clusterName = cluster.name
+        isOnHosts = spec.cloud.provider.traits.usesExistingHosts
+        loadBalancerAddresses = spec.cloud.hosts?.loadBalancerAddresses
         imageTags = spec.assets.versions(for: version).images
         region = spec.cloud.place.region
         cloudTags = spec.cloud.settings.tags ?? [:]

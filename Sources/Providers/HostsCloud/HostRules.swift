@@ -24,7 +24,8 @@ struct HostRules {
 
     var findings: [Finding] {
         let all: [[Finding]] = [
-            system, owner, address, ports, ranges, clock, resolver, sharedRules, firewalld, firewall, modules, cgroups, packages, versions, size,
+            system, owner, address, ports, ranges, clock, resolver, sharedRules, firewalld, firewall, modules, cgroups, packages, versions,
+            size,
             disk,
         ]
         return all.flatMap(\.self)
@@ -37,7 +38,9 @@ struct HostRules {
     var clusterAddress: IPv4Address? { candidates.count == 1 ? candidates.first : nil }
 
     private var candidates: [IPv4Address] {
-        if host.clusterAddress == nil, let network = inventory.settings.network { return facts.addresses.filter { network.contains($0) } }
+        if host.clusterAddress == nil, let network = inventory.settings.network {
+            return facts.addresses.filter { network.contains($0) && $0 != inventory.settings.floatingAddress }
+        }
         return facts.addresses.filter { $0 == host.clusterAddress ?? host.address }
     }
 
@@ -199,12 +202,13 @@ struct HostRules {
     }
 
     private var modules: [Finding] {
-        let lacking = facts.lines.all("module").filter { $0 != "vxlan" || inventory.network.connectsPods }
+        let lacking = facts.lines.all("module").filter { $0 != "vxlan" || inventory.network.connectsPods && !inventory.usesWireGuard }
         guard !lacking.isEmpty else { return [] }
         return [
             Finding(
                 .error, "modules", "its kernel lacks \(lacking.joined(separator: ", "))",
-                remedy: "install kmod and the modules of the running kernel; on Ubuntu: apt-get install linux-modules-extra-$(uname -r)")
+                remedy: "install kmod and the modules of the running kernel; on Ubuntu: apt-get install linux-modules-extra-$(uname -r)"
+                    + (lacking.contains("wireguard") ? "; for a kernel that has no WireGuard: apt-get install wireguard-go" : ""))
         ]
     }
 

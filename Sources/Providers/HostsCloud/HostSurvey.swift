@@ -10,6 +10,9 @@ struct HostSurvey: Sendable, Equatable {
     var tags: NetworkTags?
     /// Digest of the host's peer table and the scripts that apply it.
     var peersDigest: String?
+    var wireGuardKey: WireGuardKey?
+    /// The keys in the host's peer table, by `RANGE ADDRESS`. Only control plane hosts report them.
+    var peerKeys: [String: WireGuardKey] = [:]
     var machineID: String?
     var isStopped = false
     /// The output of `uname -m`.
@@ -34,6 +37,8 @@ struct HostSurvey: Sendable, Equatable {
         }
         tags = facts.first("tags").flatMap { try? JSONDecoder().decode(NetworkTags.self, from: Data($0.utf8)) }
         peersDigest = facts.first("peers")
+        wireGuardKey = facts.first("wireguard-key").flatMap(WireGuardKey.init)
+        for row in facts.rows("peer-key") where row.count == 3 { peerKeys["\(row[0]) \(row[1])"] = WireGuardKey(row[2]) }
         machineID = facts.first("machine-id")
         isStopped = facts.first("stopped") != nil
         processor = facts.first("processor") ?? ""
@@ -42,6 +47,16 @@ struct HostSurvey: Sendable, Equatable {
             addresses.append(address)
             if row.last == "dynamic" { dynamicAddresses.append(address) }
         }
+    }
+}
+
+/// A WireGuard public key. It comes from one host and goes into the configuration of all others, so its form is checked.
+struct WireGuardKey: Sendable, Equatable {
+    let base64: String
+
+    init?(_ text: String) {
+        guard let bytes = Data(base64Encoded: text), bytes.count == 32 else { return nil }
+        base64 = bytes.base64EncodedString()
     }
 }
 

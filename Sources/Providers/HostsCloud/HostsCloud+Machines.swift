@@ -4,7 +4,7 @@ import Templates
 
 extension HostsCloud {
     /// A long timeout, because a claim may have to install packages.
-    private static let claimTimeout: Duration = .seconds(900)
+    static let claimTimeout: Duration = .seconds(900)
 
     /// Claims the machine's host, or resumes an interrupted claim.
     /// - Throws: `.refused` if the host has another owner or can't be a node.
@@ -19,7 +19,10 @@ extension HostsCloud {
                 try await newClaimFile(for: request, on: host, found)
             }
         let tags = mergedTags(of: request.cluster)
-        let values = [("RECEIPT", try claimFile.line), ("TAGS", try tags.line), ("MISSING", request.toolsCheck ?? ":")]
+        let values = [
+            ("RECEIPT", try claimFile.line), ("TAGS", try tags.line),
+            ("MISSING", inventory.toolsCheck(request.toolsCheck, for: design.role)), ("ENCRYPTION", inventory.usesWireGuard ? "yes" : ""),
+        ]
         let result = try await attempt(
             HostTemplates.claimScript, on: host, token: claimFile.token, NodeFootprint(design.role).environment + values,
             timeout: Self.claimTimeout)
@@ -30,6 +33,7 @@ extension HostsCloud {
         amendSurvey(of: host) { survey in
             survey.claimFile = claimFile
             survey.tags = tags
+            survey.wireGuardKey = HostLines(result.text).first("wireguard-key").flatMap(WireGuardKey.init)
         }
         members[design.name] = HostInventory.Member(
             design: design, host: host, address: claimFile.address, hostKey: claimFile.tags[Tag.hostKey])
@@ -40,7 +44,7 @@ extension HostsCloud {
     /// Inspects the host just before it is claimed, because the preflight may be minutes old or may have been skipped.
     private func newClaimFile(for request: MachineRequest, on host: HostSpec, _ survey: HostSurvey) async throws -> HostClaimFile {
         if let other = survey.claimFile { throw HostReport.Finding.owned(other).refusal(of: host) }
-        let inspection = try await inspect(host, survey, tools: request.toolsCheck ?? ":")
+        let inspection = try await inspect(host, survey, tools: inventory.toolsCheck(request.toolsCheck, for: request.role))
         let rules = HostRules(host: host, role: request.role, inventory: inventory, facts: inspection, architecture: memberArchitecture)
         if let error = rules.findings.first(where: { $0.severity == .error }) { throw error.refusal(of: host) }
         let pins = try await logins.endpoint(of: host, claimedKey: claimedKey(of: host)).acceptedFingerprints

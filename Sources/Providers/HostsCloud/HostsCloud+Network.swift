@@ -41,7 +41,22 @@ extension HostsCloud {
 
     var routed: [HostInventory.Member] { members.values.filter { $0.address != nil && !unrouted.contains($0.design.name) } }
 
-    func table(of cluster: ClusterIdentity) -> PeerTable { PeerTable(routed, of: cluster, inventory: inventory) }
+    func table(of cluster: ClusterIdentity) -> PeerTable {
+        PeerTable(routed, keys: inventory.usesWireGuard ? wireGuardKeys(in: cluster) : [:], of: cluster, inventory: inventory)
+    }
+
+    /// Returns the members' public keys by machine name. An unreachable host keeps the key that the control plane has for it.
+    private func wireGuardKeys(in cluster: ClusterIdentity) -> [String: WireGuardKey] {
+        func survey(of member: HostInventory.Member) -> HostSurvey? {
+            claimFile(on: member.host, of: member.design.name, in: cluster).flatMap { _ in try? surveys[member.host.address]?.get() }
+        }
+        let members = routed.sorted { $0.design.name < $1.design.name }
+        let known = members.compactMap(survey).reduce(into: [String: WireGuardKey]()) { $0.merge($1.peerKeys) { first, _ in first } }
+        return members.reduce(into: [:]) { keys, member in
+            keys[member.design.name] =
+                survey(of: member)?.wireGuardKey ?? member.address.flatMap { known["\(member.design.podCIDR) \($0)"] }
+        }
+    }
 
     /// Returns the reachable hosts with an outdated table. An unreachable host is updated by the first run after it returns.
     func outdatedHosts(_ table: PeerTable, in cluster: ClusterIdentity) -> [HostInventory.Member] {
@@ -79,7 +94,8 @@ extension HostsCloud {
     private func send(_ table: PeerTable, to member: HostInventory.Member, in cluster: ClusterIdentity) async throws {
         let token = cluster.token(of: member.design.name)
         amendSurvey(of: member.host) { $0.peersDigest = nil }
-        try await run(table.script(for: member), on: member.host, token: token, doing: "installing the table of peers")
+        let timeout: Duration = inventory.networkTools(for: member.design.role).isEmpty ? .seconds(60) : Self.claimTimeout
+        try await run(table.script(for: member), on: member.host, token: token, doing: "installing the table of peers", timeout: timeout)
         amendSurvey(of: member.host) { $0.peersDigest = table.digest(for: member) }
     }
 

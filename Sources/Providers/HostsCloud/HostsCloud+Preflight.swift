@@ -42,7 +42,9 @@ extension HostsCloud: HostChecking {
             }
         }
         try await checkMoves(of: claimed, in: spec.spec)
-        try await requireForwarding(on: claimed.filter { $0.design.role == .controlPlane && silent[$0.host.address] == nil }.map(\.host))
+        let controlPlane = claimed.filter { $0.design.role == .controlPlane && silent[$0.host.address] == nil }.map(\.host)
+        try await requireForwarding(on: controlPlane)
+        try await requireFloatingAddress(on: controlPlane)
     }
 
     /// Checks the hosts of the given machines. Spare hosts aren't checked.
@@ -110,6 +112,8 @@ extension HostsCloud: HostChecking {
             try await self.checkAPIRoute(to: line.host, startsListener: line.inspection?.has("perl") == true)
         }
         for (index, finding) in zip(controlPlane, routes) { lines[index].report.findings += [finding].compactMap(\.self) }
+        let floating = try await checkFloatingAddress(on: controlPlane.map { lines[$0].host })
+        for index in controlPlane { lines[index].report.findings += [floating[lines[index].host.address]].compactMap(\.self) }
         return HostReport(hosts: lines.map(\.report))
     }
 
@@ -122,7 +126,7 @@ extension HostsCloud: HostChecking {
                 if claimFile.cluster == inventory.cluster { line.report.machine = claimFile.machine }
                 return line
             }
-            let tools = RequiredTools.check(for: line.role, version: version, sharesAPIAddress: false)
+            let tools = inventory.toolsCheck(RequiredTools.check(for: line.role, version: version, sharesAPIAddress: false), for: line.role)
             let facts = try await inspect(line.host, survey, tools: tools)
             let rules = HostRules(host: line.host, role: line.role, inventory: inventory, facts: facts, architecture: architecture)
             (line.inspection, line.address) = (facts, rules.clusterAddress)
@@ -205,7 +209,8 @@ extension HostsCloud: HostChecking {
             peers.append(ReachProbe.Peer(host: member.host, address: claimFile.address, role: claimFile.role, isNew: false))
         }
         let probe = ReachProbe(
-            peers: peers, tunnel: inventory.network.connectsPods ? inventory.settings.tunnel : nil, isTunnelFixed: peers.contains { !$0.isNew })
+            peers: peers, tunnel: inventory.network.connectsPods ? inventory.settings.tunnel : nil,
+            isTunnelFixed: peers.contains { !$0.isNew })
         let listening = try await peers.filter { !$0.isNew }.concurrentMap(atOnce: Self.atOnce) { peer in
             let ports = try? await self.attempt(
                 "ss -Hltn | awk '{ sub(/.*:/, \"\", $4); print $4 }'", on: peer.host, timeout: Self.responseTimeout)

@@ -5,6 +5,7 @@ import ClusterModel
 struct NodeFootprint {
     private static let networkUnits = [
         "slipway-pod-tunnel.timer", "slipway-pod-tunnel.service", "slipway-api-proxy.socket", "slipway-api-proxy.service",
+        FloatingAddress.unit,
     ]
 
     /// The name sorts after the host's own files, so its values win.
@@ -13,7 +14,8 @@ struct NodeFootprint {
     /// Folders shared with other software. They are removed only if they are empty and didn't exist before.
     static let parents = [
         "/etc/systemd/logind.conf.d", "\(NodePaths.units)/sockets.target.wants", "\(NodePaths.units)/timers.target.wants", "/usr/libexec",
-        "\(NodePaths.units)/kubelet.service.d", "/var/lib/slipway", "/run/slipway", "/run/netns",
+        "\(NodePaths.units)/kubelet.service.d", "\(NodePaths.units)/kube-apiserver.service.wants", "/var/lib/slipway", "/run/slipway",
+        "/run/netns",
     ]
 
     private let role: MachineRole

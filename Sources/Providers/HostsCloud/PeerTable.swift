@@ -14,11 +14,13 @@ struct PeerTable: Sendable {
     private let shared: String
 
     /// - Parameter members: the machines that may receive traffic.
-    init(_ members: [HostInventory.Member], of cluster: ClusterIdentity, inventory: HostInventory) {
+    /// - Parameter keys: their WireGuard keys by machine name, if the tunnel is encrypted.
+    init(_ members: [HostInventory.Member], keys: [String: WireGuardKey] = [:], of cluster: ClusterIdentity, inventory: HostInventory) {
         self.cluster = cluster
         self.inventory = inventory
         text = members.sorted { $0.design.podCIDR.base < $1.design.podCIDR.base }.compactMap { member in
-            member.address.map { "\(member.design.podCIDR) \($0) \(member.design.role.rawValue)" }
+            let key = keys[member.design.name].map { " \($0.base64)" } ?? ""
+            return member.address.map { "\(member.design.podCIDR) \($0) \(member.design.role.rawValue)\(key)" }
         }.joined(separator: "\n")
         shared = Self.digest([text] + ([Self.kernelSettings] + Self.tunnelFiles + Self.proxyFiles).map(\.text))
     }
@@ -52,11 +54,14 @@ struct PeerTable: Sendable {
             TUNNEL_ID=\(Int(cluster.uid.prefix(6), radix: 16) ?? 0)
             TUNNEL_PORT=\(tunnel.port)
             TUNNEL_MTU=\(tunnel.mtu)
-            """
+            """ + (inventory.usesWireGuard ? "\nTUNNEL_KEY=\(Self.folder)/wireguard.key" : "")
     }
 
     /// Returns the digest that the host reports once `script(for:)` has completed.
-    func digest(for member: HostInventory.Member) -> String { Self.digest([shared, settings(of: member)]) }
+    func digest(for member: HostInventory.Member) -> String {
+        Self.digest(
+            [shared, settings(of: member)] + (FloatingAddress(on: member, of: cluster, inventory: inventory).map { [$0.script] } ?? []))
+    }
 
     /// Returns a script that updates a host. A running proxy isn't restarted, since it rereads the table when it needs another API server.
     func script(for member: HostInventory.Member) -> String {
@@ -75,6 +80,9 @@ struct PeerTable: Sendable {
             let unit = "slipway-pod-tunnel.service"
             lines.append("systemctl enable --quiet --no-reload \(unit)")
             lines.append("systemctl restart \(unit) || { journalctl --unit \(unit) --lines 5 --output cat >&2; exit 1; }")
+        }
+        if member.design.role == .controlPlane {
+            lines.append(FloatingAddress(on: member, of: cluster, inventory: inventory)?.script ?? FloatingAddress.removalScript)
         }
         lines.append("put \"$kept/digest\" 644 \(digest(for: member))")
         return lines.joined(separator: "\n")

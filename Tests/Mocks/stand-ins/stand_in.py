@@ -161,7 +161,12 @@ class Volumes:
         self.namespace = os.environ["POD_NAMESPACE"]
         self.settings = settings
         data = ask("GET", f"{CORE}/namespaces/{self.namespace}/configmaps/{settings}")["data"]
-        self.root = json.loads(data["config.json"])["sharedFileSystemPath"]
+        config = json.loads(data["config.json"])
+        self.is_shared = "sharedFileSystemPath" in config
+        if self.is_shared:
+            self.root = config["sharedFileSystemPath"]
+        else:
+            self.root = next(it["paths"][0] for it in config["nodePathMap"] if it["node"] == "DEFAULT_PATH_FOR_NON_LISTED_NODES")
         self.pod = yaml.safe_load(data["helperPod.yaml"])
 
     def run(self, script, folder, node=None):
@@ -195,7 +200,10 @@ class Volumes:
         about, spec = claim["metadata"], claim["spec"]
         name = f"pvc-{about['uid']}"
         folder = f"{self.root}/{name}_{about['namespace']}_{about['name']}"
-        self.run("setup", folder, about["annotations"]["volume.kubernetes.io/selected-node"])
+        node = about["annotations"]["volume.kubernetes.io/selected-node"]
+        self.run("setup", folder, node)
+        term = {"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "In", "values": [node]}]}
+        affinity = {} if self.is_shared else {"nodeAffinity": {"required": {"nodeSelectorTerms": [term]}}}
         ask("POST", f"{CORE}/persistentvolumes", {
             "metadata": {"name": name, "annotations": {"pv.kubernetes.io/provisioned-by": PROVISIONER}},
             "spec": {
@@ -205,7 +213,7 @@ class Volumes:
                 "hostPath": {"path": folder, "type": "DirectoryOrCreate"},
                 "persistentVolumeReclaimPolicy": kind["reclaimPolicy"],
                 "storageClassName": kind["metadata"]["name"],
-            },
+            } | affinity,
         })
 
     def look(self):
@@ -225,7 +233,8 @@ class Volumes:
             spec, name = volume["spec"], volume["metadata"]["name"]
             is_released = volume["status"].get("phase") == "Released" and spec["persistentVolumeReclaimPolicy"] == "Delete"
             if is_released and volume["metadata"].get("annotations", {}).get("pv.kubernetes.io/provisioned-by") == PROVISIONER:
-                self.run("teardown", spec["hostPath"]["path"])
+                node = None if self.is_shared else spec["nodeAffinity"]["required"]["nodeSelectorTerms"][0]["matchExpressions"][0]["values"][0]
+                self.run("teardown", spec["hostPath"]["path"], node)
                 ask("DELETE", f"{CORE}/persistentvolumes/{name}")
 
 

@@ -41,7 +41,9 @@ public struct CloudSpec: Codable, Sendable, Equatable {
         case .aws:
             copy.aws?.dnsName = nil
             copy.aws?.hostedZone = nil
-        case .hosts: copy.hosts?.apiAddress = nil
+        case .hosts:
+            copy.hosts?.apiAddress = nil
+            copy.hosts?.floatingAddress = nil
         case .local, .simulated, .simulatedHosts: break
         }
         return copy

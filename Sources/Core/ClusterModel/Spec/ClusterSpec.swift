@@ -117,6 +117,8 @@ public struct BackupSpec: Codable, Sendable, Hashable {
 public struct AddonSpec: Codable, Sendable, Equatable {
     /// The DNS add-on. Every kubelet is configured with its address.
     public static let dns = "dns"
+    /// The add-on for Services of type LoadBalancer. On hosts it needs addresses from the spec.
+    public static let loadBalancer = "load-balancer"
     /// The network policy add-on, which needs support from the machines' kernel.
     public static let networkPolicies = "network-policy-enforcer"
 

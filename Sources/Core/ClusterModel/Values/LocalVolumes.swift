@@ -1,5 +1,5 @@
-/// The location of a local cluster's volumes.
+/// The location of the `storage` add-on's volumes.
 public enum LocalVolumes {
-    /// The path at which every machine sees the same folder of the host.
+    /// The folder on each machine. Local machines all see the same folder of their host there.
     public static let onMachines = "/var/lib/slipway/volumes"
 }

@@ -1,4 +1,5 @@
 import ClusterModel
+import Yams
 
 /// The fields of `spec.cloud.hosts`.
 extension HostsCloudSpec {
@@ -9,6 +10,12 @@ extension HostsCloudSpec {
         SpecField(
             "apiAddress", \.apiAddress, .text,
             "A DNS name or an address of your own that points to the control plane hosts. Absent: the first of them."),
+        SpecField(
+            "floatingAddress", \.floatingAddress, .address,
+            "A free address on the control plane's LAN, which moves to a host whose API server is ready."),
+        SpecField(
+            "loadBalancerAddresses", \.loadBalancerAddresses, .addressRange,
+            "Free addresses on the hosts' LAN for the add-on load-balancer, for example 192.168.1.240-192.168.1.250."),
         SpecField("tunnel", \.tunnel, TunnelSpec.fields, example: "{port: 8472, mtu: 1450}"),
     ]
 }
@@ -16,7 +23,10 @@ extension HostsCloudSpec {
 extension TunnelSpec {
     fileprivate static let fields: [SpecField<TunnelSpec>] = [
         SpecField("port", \.port, .integer(from: 1), "The UDP port of the tunnel between the hosts. Default: \(TunnelSpec().port)."),
-        SpecField("mtu", \.mtu, .integer(from: 1200), "The MTU of pods, in bytes. Default: \(TunnelSpec().mtu)."),
+        SpecField(
+            "mtu", \.mtu, .integer(from: 1200),
+            "The MTU of pods, in bytes. Default: \(TunnelSpec().mtu), or \(TunnelSpec.encryptedMTU) with encryption."),
+        SpecField("encryption", \.encryption, .choice("encryption"), "How packets between hosts are encrypted. Default: none."),
     ]
 }
 
@@ -107,4 +117,14 @@ extension SpecValueFormat where Value == IPv4Address {
 
 extension SpecValueFormat where Value == String {
     fileprivate static let fingerprint = SpecValueFormat<String>.text(like: "^SHA256:[A-Za-z0-9+/]{43}$")
+}
+
+extension SpecValueFormat where Value == IPv4Range {
+    fileprivate static let addressRange = value(
+        like: "^[0-9.]+[-/][0-9.]+$", parse: { IPv4Range($0) },
+        explain: {
+            SpecTextProblem(
+                "\(TerminalText.quoted($0)) is not a range of IPv4 addresses", "for example 192.168.1.240-192.168.1.250 or 192.168.1.240/28"
+            )
+        })
 }

@@ -9,7 +9,11 @@ struct HostsFormat: CloudFormat {
     var machineRange: (path: FieldPath, what: String, title: String) { (.hostsNetwork, "hosts", "the hosts' network") }
 
     func filled(_ spec: ClusterSpec, given: Set<FieldPath>) -> CloudSpec {
-        CloudSpec(provider: .hosts, hosts: spec.cloud.hosts ?? HostsCloudSpec())
+        var settings = spec.cloud.hosts ?? HostsCloudSpec()
+        if settings.tunnel.isEncrypted, !given.contains(.hostsSettings.field("tunnel").field("mtu")) {
+            settings.tunnel.mtu = TunnelSpec.encryptedMTU
+        }
+        return CloudSpec(provider: .hosts, hosts: settings)
     }
 
     func zoneProblem(_ zone: String, in spec: ClusterSpec) -> SpecTextProblem? {

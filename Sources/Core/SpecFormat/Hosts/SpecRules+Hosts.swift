@@ -23,6 +23,7 @@ extension SpecRules {
             }
         }
         checkHostEntries()
+        checkHostNetwork()
         if spec.pools.isEmpty, plane.taints == nil {
             warning(.controlPlane, "there are no workers, and the control plane runs no workloads", "add a pool, or set taints: []")
         }

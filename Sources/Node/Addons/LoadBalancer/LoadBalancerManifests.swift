@@ -47,6 +47,7 @@ struct LoadBalancerManifests {
 
     /// The address pool, or a placeholder until the network exists.
     private var addresses: String {
+        if let range = input.loadBalancerAddresses { return "\(range)" }
         guard let range = input.machineRange, let addresses = LocalCloudSpec.loadBalancerAddresses(in: range) else {
             return "of the machines"
         }

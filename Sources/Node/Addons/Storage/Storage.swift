@@ -1,9 +1,9 @@
 import ClusterModel
 
 extension Addon {
-    /// Volumes for local clusters. Each is a host folder that all machines share, so a volume follows its pods.
+    /// Volumes that are folders. Local machines share them, so a volume follows its pods. On hosts, the pods stay with their volume.
     static let storage = Addon(
-        name: "storage", fits: \.sharesHost,
+        name: "storage", fits: { $0.sharesHost || $0.usesExistingHosts },
         // The helper pod that creates a folder runs on the claiming pod's node, and the one that removes it may run anywhere.
         isOnAllNodes: true,
         images: { _ in

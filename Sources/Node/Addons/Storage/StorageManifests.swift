@@ -12,6 +12,11 @@ struct StorageManifests {
 
     private var images: [String] { Addon.storage.defaultImages(input.version).map { "\($0)" } }
 
+    private var configuration: String {
+        guard input.isOnHosts else { return #"{"sharedFileSystemPath": "\#(LocalVolumes.onMachines)"}"# }
+        return #"{"nodePathMap": [{"node": "DEFAULT_PATH_FOR_NON_LISTED_NODES", "paths": ["\#(LocalVolumes.onMachines)"]}]}"#
+    }
+
     var text: String {
         let name = Self.name
         return """
@@ -65,7 +70,7 @@ struct StorageManifests {
             kind: ConfigMap
             metadata: {name: \(name), namespace: \(Self.namespace)}
             data:
-              config.json: '{"sharedFileSystemPath": "\(LocalVolumes.onMachines)"}'
+              config.json: '\(configuration)'
               setup: |
                 mkdir -m 0777 -p "$VOL_DIR"
               teardown: |

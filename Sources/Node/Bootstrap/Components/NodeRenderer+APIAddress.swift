@@ -1,4 +1,4 @@
-import ClusterModel
+public import ClusterModel
 import Templates
 
 extension NodeRenderer {
@@ -6,24 +6,28 @@ extension NodeRenderer {
     mutating func addAPIAddress() throws {
         addScript("slipway-api-address", NodeTemplates.apiAddressScript, effect: .restart([.apiAddress]))
         addScript("slipway-api-probe", NodeTemplates.apiProbeScript, effect: .restart([.apiAddress]))
-        let client = "\(NodePaths.pki)/apiserver-kubelet-client"
-        let probe = [
-            NodePaths.script("slipway-api-probe"), NodePaths.authority(.kubernetes), client + ".crt", client + ".key",
-            "https://127.0.0.1:\(NodePorts.api)/readyz",
-        ].joined(separator: " ")
         addUnit(
             .apiAddress, part: .machine,
             try unitText(
                 NodeTemplates.apiAddressUnit,
                 values: [
-                    "environment": environment([
-                        ("MACHINE_ADDRESS", input.late.address), ("API_ADDRESS", input.late.apiAddress),
-                        ("VRRP_ID", String(virtualRouter)), ("PROBE", probe),
-                    ]),
+                    "environment": environment(
+                        APIAddress.environment(machine: input.late.address, api: input.late.apiAddress, cluster: input.cluster)),
                     "command": UnitQuoting.argument(NodePaths.script("slipway-api-address")),
                 ]))
     }
+}
 
-    /// The VRRP router ID (1 to 255). It is derived from the cluster UID, so clusters that share a network usually differ.
-    private var virtualRouter: Int { (Int(input.cluster.uid.prefix(4), radix: 16) ?? 0) % 255 + 1 }
+/// The settings of the script that holds the API's virtual address.
+public enum APIAddress {
+    public static func environment(machine: String, api: String, cluster: ClusterIdentity) -> [(String, String)] {
+        let client = "\(NodePaths.pki)/apiserver-kubelet-client"
+        let probe = [
+            NodePaths.script("slipway-api-probe"), NodePaths.authority(.kubernetes), client + ".crt", client + ".key",
+            "https://127.0.0.1:\(NodePorts.api)/readyz",
+        ].joined(separator: " ")
+        // The VRRP router ID is derived from the cluster UID, so clusters that share a network usually differ.
+        let router = (Int(cluster.uid.prefix(4), radix: 16) ?? 0) % 255 + 1
+        return [("MACHINE_ADDRESS", machine), ("API_ADDRESS", api), ("VRRP_ID", String(router)), ("PROBE", probe)]
+    }
 }

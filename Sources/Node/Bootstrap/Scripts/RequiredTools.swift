@@ -20,8 +20,12 @@ public enum RequiredTools {
     ///   - version: The Kubernetes version, which determines what Slipway installs itself. Nil requires everything from the system.
     ///   - sharesAPIAddress: The provider's `sharesAPIAddress` trait.
     public static func check(for role: MachineRole, version: KubernetesVersion? = nil, sharesAPIAddress: Bool = true) -> String {
-        let programs = all(for: role, version: version, sharesAPIAddress: sharesAPIAddress).map { "\($0.program):\($0.package)" }
-        return "set -- \(programs.shellWords)\n" + NodeTemplates.requiredToolsScript
+        check(all(for: role, version: version, sharesAPIAddress: sharesAPIAddress))
+    }
+
+    /// Returns the same script for the given tools.
+    public static func check(_ tools: [Missing]) -> String {
+        "set -- \(tools.map { "\($0.program):\($0.package)" }.shellWords)\n" + NodeTemplates.requiredToolsScript
     }
 
     /// Returns whether `check` produced the script.

@@ -7,6 +7,10 @@ public struct HostsCloudSpec: Codable, Sendable, Hashable {
     /// A name or address at which users reach the control plane. Slipway puts it into certificates and kubeconfigs, but doesn't create it.
     /// Defaults to the first control plane host.
     public var apiAddress: String?
+    /// A free address on the control plane's LAN, which a control plane host with a ready API server holds.
+    public var floatingAddress: IPv4Address?
+    /// Free addresses on the hosts' LAN for Services of type LoadBalancer.
+    public var loadBalancerAddresses: IPv4Range?
     public var tunnel: TunnelSpec
 
     public init(login: HostLogin = HostLogin(), network: IPv4CIDR? = nil, apiAddress: String? = nil, tunnel: TunnelSpec = TunnelSpec()) {
@@ -17,8 +21,15 @@ public struct HostsCloudSpec: Codable, Sendable, Hashable {
     }
 }
 
-/// The VXLAN tunnel that carries packets between pods of different hosts.
+/// The tunnel that carries packets between pods of different hosts: VXLAN, or WireGuard if it is encrypted.
 public struct TunnelSpec: Codable, Sendable, Hashable {
+    public enum Encryption: String, Codable, Sendable, CaseIterable {
+        case off = "none"
+        case wireguard
+    }
+
+    /// WireGuard's customary MTU.
+    public static let encryptedMTU = 1420
     /// The upper bound leaves room for the tunnel's overhead in a jumbo frame.
     public static let mtuRange = 1200...8950
 
@@ -26,14 +37,16 @@ public struct TunnelSpec: Codable, Sendable, Hashable {
     public var port: Int
     /// The MTU of pods.
     public var mtu: Int
+    public var encryption: Encryption?
 
     public init(port: Int = 8472, mtu: Int = 1450) {
         self.port = port
         self.mtu = mtu
     }
 
+    public var isEncrypted: Bool { encryption == .wireguard }
     /// The bytes that the tunnel adds to each packet.
-    public var overhead: Int { 50 }
+    public var overhead: Int { isEncrypted ? 60 : 50 }
     /// The size of the largest packet between hosts.
     public var packetSize: Int { mtu + overhead }
 }
@@ -45,19 +58,24 @@ extension HostsCloudSpec: CloudSettings {
 
     /// Always nil, because Slipway doesn't assign the hosts' addresses.
     public var machineRange: IPv4CIDR? { nil }
-    public var dnsName: String? { apiAddress }
+    public var dnsName: String? { apiAddress ?? floatingAddress?.description }
     public var podMTU: Int? { tunnel.mtu }
 
-    /// The tunnel is immutable: hosts with different ports couldn't reach each other, and running pods keep their MTU.
+    /// The tunnel is immutable: hosts with different ports or protocols couldn't reach each other, and running pods keep their MTU.
     public func immutableChange(since old: CloudSpec, network: NetworkRecord?) -> Reason? {
         guard let old = old.hosts?.tunnel else { return nil }
+        if old.isEncrypted != tunnel.isEncrypted {
+            return Reason(
+                "spec.cloud.hosts.tunnel.encryption", old: (old.encryption ?? .off).rawValue, new: (tunnel.encryption ?? .off).rawValue)
+        }
         if old.port != tunnel.port { return Reason("spec.cloud.hosts.tunnel.port", old: "\(old.port)", new: "\(tunnel.port)") }
         if old.mtu != tunnel.mtu { return Reason("spec.cloud.hosts.tunnel.mtu", old: "\(old.mtu)", new: "\(tunnel.mtu)") }
         return nil
     }
 
     public func networkSummary(_ spec: ClusterSpec) throws -> String? {
-        spec.network.connectsPods ? "a tunnel between the hosts, on UDP port \(tunnel.port)" : "a table of the hosts on each of them"
+        guard spec.network.connectsPods else { return "a table of the hosts on each of them" }
+        return "\(tunnel.isEncrypted ? "an encrypted" : "a") tunnel between the hosts, on UDP port \(tunnel.port)"
     }
 
     public func networkParts(_ spec: ClusterSpec) throws -> [String: String]? { [Self.peersPart: Self.peersAreCurrent] }

@@ -1,0 +1,50 @@
+import Bootstrap
+import ClusterModel
+import Templates
+
+/// The unit with which a control plane host competes for the API's floating address. It runs the same scripts as on local machines.
+struct FloatingAddress {
+    static let unit = "slipway-floating-address.service"
+    private static let unitPath = "\(NodePaths.units)/\(unit)"
+    private static let settingsPath = "/var/lib/slipway-host/floating-address"
+
+    private let settings: String
+
+    /// Returns nil if the host doesn't take part.
+    init?(on member: HostInventory.Member, of cluster: ClusterIdentity, inventory: HostInventory) {
+        guard member.design.role == .controlPlane, let floating = inventory.settings.floatingAddress, let own = member.address else {
+            return nil
+        }
+        settings = APIAddress.environment(machine: "\(own)", api: "\(floating)", cluster: cluster).map { "\($0)=\($1)" }.joined(
+            separator: "\n")
+    }
+
+    /// A script that installs or updates the unit. The unit runs only while the API server does.
+    var script: String {
+        func put(_ path: String, _ mode: String, _ text: String) -> String {
+            "put \(path) \(mode) \((text.hasSuffix("\n") ? String(text.dropLast()) : text).shellQuoted)"
+        }
+        return """
+            MISSING=\(RequiredTools.check([RequiredTools.Missing(program: "keepalived", package: "keepalived")]).shellQuoted)
+            \(HostTemplates.packageFunctions)
+            install_missing
+            [ "$(cat \(Self.settingsPath) 2>/dev/null)" = \(settings.shellQuoted) ] || switch_off \(Self.unit)
+            \(put(Self.settingsPath, "644", settings))
+            \(put("\(NodePaths.scripts)/slipway-api-address", "755", NodeTemplates.apiAddressScript))
+            \(put("\(NodePaths.scripts)/slipway-api-probe", "755", NodeTemplates.apiProbeScript))
+            \(put(Self.unitPath, "644", HostTemplates.floatingAddressUnit))
+            if ! systemctl is-active --quiet \(Self.unit); then
+                systemctl enable --quiet \(Self.unit)
+                if systemctl is-active --quiet \(NodeService.apiserver.unit); then systemctl start \(Self.unit); fi
+            fi
+            """
+    }
+
+    static let removalScript = """
+        if [ -e \(unitPath) ]; then
+            switch_off \(unit)
+            rm -f \(settingsPath) \(unitPath)
+            systemctl daemon-reload
+        fi
+        """
+}

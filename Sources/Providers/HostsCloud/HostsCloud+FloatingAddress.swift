@@ -1,0 +1,50 @@
+import ClusterModel
+
+extension HostsCloud {
+    /// Checks that the control plane hosts can hold the floating address, and that nothing else uses it.
+    /// - Parameter hosts: responsive control plane hosts.
+    /// - Returns: the findings, by the address of the host.
+    func checkFloatingAddress(on hosts: [HostSpec]) async throws -> [IPv4Address: HostReport.Finding] {
+        guard let floating = inventory.settings.floatingAddress else { return [:] }
+        let holders = members.values.map(\.host.address).filter { (try? surveys[$0]?.get())?.addresses.contains(floating) == true }.sorted()
+        // A member that didn't respond may be the one that answers the ping.
+        let mayBeHeld = !holders.isEmpty || members.values.contains { (try? surveys[$0.host.address]?.get()) == nil }
+        // A device that ignores pings still answers ARP.
+        let script = """
+            ip -4 route show match \(floating) | grep -v ' via ' | grep -qv '^default' || { echo distant; exit 0; }
+            \(mayBeHeld ? "exit 0" : "")
+            if ping -c 1 -W 1 \(floating) >/dev/null 2>&1 || ip neigh show \(floating) | grep -q REACHABLE; then echo used; fi
+            """
+        let answers = try await hosts.concurrentMap { host in
+            (host.address, HostLines(try await self.attempt(script, on: host, timeout: Self.responseTimeout).text))
+        }
+        let field = "spec.cloud.hosts.floatingAddress"
+        var findings: [IPv4Address: HostReport.Finding] = [:]
+        for (host, lines) in answers {
+            if lines.first("distant") != nil {
+                findings[host] = HostReport.Finding(
+                    .error, "address", "the floating address \(floating) is not on its LAN",
+                    remedy: "set \(field) to a free address of a LAN that all control plane hosts share, or use apiAddress instead")
+            } else if lines.first("used") != nil {
+                findings[host] = HostReport.Finding(
+                    .error, "address", "another device on its LAN uses the floating address \(floating)",
+                    remedy: "set \(field) to a free address")
+            } else if holders.count > 1, holders.dropFirst().contains(host) {
+                findings[host] = HostReport.Finding(
+                    .warning, "firewall", "it holds the floating address \(floating), and so does \(holders[0])",
+                    remedy: "let VRRP (IP protocol 112, to 224.0.0.18) through the firewalls of the control plane hosts")
+            }
+        }
+        return findings
+    }
+
+    /// Throws the first error of `checkFloatingAddress(on:)`, and reports its warnings.
+    func requireFloatingAddress(on hosts: [HostSpec]) async throws {
+        let findings = try await checkFloatingAddress(on: hosts)
+        for host in hosts {
+            guard let finding = findings[host.address] else { continue }
+            guard finding.severity != .error else { throw finding.refusal(of: host) }
+            say("\(host.address): \(finding.cause): \(finding.remedy)")
+        }
+    }
+}
