@@ -1,6 +1,6 @@
 #!/bin/sh
-# Sends a copy of etcd's data to S3, and removes there what is too old: usage NAME KEEP BUCKET PREFIX REGION, with the bucket's URL, and
-# what the keys of this cluster's copies begin with. The role of this machine opens the way.
+# Sends a copy of etcd's data to S3, and removes there what is too old: usage NAME KEEP BUCKET PREFIX REGION [LOGIN], with the bucket's URL, and
+# what the keys of this cluster's copies begin with. LOGIN is a file with an access key. Without it, the machine's role is used.
 #
 # What leaves the machine is sealed with the newest key of the cluster's Secrets: AES-256 as `openssl enc -pbkdf2` has it, and an
 # HMAC-SHA256 behind. Keys and credentials stand in no argument: everybody on a machine can read these.
@@ -8,7 +8,11 @@ set -eu
 LC_ALL=C
 export LC_ALL
 umask 077
-name=$1 keep=$2 bucket=$3 prefix=$4 region=$5
+name=$1 keep=$2 bucket=$3 prefix=$4 region=$5 login=${6:-}
+if [ -n "$login" ] && [ ! -s "$login" ]; then
+    echo 'there is no access key for the bucket: store one with slipway login backups' >&2
+    exit 1
+fi
 copy=/var/lib/slipway/etcd-backups/$name.db.gz
 sealed=/var/lib/slipway/etcd-backup.sealed
 trap 'rm -f "$sealed" "$sealed.mac"' EXIT
@@ -31,9 +35,11 @@ cat "$sealed.mac" >>"$sealed"
 fetch() { curl --config - --fail-with-body --silent --show-error --connect-timeout 10 "$@"; }
 
 metadata=${AWS_EC2_METADATA_SERVICE_ENDPOINT:-http://169.254.169.254}/latest
-token=$(echo 'header = "X-aws-ec2-metadata-token-ttl-seconds: 300"' | fetch --max-time 10 --request PUT "$metadata/api/token")
 ask() { printf 'header = "X-aws-ec2-metadata-token: %s"\n' "$token" | fetch --max-time 10 "$metadata/meta-data/iam/security-credentials/$1"; }
-credentials=$(ask "$(ask '' | head -n 1)" | tr -d ' \n')
+if [ -z "$login" ]; then
+    token=$(echo 'header = "X-aws-ec2-metadata-token-ttl-seconds: 300"' | fetch --max-time 10 --request PUT "$metadata/api/token")
+    credentials=$(ask "$(ask '' | head -n 1)" | tr -d ' \n')
+fi
 credential() { printf '%s' "$credentials" | sed -n "s/.*\"$1\":\"\([^\"]*\)\".*/\1/p"; }
 
 # s3 DIGEST ARGUMENT...: a request, and the SHA-256 of what it sends.
@@ -41,8 +47,12 @@ s3() {
     sent=$1
     shift
     {
-        printf 'user = "%s:%s"\n' "$(credential AccessKeyId)" "$(credential SecretAccessKey)"
-        printf 'header = "x-amz-security-token: %s"\n' "$(credential Token)"
+        if [ -n "$login" ]; then
+            printf 'user = "%s"\n' "$(base64 -d "$login" | sed 's/["\\]/\\&/g')"
+        else
+            printf 'user = "%s:%s"\n' "$(credential AccessKeyId)" "$(credential SecretAccessKey)"
+            printf 'header = "x-amz-security-token: %s"\n' "$(credential Token)"
+        fi
         printf 'header = "x-amz-content-sha256: %s"\n' "$sent"
     } | fetch --aws-sigv4 "aws:amz:$region:s3" --retry 3 --speed-limit 1000 --speed-time 30 "$@"
 }

@@ -60,7 +60,7 @@ import Testing
     @Test func registryLoginKeepsConcurrentChange() async throws {
         try await Harness.withCluster { harness in
             try await withChange(Self.oneMore, harness) { context in
-                _ = try await LoginToRegistry(context)("demo", registry: "registry.example", login: Secret("ann:one"), yes: true) { _ in }
+                _ = try await StoreLogin(context)("demo", registry: "registry.example", login: Secret("ann:one"), yes: true) { _ in }
             }
             let spec = try await harness.state().desired.spec
             #expect(spec.pools[0].count == 2 && spec.registries?.count == 1)

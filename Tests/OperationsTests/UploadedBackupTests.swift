@@ -125,7 +125,7 @@ import Testing
             let none = try await expectError(.notFound) { _ = try await Inspect(context).backups("demo") }
             #expect(none.cause != "")
             let folder = try S3Folder(Self.store)
-            #expect(try await context.sentBackups(folder, nil).list("demo").isEmpty)
+            #expect(try await context.sentBackups(folder, [:]).list("demo").isEmpty)
         }
     }
 

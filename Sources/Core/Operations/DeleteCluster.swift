@@ -66,8 +66,9 @@ public struct DeleteCluster: Sendable {
                     plan, state: state, observation: Observation(cloud: seen), permissions: CommandKind.delete.permissions)
                 preview(plan)
                 guard yes, !plan.isEmpty else { return OperationResult(plan: plan, report: nil) }
-                let sent = try state.flatMap { state in
-                    try UploadedBackups(state.desired.spec.backups?.store, of: state.identity, state.desired.spec, context)
+                var sent: UploadedBackups?
+                if let state {
+                    sent = try await UploadedBackups(state.desired.spec.backups?.store, of: state.identity, state.desired.spec, context)
                 }
                 if let state, !deletingBackups {
                     if let sent { try await keep(sent, of: state) }

@@ -22,11 +22,9 @@ public struct OperationContext: Sendable {
     public var recovery: RecoveryRequest?
     /// How many machines to work on at once. Nil means 16, or more if the plan's pools allow more at once.
     public var parallelism: Int?
-    /// Opens the backups in an S3 folder in the given region.
-    public var sentBackups: @Sendable (S3Folder, _ region: String?) throws -> any FileStorage = { folder, region in
-        var environment = ProcessInfo.processInfo.environment
-        if let region { environment["AWS_REGION"] = region }
-        return try S3StateStore(bucket: folder.bucket, prefix: folder.prefix, environment: environment).backups
+    /// Opens the backups in an S3 folder. The second argument is the environment that selects the server and the credentials.
+    public var sentBackups: @Sendable (S3Folder, _ environment: [String: String]) throws -> any FileStorage = { folder, environment in
+        try S3StateStore(bucket: folder.bucket, prefix: folder.prefix, environment: environment).backups
     }
     /// The backup that a restore uses.
     var backup = RestoredBackup()

@@ -38,6 +38,10 @@ extension Cluster {
             guard let login = registry.login, login != RegistrySpec.noLogin else { continue }
             cluster.spec.login(to: registry.name) { $0 ?? login }
         }
+        // An access key is only ever sent to the server that it was stored for.
+        if spec.backups?.login == nil, spec.backups?.endpoint == stored.spec.backups?.endpoint {
+            cluster.spec.backups?.login = stored.spec.backups?.storedLogin
+        }
         return cluster
     }
 }

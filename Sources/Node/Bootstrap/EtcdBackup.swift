@@ -19,6 +19,8 @@ public enum EtcdBackup {
 
     static let scriptName = "slipway-etcd-backup"
     static let sendScriptName = "slipway-etcd-backup-send"
+    /// The file with the access key for an S3-compatible server, as `ID:SECRET` in base64.
+    static let loginPath = "\(NodePaths.kubernetes)/backup-login.key"
     static var script: String { Etcdctl.calling(NodeTemplates.etcdBackupScript) }
 
     // MARK: Reading

@@ -97,6 +97,15 @@ public struct BackupSpec: Codable, Sendable, Hashable {
     public var keep: Int
     /// The URL of the bucket folder (`S3Folder`) that the control plane uploads backups to, or nil for no uploads.
     public var store: String?
+    /// The URL of the S3-compatible server that has the bucket. If nil, machines reach AWS with their role.
+    public var endpoint: String?
+    /// The region that `endpoint` expects in signatures, or nil for `defaultRegion`.
+    public var region: String?
+    /// The id of the cluster secret with the access key for `endpoint`, as in `RegistrySpec.login`.
+    public var login: String?
+
+    /// The region that S3-compatible servers accept unless they are configured otherwise.
+    public static let defaultRegion = "us-east-1"
 
     public init(every: Seconds = Seconds(3600), keep: Int = 24, store: String? = nil) {
         self.every = every
@@ -106,6 +115,9 @@ public struct BackupSpec: Codable, Sendable, Hashable {
 
     /// The parsed `store`, or nil if it is unset or invalid.
     public var folder: S3Folder? { store.flatMap { try? S3Folder($0) } }
+
+    /// The id of the secret with the access key, or nil if there is none.
+    public var storedLogin: String? { login == RegistrySpec.noLogin ? nil : login }
 
     /// A store's folder for backups.
     public static let storeFolder = ".backups"

@@ -53,6 +53,11 @@ extension RestoreCluster {
             desired.spec.cloud = desired.spec.cloud.withoutCustomAPIName
             context.say("\(dnsName) still points to \(original.record.cluster.name): the copy's API has no name yet")
         }
+        if let range = desired.spec.cloud.hosts?.loadBalancerAddresses,
+            range == original.record.desired.spec.cloud.hosts?.loadBalancerAddresses
+        {
+            context.say("the copy hands out \(range) too: \(original.record.cluster.name) must not run on the same LAN")
+        }
         try OpenToWorld.check(desired, stored: original.record.desired, allowed: false)
         _ = try SpecValidation.check(desired)
         guard yes else {

@@ -20,14 +20,19 @@ public struct RestoreCluster: Sendable {
     ///   - wanted: a backup's id, or the path of a file created by `etcdctl snapshot save`. Nil restores the newest available data.
     /// - Throws: `.notFound` if there is no such backup; any error from planning or the run.
     public func callAsFunction(
-        _ name: String, from source: String? = nil, spec: Cluster? = nil, backup wanted: String? = nil, yes: Bool, preview: @Sendable (Plan) -> Void
+        _ name: String, from source: String? = nil, spec: Cluster? = nil, backup wanted: String? = nil, yes: Bool,
+        preview: @Sendable (Plan) -> Void
     ) async throws -> [OperationResult] {
         let original: Original? = if let source { try await original(source, wanted) } else { try await begunOriginal(of: name, wanted) }
         let brought = try original == nil ? wanted.flatMap { BackupID.date($0) == nil ? try Self.file($0) : nil } : nil
         if context.recovery == nil, original == nil, try await context.isOnlyPreviewed(try await context.store.readState(name)) {
             try await recreate(name, wanted, yes: yes)
         } else if context.recovery == nil, try await context.store.readState(name) == nil {
-            if let original { try await begin(name, as: original, spec: spec, yes: yes) } else { try await recreate(name, wanted, yes: yes) }
+            if let original {
+                try await begin(name, as: original, spec: spec, yes: yes)
+            } else {
+                try await recreate(name, wanted, yes: yes)
+            }
         }
         _ = try await context.recoveredState(of: name)
         return try await context.locked(name, "restore") { session in
@@ -171,7 +176,9 @@ public struct RestoreCluster: Sendable {
     private func open(
         _ id: String, sentTo store: String, by cluster: ClusterIdentity, _ spec: ClusterSpec, key: BackupKey
     ) async throws -> LocatedBackup {
-        guard let sent = try UploadedBackups(store, of: cluster, spec, context) else { throw missing(id, of: cluster.name, known: []) }
+        guard let sent = try await UploadedBackups(store, of: cluster, spec, context) else {
+            throw missing(id, of: cluster.name, known: [])
+        }
         let (temporary, file) = try await sent.open(id, key: key)
         return LocatedBackup(id: id, file: file, temporary: temporary)
     }

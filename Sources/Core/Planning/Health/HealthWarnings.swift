@@ -135,6 +135,13 @@ public struct HealthWarnings: Sendable {
     private static let backupMaximumDays = 7
 
     private var backups: [Warning] {
+        if let backups = desired.spec.backups, let endpoint = backups.endpoint, backups.storedLogin == nil {
+            return [
+                warning(
+                    "backup", "no snapshot can reach \(endpoint), because there is no access key for it",
+                    "store one: slipway login backups \(state.name) --access-key-id ID --yes")
+            ]
+        }
         // Snapshots that go to a bucket are checked by the condition `etcd`.
         guard desired.spec.backups?.store == nil, let last = history.lastBackup else { return [] }
         let days = Int(now.timeIntervalSince(last) / 86_400)

@@ -267,6 +267,13 @@ extension BackupSpec {
             "keep", \.keep, .integer(from: 1), "How many etcd snapshots each control plane machine keeps. Default: \(BackupSpec().keep)."),
         SpecField(
             "store", \.store, .text, "A folder of a bucket that the control plane sends its snapshots to, for example s3://BUCKET/PREFIX."),
+        SpecField(
+            "endpoint", \.endpoint, .text, "The URL of the S3-compatible server that has the bucket. Absent: AWS, with the machines' role."),
+        SpecField("region", \.region, .text, "The region that the endpoint expects. Default: \(BackupSpec.defaultRegion)."),
+        SpecField(
+            "login", \.login, .nonEmptyText,
+            "The access key that slipway login backups has put among the cluster's secrets. Absent: as before. "
+                + "\(RegistrySpec.noLogin): none."),
     ]
 }
 

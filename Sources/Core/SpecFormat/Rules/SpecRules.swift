@@ -152,29 +152,6 @@ struct SpecRules {
         }
     }
 
-    private mutating func checkBackups() {
-        guard let backups = spec.backups else { return }
-        if backups.every < Seconds(60) {
-            error(.backups.field("every"), "snapshots every \(backups.every) would keep etcd busy", "1m or more; 1h is usual")
-        }
-        if !(1...1000).contains(backups.keep) {
-            error(.backups.field("keep"), "a machine cannot keep \(backups.keep) snapshots", "1 to 1000; 24 is usual")
-        }
-        guard let store = backups.store else { return }
-        do throws(S3Folder.Problem) {
-            let folder = try S3Folder(store)
-            if store.count > 200 {
-                self.error(.backups.field("store"), "the URL is too long to be stored in a tag", "at most 200 characters")
-            }
-            guard !spec.cloud.provider.traits.machinesHaveRoles else { return }
-            error(
-                .backups.field("store"), "machines of this cloud cannot log in to \(folder.url)",
-                "leave it out, and run: slipway backup cluster NAME, on a timer of your own")
-        } catch {
-            self.error(.backups.field("store"), error.cause, "a folder of a bucket, for example s3://my-backups/slipway")
-        }
-    }
-
     private mutating func checkAssets() {
         let source = spec.assets.source
         if let problem = AssetSourceText.problem(source) {

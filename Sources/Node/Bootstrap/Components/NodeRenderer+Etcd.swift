@@ -66,9 +66,12 @@ extension NodeRenderer {
         var command = "\(NodePaths.script(EtcdBackup.scriptName)) \(input.backups.keep)"
         if let folder = input.backups.folder {
             addScript(EtcdBackup.sendScriptName, NodeTemplates.etcdBackupSendScript, effect: .nothing)
-            let region = input.region ?? ""
-            let address = S3Folder.address(of: folder.bucket, region: region)
-            command += " \(address.server)\(address.root) \(folder.backups(of: input.cluster)) \(region)"
+            let (bucket, region) = location(ofBucket: folder.bucket)
+            command += " \(bucket) \(folder.backups(of: input.cluster)) \(region)"
+            if input.backups.endpoint != nil {
+                command += " \(EtcdBackup.loginPath)"
+                addBackupLogin()
+            }
         }
         add(
             NodeFile(
@@ -84,6 +87,21 @@ extension NodeRenderer {
             try unitText(
                 NodeTemplates.etcdBackupTimer, values: ["every": "\(every)", "first": "\(600 + machineNumber % min(every / 2, 1800))"]))
         folders.append(NodeFolder(EtcdBackup.folder, mode: 0o700))
+    }
+
+    private func location(ofBucket bucket: String) -> (url: String, region: String) {
+        if let endpoint = input.backups.endpoint {
+            return ("\(endpoint.hasSuffix("/") ? endpoint : endpoint + "/")\(bucket)", input.backups.region ?? BackupSpec.defaultRegion)
+        }
+        let address = S3Folder.address(of: bucket, region: input.region ?? "")
+        return (address.server + address.root, input.region ?? "")
+    }
+
+    /// Adds the file with the access key. It is empty without one, so that a removed key doesn't stay on the machine.
+    private mutating func addBackupLogin() {
+        let content: FileContent =
+            input.backups.storedLogin.map { .template("@LOGIN_\($0)@\n", placeholders: ["@LOGIN_\($0)@": .registryLogin($0)]) } ?? .text("")
+        add(NodeFile(EtcdBackup.loginPath, mode: 0o600, content: content, effect: .nothing, part: .pool))
     }
 
     /// A stable number derived from the machine's name, which staggers backups across machines.

@@ -117,7 +117,7 @@ public struct DesiredAWSNetwork: Sendable, Equatable {
         roles = MachineRole.nodeRoles + (spec.hasBastion ? [.bastion] : [])
         exposure = aws.apiExposure
         let asking: [String] = (spec.addons ?? []).map(\.name).filter { Self.addonsNeedingPermissions.contains($0) }.sorted()
-        let sending: [String] = spec.backups?.folder.map { [Self.backups(to: $0)] } ?? []
+        let sending: [String] = spec.backups?.endpoint == nil ? spec.backups?.folder.map { [Self.backups(to: $0)] } ?? [] : []
         permitted = asking + KeeperPermission.items(for: spec) + sending
         dnsName = aws.dnsName
         hostedZone = aws.hostedZone
