@@ -17,6 +17,9 @@ public enum NodeTemplates {
     public static var etcdDefragmentScript: String { text(PackageResources.node_etcd_defragment_sh) }
     public static var etcdUnit: String { text(PackageResources.node_etcd_service) }
     public static var etcdStartScript: String { text(PackageResources.node_etcd_start_sh) }
+    public static var patchCheckScript: String { text(PackageResources.node_patch_check_sh) }
+    public static var patchRunScript: String { text(PackageResources.node_patch_run_sh) }
+    public static var patchUpgradeScript: String { text(PackageResources.node_apt_sh + PackageResources.node_patch_upgrade_sh) }
     public static var fetchScript: String { text(PackageResources.node_fetch_sh) }
     public static var hostKeyActivateScript: String { text(PackageResources.node_host_key_activate_sh) }
     public static var hostKeyProofScript: String { text(PackageResources.node_host_key_proof_sh) }

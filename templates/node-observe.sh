@@ -90,6 +90,11 @@ $(stat --file-system --format '%a %b' /var/lib/kubelet 2>/dev/null)
 END
 if [ "${all:-0}" -gt 0 ]; then disk=$((100 - free * 100 / all)); fi
 
+# Debian announces a new kernel only if unattended-upgrades is installed.
+reboot=false
+booted=$((${now:-0} - $(cut -d . -f 1 /proc/uptime)))
+if [ -e /run/reboot-required ] || [ -n "$(find /boot -maxdepth 1 -name 'vmlinuz-*' -newerct "@$booted" 2>/dev/null)" ]; then reboot=true; fi
+
 # The member's own word: what it is, who leads, whom it counts. It is asked only where one runs.
 etcd=null
 if systemctl is-active --quiet etcd.service >/dev/null 2>&1 && status=$(sh -c "$ETCDCTL endpoint status" 2>/dev/null); then
@@ -121,5 +126,5 @@ done <<END
 $states
 
 END
-printf '{"specDigest":"%s","damagedFiles":[%s],"binaries":"%s","companions":[%s],"services":{%s},"hasEtcdData":%s,"isFormingEtcd":%s,"bootID":"%s","certificatesUntil":%s,"certificatesFrom":%s,"time":%s,"secrets":"%s","release":"%s","recoveryKit":"%s","backupAge":%s,"unsentBackupAge":%s,"diskUsed":%s,"issuers":[%s],"etcd":%s}\n' \
-    "$spec" "${damaged%,}" "$version" "${companions%,}" "${services%,}" "$data" "$forming" "$(json "$boot")" "${until:-null}" "$from" "${now:-null}" "$secrets" "$release" "$kit" "$backup" "$unsent" "$disk" "${issuers%,}" "$etcd"
+printf '{"specDigest":"%s","damagedFiles":[%s],"binaries":"%s","companions":[%s],"services":{%s},"hasEtcdData":%s,"isFormingEtcd":%s,"bootID":"%s","certificatesUntil":%s,"certificatesFrom":%s,"time":%s,"secrets":"%s","release":"%s","recoveryKit":"%s","backupAge":%s,"unsentBackupAge":%s,"diskUsed":%s,"needsReboot":%s,"issuers":[%s],"etcd":%s}\n' \
+    "$spec" "${damaged%,}" "$version" "${companions%,}" "${services%,}" "$data" "$forming" "$(json "$boot")" "${until:-null}" "$from" "${now:-null}" "$secrets" "$release" "$kit" "$backup" "$unsent" "$disk" "$reboot" "${issuers%,}" "$etcd"

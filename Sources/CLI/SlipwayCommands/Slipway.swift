@@ -28,7 +28,8 @@ struct Slipway: AsyncParsableCommand {
             CommandGroup(
                 name: "Clusters",
                 subcommands: [
-                    Create.self, Replace.self, SetCommand.self, Edit.self, Update.self, RollingUpdate.self, Upgrade.self, Rotate.self,
+                    Create.self, Replace.self, SetCommand.self, Edit.self, Update.self, RollingUpdate.self, Upgrade.self, Patch.self,
+                    Rotate.self,
                     Reconcile.self, Serve.self,
                     Apply.self,
                     Stop.self, Start.self, Backup.self, Restore.self, Delete.self, Import.self,

@@ -9,7 +9,7 @@ struct RollPace: Sendable {
     private var began: Date?
     private var latest: Date?
 
-    init(_ plan: Plan) { total = plan.intent == .roll ? plan.steps.count { Self.endsTurn($0) } : 0 }
+    init(_ plan: Plan) { total = [.roll, .patch].contains(plan.intent) ? plan.steps.count { Self.endsTurn($0) } : 0 }
 
     private static func endsTurn(_ step: Step) -> Bool { [.deleteMachine, .uncordonNode].contains(step.action.name) }
 

@@ -15,6 +15,7 @@ enum CommandKind: Equatable {
     /// The stage of a rotation that replaces every machine.
     case rotateMachines
     case restore
+    case patch
     case stop
     case start
     case delete
@@ -32,6 +33,7 @@ enum CommandKind: Equatable {
         case .rotateKeys: "rotate"
         case .rotateMachines: "rotate-roll"
         case .restore: "restore"
+        case .patch: "patch"
         case .stop: "stop"
         case .start: "start"
         case .delete: "delete"
@@ -42,6 +44,7 @@ enum CommandKind: Equatable {
     var permissions: Permissions {
         switch self {
         case .stop, .start: []
+        case .patch: [.rollMachines]
         case .create, .update, .apply, .rotateKeys, .restore, .delete: [.removeMachines]
         case .roll, .upgrade, .reconcile: [.removeMachines, .rollMachines, .introduceRelease]
         case .rotateMachines, .keeper(.hung): [.removeMachines, .rollMachines]
@@ -53,7 +56,7 @@ enum CommandKind: Equatable {
     var appliesSpec: Bool {
         switch self {
         case .create, .update, .apply, .roll, .upgrade, .reconcile, .rotateKeys, .rotateMachines, .restore: true
-        case .stop, .start, .delete, .keeper: false
+        case .patch, .stop, .start, .delete, .keeper: false
         }
     }
 
@@ -61,12 +64,12 @@ enum CommandKind: Equatable {
     var finishesRestore: Bool {
         switch self {
         case .update, .restore, .roll, .upgrade, .reconcile: true
-        case .create, .apply, .rotateKeys, .rotateMachines, .stop, .start, .delete, .keeper: false
+        case .create, .apply, .rotateKeys, .rotateMachines, .patch, .stop, .start, .delete, .keeper: false
         }
     }
 
     /// Whether the cloud's preflight checks run first. They don't matter to commands that create nothing.
-    var checksCloud: Bool { ![.create(isNew: true), .stop, .delete, .keeper(.shrink)].contains(self) }
+    var checksCloud: Bool { ![.create(isNew: true), .patch, .stop, .delete, .keeper(.shrink)].contains(self) }
 
     /// The digest of the saved plan. Such a plan was reviewed as it is, so it is never planned again.
     var savedPlan: String? { if case .apply(let digest) = self { digest } else { nil } }
@@ -80,7 +83,7 @@ enum CommandKind: Equatable {
         case .create, .restore, .start: "slipway update cluster \(cluster) --yes"
         case .apply: "slipway plan cluster \(cluster) --out FILE"
         case .keeper: "slipway reconcile cluster \(cluster) --yes"
-        case .update, .roll, .upgrade, .reconcile, .rotateKeys, .rotateMachines, .stop, .delete: nil
+        case .update, .roll, .upgrade, .reconcile, .rotateKeys, .rotateMachines, .patch, .stop, .delete: nil
         }
     }
 }

@@ -66,6 +66,7 @@ extension HostObservation {
         facts.backupAge = nil
         facts.unsentBackupAge = nil
         facts.diskUsed = nil
+        facts.needsReboot = nil
         facts.etcd = facts.etcd.map { etcd in
             EtcdFacts(
                 id: 0, leader: etcd.leader.map { _ in 0 },

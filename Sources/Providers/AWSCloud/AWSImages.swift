@@ -72,6 +72,19 @@ extension AWSCloud {
         return image
     }
 
+    public func newerImages(_ cluster: ClusterIdentity, spec: ClusterSpec) async throws -> [String: String] {
+        try await at(Address(.cluster, cluster.name), doing: "checking for a newer image") {
+            let debian = try await ids(cluster).debian ?? AWSImage.debianRelease
+            var newer: [String: String] = [:]
+            for instance in try await inventory(cluster).instances where instance.state?.name == "running" {
+                guard let name = instance.machineName, let type = instance.instanceType else { continue }
+                let current = try await image(spec.cloud.aws?.image, debian: debian, for: type)
+                if current.id != instance.imageId { newer[name] = current.name }
+            }
+            return newer
+        }
+    }
+
     private func whyUnlisted(isDefault: Bool) -> String {
         let partition = AWSPartition(assumedFor: aws.region)
         if isDefault, partition != .standard { return "accounts have other ids in China and GovCloud: set spec.cloud.aws.image" }

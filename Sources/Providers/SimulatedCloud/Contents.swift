@@ -80,6 +80,9 @@ extension Simulator {
         public var recoveryKit = InMemory<Secret>()
         public var recoveryDigest: String?
         public var boots = 1
+        /// The packages that have an upgrade. One whose name starts with `linux-image` needs a reboot, and `broken` fails to install.
+        public var upgrades: [String]?
+        public var needsReboot: Bool?
         /// Whether the machine hangs, which makes logins fail.
         public var hangs = false
         /// Faults that only a probe can find.
@@ -183,6 +186,7 @@ extension Simulator.Machine {
     mutating func boot(_ moment: Moment) {
         record.status = .running
         boots += 1
+        needsReboot = nil
         if record.accessAddress != nil { record.accessAddress = accessAddress }
         bootedAt = moment.end(of: .boot, record.name)
         for service in services.keys { services[service] = "inactive" }

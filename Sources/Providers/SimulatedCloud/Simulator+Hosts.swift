@@ -94,6 +94,7 @@ enum MachineScript {
     /// Returns whether the script changes the machine.
     static func changes(_ script: String) -> Bool {
         if ProbeScripts.isProbe(script) { return false }
+        if let patch = PatchScripts.describe(script) { return patch.changes }
         if script.hasPrefix(NodeDelivery.script()) { return true }
         if reads.contains(script) || RequiredTools.isCheck(script) || BinaryCheck.isCheck(script) { return false }
         if let changes = BackupScripts.changes(script) { return changes }
@@ -103,6 +104,7 @@ enum MachineScript {
     /// Returns a short label for the log.
     static func label(_ script: String) -> String {
         if ProbeScripts.isProbe(script) { return "probe" }
+        if let patch = PatchScripts.describe(script) { return patch.label }
         if script.hasPrefix(NodeDelivery.script()) {
             return script == NodeDelivery.script() ? "deliver" : "deliver and" + words(script, after: "systemctl start --no-block").joined()
         }
@@ -133,6 +135,7 @@ enum MachineScript {
         if script == ObservationScript.text {
             return success(machine.facts(etcd, hasQuorum: contents.hasQuorum(machine.cluster, moment), moment))
         }
+        if PatchScripts.describe(script) != nil { return success(PatchScripts.answer(script, on: &machine, moment)) }
         if script == RecoveryBundle.digestScript { return success(machine.recoveryDigest.map { $0 + "\n" } ?? "") }
         if script == RecoveryBundle.readScript {
             guard let bundle = machine.recoveryKit.value else { return HostResult(exitStatus: 3, output: [], errorOutput: []) }

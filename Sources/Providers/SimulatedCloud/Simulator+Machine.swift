@@ -5,6 +5,8 @@ import Foundation
 extension Simulator.Machine {
     func text(_ path: String) -> String { files[path]?.text ?? "" }
 
+    var bootID: String { "boot-\(boots)" }
+
     /// The fully installed Kubernetes version, or an empty string if there is none yet.
     var binariesVersion: String { installed.first ?? "" }
 
@@ -28,6 +30,7 @@ extension Simulator.Machine {
             var hasEtcdData: Bool
             var isFormingEtcd: Bool
             var bootID: String
+            var needsReboot: Bool?
             var certificatesUntil: Int?
             var secrets: String?
             var release: String?
@@ -55,7 +58,7 @@ extension Simulator.Machine {
             binaries: binariesVersion, companions: Array(installed.dropFirst()),
             services: Dictionary(services.map { ($0.key.unit, status(of: $0.key, moment) ?? $0.value) }, uniquingKeysWith: { $1 }),
             hasEtcdData: hasEtcdData, isFormingEtcd: files[EtcdFormation.path] != nil,
-            bootID: "boot-\(boots)",
+            bootID: bootID, needsReboot: needsReboot,
             certificatesUntil: hasOldKubeletClient == true ? Int(moment.now.timeIntervalSince1970) : certificatesUntil, secrets: secrets,
             release: release, recoveryKit: recoveryDigest, issuers: issuers,
             etcd: etcd)

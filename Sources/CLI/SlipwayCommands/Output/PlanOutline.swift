@@ -143,6 +143,11 @@ private struct MachineChange: Equatable {
             text += " \(Self.place)\(drains)\(size ?? "")"
             return
         }
+        if actions.contains(.rebootMachine) {
+            let upgrades = actions.contains(.upgradePackages)
+            text = upgrades ? "upgrade the packages of \(Self.place)\(drains), and reboot if needed" : "reboot \(Self.place)\(drains)"
+            return
+        }
         if actions.isSuperset(of: [.drainNode, .stopServices, .startServices]) {
             verb = .change
             text = "restart the services of \(Self.place)\(drains)\(version.map { ", then\($0.dropFirst())" } ?? "")"

@@ -53,6 +53,7 @@ struct PlanText {
         case .restore: "Plan to restore cluster \(plan.cluster.name)"
         case .delete: "Plan to delete cluster \(plan.cluster.name)"
         case .stop: "Plan to stop cluster \(plan.cluster.name)"
+        case .patch: "Plan to patch cluster \(plan.cluster.name)"
         case .start: "Plan to start cluster \(plan.cluster.name)"
         }
     }
@@ -65,6 +66,7 @@ struct PlanText {
         return switch plan.intent {
         case .stop: "no changes: no machine of cluster \(plan.cluster.name) is running\n"
         case .start: "no changes: cluster \(plan.cluster.name) is running\n"
+        case .patch: "no changes: no updates are pending in cluster \(plan.cluster.name)\n"
         default: "no changes: cluster \(plan.cluster.name) matches its spec\n"
         }
     }
@@ -137,7 +139,7 @@ enum PlanVerb: String, CaseIterable {
             .withdrawIssuers:
             self = .remove
         case .startMachine, .connect, .stageBinaries, .installBinaries, .installContent, .keepRecoveryKit, .startEtcd, .startServices,
-            .stopServices,
+            .stopServices, .upgradePackages, .rebootMachine,
             .waitForAPI, .applyManifests,
             .markEtcd, .markDeleting, .stopMachine, .resizeMachine, .handOverEtcd, .restoreEtcd, .taintNode, .cordonNode, .drainNode,
             .uncordonNode, .publishIssuer, .useIssuer,

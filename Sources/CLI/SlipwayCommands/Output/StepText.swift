@@ -46,6 +46,8 @@ enum StepText {
         case .machine(.startEtcd): return "start etcd on \(step.machineName), if its data is there"
         case .machine(.startServices(let services)): return "start \(list(services)) on \(step.machineName)"
         case .machine(.stopServices(let services)): return "stop \(list(services)) on \(step.machineName)"
+        case .machine(.upgradePackages): return "upgrade the packages of \(name)"
+        case .machine(.rebootMachine): return "reboot \(name) if an update needs it"
         case .etcd(.joinEtcd): return "\(name) joins etcd, initially as a learner"
         case .etcd(.leaveEtcd): return "\(name) as a member of etcd"
         case .etcd(.handOverEtcd): return "move etcd leadership off \(name)"
@@ -76,7 +78,7 @@ enum StepText {
         guard let old = step.reason.old else { return nil }
         switch step.action.name {
         case .startMachine, .stopMachine, .taintNode, .drainNode, .validateNode, .ensureSecrets, .formEtcd, .joinEtcd, .handOverEtcd,
-            .startEtcd, .stageBinaries, .waitForAPI, .markEtcd, .useIssuer, .markDeleting, .forgetCluster:
+            .startEtcd, .stageBinaries, .upgradePackages, .rebootMachine, .waitForAPI, .markEtcd, .useIssuer, .markDeleting, .forgetCluster:
             return nil
         case .deleteMachine, .deleteNetwork, .deleteVolume, .deleteRoute, .deleteNode, .leaveEtcd, .restoreEtcd, .removeAddon,
             .publishIssuer, .withdrawIssuers:

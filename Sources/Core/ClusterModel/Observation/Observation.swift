@@ -55,6 +55,8 @@ public struct HostFacts: Codable, Sendable, Equatable {
     public var unsentBackupAge: Seconds?
     /// The usage of the disk that holds pods and images, in percent.
     public var diskUsed: Int?
+    /// True if installed updates take effect only after a reboot.
+    public var needsReboot: Bool?
     /// The API server's token issuers, the signing one first. Nil if there is no API server, or if its unit is damaged.
     public var issuers: [String]?
 

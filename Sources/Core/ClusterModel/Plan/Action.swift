@@ -29,6 +29,8 @@ public enum Action: Codable, Sendable, Equatable {
         case startEtcd = "start-etcd"
         case startServices = "start-services"
         case stopServices = "stop-services"
+        case upgradePackages = "upgrade-packages"
+        case rebootMachine = "reboot-machine"
         case formEtcd = "form-etcd"
         case joinEtcd = "join-etcd"
         case leaveEtcd = "leave-etcd"
@@ -181,6 +183,10 @@ public enum MachineAction: Codable, Sendable, Equatable {
     /// Starts and enables units, and waits until each is healthy.
     case startServices(services: [NodeService])
     case stopServices(services: [NodeService])
+    /// Upgrades the operating system's packages.
+    case upgradePackages
+    /// Reboots the machine if an update needs it, and waits for the new boot.
+    case rebootMachine
 
     var name: Action.Name {
         switch self {
@@ -192,6 +198,8 @@ public enum MachineAction: Codable, Sendable, Equatable {
         case .startEtcd: .startEtcd
         case .startServices: .startServices
         case .stopServices: .stopServices
+        case .upgradePackages: .upgradePackages
+        case .rebootMachine: .rebootMachine
         }
     }
 }

@@ -43,6 +43,8 @@ extension Step {
     public var terminatesPods: Bool {
         switch action {
         case .cloud(.stopMachine), .cloud(.deleteMachine), .cluster(.deleteNode): true
+        // A package may restart the container runtime.
+        case .machine(.upgradePackages), .machine(.rebootMachine): true
         case .machine(.stopServices(let services)): services.contains(.kubelet)
         default: false
         }

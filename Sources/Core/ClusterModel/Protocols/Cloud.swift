@@ -34,6 +34,8 @@ public protocol Cloud: Sendable {
     func warnings(on spec: Cluster) async throws -> [String]
     /// Returns warnings about other resources that are deleted with the cluster's network, or left behind. Changes nothing.
     func warnings(onDeleting cluster: ClusterIdentity) async throws -> [String]
+    /// Returns the name of the image that each machine would get today, for the machines that were created from another one.
+    func newerImages(_ cluster: ClusterIdentity, spec: ClusterSpec) async throws -> [String: String]
 
     /// Returns why machines can't reach addresses outside their cluster, or nil if they can.
     func egressBlocker() async -> String?
@@ -96,6 +98,7 @@ extension CloudWithDefaults {
     public var hostKeysAreSeeds: Bool { provider.traits.hostKeysAreSeeds }
     public var calls: [String: Int]? { nil }
     public func warnings(onDeleting cluster: ClusterIdentity) async throws -> [String] { [] }
+    public func newerImages(_ cluster: ClusterIdentity, spec: ClusterSpec) async throws -> [String: String] { [:] }
     public func preflight(_ machines: [DesiredMachine], of spec: Cluster) async throws {}
     public func checkPermissions(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String] { [] }
     public func account() async throws -> String? { nil }

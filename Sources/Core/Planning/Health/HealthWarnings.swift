@@ -34,7 +34,7 @@ public struct HealthWarnings: Sendable {
     }
 
     public var all: [ValidationReport.Warning] {
-        [unfinished, pendingRolls, budgets, pendingObjects, edits, podPolicy, backups, zones, release, ownClock].flatMap(\.self)
+        [unfinished, pendingRolls, reboots, budgets, pendingObjects, edits, podPolicy, backups, zones, release, ownClock].flatMap(\.self)
     }
 
     private func warning(_ name: String, _ cause: String, _ remedy: String) -> Warning {
@@ -58,6 +58,17 @@ public struct HealthWarnings: Sendable {
             work.append(("the upgrade to Kubernetes \(target) didn't finish", "upgrade cluster \(name) --yes"))
         }
         return work.map { warning("unfinished", $0.cause, "finish it: slipway \($0.command)") }
+    }
+
+    private var reboots: [Warning] {
+        let names = observation.hosts.filter { $0.value.facts?.needsReboot == true }.keys.sorted()
+        guard !names.isEmpty else { return [] }
+        let listed = names.prefix(3).joined(separator: ", ") + (names.count > 3 ? " and \(names.count - 3) more" : "")
+        return [
+            warning(
+                "reboot", "\(listed) \(names.count == 1 ? "needs" : "need") a reboot to finish an update",
+                "preview it: slipway patch cluster \(state.name)")
+        ]
     }
 
     private var pendingRolls: [Warning] {

@@ -15,6 +15,8 @@ extension Plan {
                     "replace \(machine) by \(new)?"
                 } else if removed.contains(machine) {
                     "remove \(machine)?"
+                } else if intent == .patch {
+                    "patch \(machine)?"
                 } else {
                     "stop \(machine) and change it?"
                 }
@@ -22,7 +24,8 @@ extension Plan {
         for step in steps {
             switch step.action {
             case .cloud(.createMachine(let design)): if let old = design.replaces { ask(step, about: old) }
-            case .cluster(.cordonNode), .cloud(.stopMachine): ask(step, about: step.address.name)
+            case .cluster(.cordonNode), .cloud(.stopMachine), .machine(.upgradePackages), .machine(.rebootMachine):
+                ask(step, about: step.address.name)
             default: break
             }
         }

@@ -24,6 +24,22 @@ struct RollForecast {
         describeVolumes(fleet, input: input)
     }
 
+    /// Describes the drains of machines that return to service with their disks.
+    init(draining machines: [(name: String, options: DrainOptions)], input: PlanningInput) {
+        let volumes = Dictionary(
+            grouping: (input.observation.cluster.workload?.boundVolumes ?? []).filter { $0.nodes.count == 1 }, by: \.nodes)
+        for (name, options) in machines {
+            describePods(name, options: options, input: input)
+            let claims = Set((volumes[[name]] ?? []).map { "\($0.namespace)/\($0.claim)" })
+            let bound = (input.seen.pods[name] ?? []).filter { pod in
+                (pod.claims ?? []).contains { claims.contains("\(pod.namespace)/\($0)") }
+            }
+            for pod in bound.map(\.title).sorted() {
+                warnings.append("pod \(pod) is down until \(name) is back, because no other node can mount its volume")
+            }
+        }
+    }
+
     /// Warns about volumes that no machine can mount once the plan is applied.
     private mutating func describeVolumes(_ fleet: Fleet, input: PlanningInput) {
         guard let workload = input.observation.cluster.workload, let volumes = workload.boundVolumes else { return }

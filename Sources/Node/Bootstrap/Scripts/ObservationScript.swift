@@ -36,6 +36,7 @@ public enum ObservationScript {
             recoveryKit: printed.recoveryKit.flatMap { $0.isEmpty ? nil : $0 }, backupAge: printed.backupAge.map { Seconds($0) },
             unsentBackupAge: printed.unsentBackupAge.map { Seconds($0) })
         facts.diskUsed = printed.diskUsed
+        if printed.needsReboot == true { facts.needsReboot = true }
         facts.certificatesFrom = printed.certificatesFrom
         facts.time = printed.time
         // Ignore the issuers in a unit file that was edited by hand.
@@ -75,6 +76,7 @@ public enum ObservationScript {
         var backupAge: Int?
         var unsentBackupAge: Int?
         var diskUsed: Int?
+        var needsReboot: Bool?
         var issuers: [String]?
         var etcd: EtcdctlOutput?
     }

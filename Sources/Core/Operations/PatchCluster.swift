@@ -1,0 +1,93 @@
+import Bootstrap
+public import ClusterModel
+import Drivers
+public import Planning
+import StateStore
+
+/// Updates the operating system of a cluster's machines, one at a time.
+public struct PatchCluster: Sendable {
+    /// The check downloads package lists.
+    private static let checkTimeout: Duration = .seconds(240)
+    /// The concurrency limit for checks, which all query the same package archives.
+    private static let checksAtOnce = 32
+
+    private let context: OperationContext
+
+    public init(_ context: OperationContext) { self.context = context }
+
+    /// Plans, and with `yes` applies the plan. A rerun needs no record: machines that are done have no updates pending, and the one that
+    /// was interrupted is still cordoned.
+    /// - Throws: `.notFound`; `.refused` for local machines or an unhealthy control plane; any error from planning or the run.
+    public func callAsFunction(
+        _ name: String, pool: String? = nil, machine: String? = nil, drain: DrainOverrides = DrainOverrides(), yes: Bool,
+        preview: @Sendable (Plan) -> Void
+    ) async throws -> OperationResult {
+        let planner: PlanRun.PlanMaker = { open, desired, _ in
+            let state = try await open.session.known()
+            let selected = try Self.select(pool: pool, machine: machine, in: state)
+            let seen = try await open.observe()
+            let interrupted = seen.cluster.nodes.filter {
+                $0.annotations[DesiredNode.cordonAnnotation]?.hasSuffix("-\(CommandKind.patch.name)") == true
+                    && state.machines[$0.name] != nil
+            }.map(\.name)
+            let names = Set(selected + interrupted).sorted()
+            let pending = try await RunContext.waiting {
+                try await names.concurrentMap(atOnce: Self.checksAtOnce) { try await Self.check($0, state: state, clients: open.clients) }
+            }
+            var plan = try await open.plan(desired, drain: drain, observation: seen) {
+                try Planner.patch($0, pending: Dictionary(uniqueKeysWithValues: zip(names, pending)), interrupted: Set(interrupted))
+            }
+            plan.warnings += await Self.newerImages(for: selected, state: state, cloud: open.cloud)
+            return plan
+        }
+        let run = PlanRun(command: .patch, planners: [planner], drain: drain)
+        return try await context.execute(run, on: name, yes: yes, preview: preview).finalResult
+    }
+
+    private static func select(pool: String?, machine: String?, in state: ClusterState) throws -> [String] {
+        guard state.desired.spec.cloud.provider != .local else {
+            throw SlipwayError(
+                .refused, at: Address(.cluster, state.name), doing: "planning the patch",
+                cause: "local machines run on this host's kernel and a shared image, so they aren't patched one by one",
+                hint: "update this host; for new machines, run: slipway rolling-update cluster \(state.name) --all")
+        }
+        let selected = state.machines.values.filter {
+            $0.providerID != nil && (pool == nil || $0.pool == pool) && (machine == nil || $0.name == machine)
+        }
+        guard selected.isEmpty else { return selected.map(\.name) }
+        let what = machine.map { "machine \(TerminalText.quoted($0))" } ?? pool.map { "machine in pool \(TerminalText.quoted($0))" }
+        throw SlipwayError(
+            .notFound, at: Address(.cluster, state.name), doing: "planning the patch", cause: "it has no \(what ?? "machines")",
+            hint: "list the machines: slipway get machines \(state.name)")
+    }
+
+    /// Returns a machine's pending updates, or nil if it doesn't respond.
+    private static func check(_ machine: String, state: ClusterState, clients: ClusterClients) async throws -> SystemPatch.Pending? {
+        let hosts = clients.infrastructure.hosts
+        do {
+            let endpoint = try await clients.login.endpoint(machine, state: state)
+            let facts = try ObservationScript.facts(
+                from: try await hosts.run(ObservationScript.text, on: endpoint, timeout: .seconds(15)).text)
+            let result = try await hosts.run(SystemPatch.checkScript, on: endpoint, timeout: checkTimeout)
+            var pending = SystemPatch.Pending(result.text, needsReboot: facts.needsReboot == true)
+            if result.exitStatus != 0 { pending.problem = pending.problem ?? TerminalText.clean(result.errorText) }
+            return pending
+        } catch let error as SlipwayError where error.code != .tryAgain && !error.isLoginRefused {
+            return nil
+        }
+    }
+
+    /// A failed lookup is only reported, because it must not keep a security fix from being installed.
+    private static func newerImages(for machines: [String], state: ClusterState, cloud: any Cloud) async -> [String] {
+        do {
+            let newer = try await cloud.newerImages(state.identity, spec: state.desired.spec)
+            let groups = Dictionary(grouping: machines.sorted().filter { newer[$0] != nil }) { newer[$0] ?? "" }
+            return groups.sorted { $0.key < $1.key }.map { image, names in
+                "a newer image exists for \(names.joined(separator: ", ")): \(image); "
+                    + "to replace the machines instead: slipway rolling-update cluster \(state.name) --all"
+            }
+        } catch {
+            return ["could not check for a newer image: \(SlipwayError(wrapping: error, doing: "checking images").cause)"]
+        }
+    }
+}

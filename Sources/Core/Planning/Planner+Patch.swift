@@ -1,0 +1,155 @@
+public import Bootstrap
+public import ClusterModel
+
+extension Planner {
+    /// Plans the update of the machines' operating systems, one machine at a time: the control plane, the workers, then the bastion.
+    /// - Parameters:
+    ///   - pending: the updates of each selected machine, or nil for a machine that didn't respond.
+    ///   - interrupted: the machines that an earlier patch left cordoned. They come first, whether or not they respond.
+    /// - Throws: `.refused` if the control plane isn't healthy or differs from the spec.
+    public static func patch(_ input: PlanningInput, pending: [String: SystemPatch.Pending?], interrupted: Set<String>) throws -> Plan {
+        var patch = Patch(input: input, pending: pending, interrupted: interrupted)
+        return try patch.plan()
+    }
+}
+
+private struct Patch {
+    let input: PlanningInput
+    let pending: [String: SystemPatch.Pending?]
+    let interrupted: Set<String>
+    var builder = PlanBuilder()
+
+    private var name: String { input.state.name }
+
+    private func updates(of machine: MachineEntry) -> SystemPatch.Pending? { pending[machine.name] ?? nil }
+
+    mutating func plan() throws -> Plan {
+        try Planner.refuseDeleting(input.state)
+        let obstacles = try obstacles()
+        var warnings = Dictionary(grouping: pending.compactMap { name, updates in updates?.problem.map { ($0, name) } }, by: \.0)
+            .map { "\($0.value.map(\.1).sorted().joined(separator: ", ")): updates may be missing, because apt reports: \($0.key)" }
+            .sorted()
+        var machines: [MachineEntry] = []
+        for machine in input.state.machines.values.sorted(by: { (rank($0), $0.name) < (rank($1), $1.name) }) {
+            guard interrupted.contains(machine.name) || pending.keys.contains(machine.name) else { continue }
+            if let obstacle = obstacles[machine.name] {
+                warnings.append("\(machine.name) is skipped, because \(obstacle): slipway validate cluster \(name)")
+            } else if interrupted.contains(machine.name) || updates(of: machine).map({ $0.needsUpgrade || $0.needsReboot }) == true {
+                machines.append(machine)
+            }
+        }
+        let available = Dictionary(
+            grouping: input.state.machines.values.filter { input.seen.nodes[$0.name]?.takesPods == true }, by: \.pool)
+        var last: String?
+        for machine in machines { last = plan(machine, after: last, othersInPool: max(0, (available[machine.pool]?.count ?? 0) - 1)) }
+        let forecast = RollForecast(draining: machines.filter(\.isNode).map { ($0.name, drainOptions(for: $0)) }, input: input)
+        return Plan(
+            intent: .patch, cluster: input.state.identity, steps: builder.steps,
+            warnings: warnings + downtime(machines) + forecast.warnings, notes: machines.isEmpty ? nil : notes(machines) + forecast.notes)
+    }
+
+    private func rank(_ machine: MachineEntry) -> Int {
+        interrupted.contains(machine.name) ? 0 : machine.role == .controlPlane ? 1 : machine.isNode ? 2 : 3
+    }
+
+    /// Returns why machines wouldn't pass the validation after their patch.
+    /// - Throws: `.refused` if that is true of a control plane machine, since every validation includes the control plane.
+    private func obstacles() throws -> [String: String] {
+        guard input.observation.cluster.api.status == .ready else {
+            throw SlipwayError(
+                .refused, at: Address(.cluster, name), doing: "planning the patch", cause: "the API isn't ready",
+                hint: "if a machine is rebooting, wait and run the same command again; otherwise: slipway validate cluster \(name)")
+        }
+        var found: [String: String] = [:]
+        let repairs: Set<Action.Name> = [.createMachine, .startMachine, .deleteMachine, .installBinaries, .installContent, .startServices]
+        // The plan for an interrupted machine's pool may be refused while that machine is down.
+        let update = interrupted.isEmpty ? try Planner.converge(input, intent: .update) : try? Planner.converge(input, intent: .update)
+        for step in update?.steps ?? [] where repairs.contains(step.action.name) && input.state.machines[step.machineName] != nil {
+            found[step.machineName] = "it differs from the spec"
+        }
+        for machine in input.state.machines.values {
+            let node = input.seen.nodes[machine.name]
+            if machine.isNode, node?.isServing != true { found[machine.name] = "its node isn't ready" }
+            if node?.isMarkedByRoll == true { found[machine.name] = "a rolling update of it is unfinished" }
+            if pending[machine.name] == .some(nil) { found[machine.name] = "it doesn't respond" }
+        }
+        for machine in interrupted { found[machine] = nil }
+        for machine in input.state.machines.controlPlane {
+            guard let obstacle = found[machine.name] else { continue }
+            throw SlipwayError(
+                .refused, at: Address(.machine, machine.name), doing: "planning the patch",
+                cause: "the control plane must be healthy first, and \(obstacle)", hint: "see what it needs: slipway update cluster \(name)"
+            )
+        }
+        return found
+    }
+
+    private func drainOptions(for machine: MachineEntry) -> DrainOptions {
+        var options = input.drain.options(input.desired.spec.pools.first { $0.name == machine.pool })
+        // The disk is kept, so its volumes are safe.
+        options.deletesVolumes = true
+        if input.drain.skipsPodWait != true { options.awaitsPodsOnReturn = true }
+        return options
+    }
+
+    /// Adds one machine's steps, and returns the last of them.
+    private mutating func plan(_ machine: MachineEntry, after: String?, othersInPool: Int) -> String? {
+        let updates = updates(of: machine)
+        let (host, node) = (Address(.host, machine.name), Address(.node, machine.name))
+        let reason = Reason("operating system", new: updates?.needsUpgrade == false ? "rebooted" : "upgraded")
+        var last = after
+        func add(_ address: Address, _ action: Action, guards: [Guard] = []) {
+            last = builder.add(address, action, after: [last], guards: guards, reason: reason)
+        }
+        let services = (machine.role == .controlPlane ? NodeService.controlPlane : []) + NodeService.node
+        if updates == nil { add(host, .machine(.connect)) }
+        if machine.isNode {
+            let guards: [Guard] = interrupted.contains(machine.name) ? [] : [.poolAvailable(pool: machine.pool, least: othersInPool)]
+            add(node, .cluster(.cordonNode), guards: machine.role == .worker ? guards : [])
+            add(node, .cluster(.drainNode(options: drainOptions(for: machine))))
+        }
+        // An interrupted machine with nothing left to do may not be a healthy member yet.
+        let isDone = updates.map { !$0.needsUpgrade && !$0.needsReboot } ?? true
+        if machine.role == .controlPlane, input.state.machines.controlPlane.count > 1, !isDone {
+            add(Address(.etcd, machine.name), .etcd(.handOverEtcd), guards: [.etcdQuorum])
+        }
+        if updates?.needsUpgrade != false { add(host, .machine(.upgradePackages)) }
+        add(host, .machine(.rebootMachine))
+        guard machine.isNode else { return last }
+        add(Address(.service, "\(machine.name)/start"), .machine(.startServices(services: services)))
+        add(node, .cluster(.admitNode(design: input.content.node(machine.design))))
+        add(node, .cluster(.uncordonNode))
+        add(node, .cluster(.validateNode))
+        return last
+    }
+
+    /// Returns one note for each group of machines with the same updates.
+    private func notes(_ machines: [MachineEntry]) -> [String] {
+        let groups = Dictionary(grouping: machines) { machine -> String in
+            guard let updates = updates(of: machine), updates.needsUpgrade || updates.needsReboot else {
+                return "an interrupted patch to finish"
+            }
+            let packages = "\(TerminalText.counted(updates.packages.count, "package")) (\(updates.packages.joined(separator: " ")))"
+            let parts = [
+                updates.isUnfinished ? "an interrupted installation" : nil, updates.needsReboot ? "a reboot" : nil,
+                updates.packages.isEmpty ? nil : packages,
+            ]
+            return parts.compactMap(\.self).joined(separator: " and ")
+        }
+        return groups.map { "pending on \($0.value.map(\.name).joined(separator: ", ")): \($0.key)" }.sorted()
+    }
+
+    private func downtime(_ machines: [MachineEntry]) -> [String] {
+        var warnings: [String] = []
+        if input.state.machines.controlPlane.count == 1, let only = machines.first(where: { $0.role == .controlPlane }) {
+            warnings.append("the API does not answer while \(only.name), the only control plane node, reboots")
+        }
+        let nodes = input.state.machines.values.filter { input.desired.spec.runsWorkloads(on: $0.role) }
+        if nodes.count == 1, let only = machines.first(where: { $0.name == nodes[0].name }) {
+            warnings.append(
+                "workloads are down until \(only.name) is back, because no other node runs them; "
+                    + "if a PodDisruptionBudget forbids that, add --force-drain --drain-timeout 30s")
+        }
+        return warnings
+    }
+}
