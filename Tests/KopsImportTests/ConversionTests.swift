@@ -78,7 +78,7 @@ import Testing
         #expect(try Sample(cluster: "kubernetesApiAccess: [\(ranges)]").imported().report.lost.count == 3)
     }
 
-    @Test func sshKeysAreImportedExceptForRSA() throws {
+    @Test func sshKeysAreImportedUnlessDamaged() throws {
         let keys: [(String, String)] = [("good", Sample.key), ("old", "ssh-rsa AAAA")]
         let more: [String] = keys.map { name, key in
             "{apiVersion: kops.k8s.io/v1alpha2, kind: SSHCredential, metadata: {name: \(name)}, spec: {publicKey: \"\(key)\\n\"}}"

@@ -11,7 +11,7 @@ import Testing
 ///
 /// | mistake | code | tests |
 /// |---|---|---|
-/// | a spec: keys, types, names, counts, zones, pools, types, ranges, versions, RSA keys | 65 | `invalidSpecExitsWith65` |
+/// | a spec: keys, types, names, counts, zones, pools, types, ranges, versions, SSH keys | 65 | `invalidSpecExitsWith65` |
 /// | a file: empty, not YAML, alias bomb, 20 MB; unreadable or missing (66) | 65 | `invalidSpecExitsWith65`, `badCommandsChangeNothing` |
 /// | a command line | 64 | `UsageTests` |
 /// | different spec 73, no such cluster 66, locked 75 | | `badCommandsChangeNothing`, `lockedClusterExitsWith75`; EndToEndTests |
@@ -73,7 +73,8 @@ import Testing
         Spec("a count below zero", "cannot have -1 machines", "count: 3", "count: -1"),
         Spec("more machines than the ranges have", "100.96.9.0/24", "count: 3", "count: 3000"),
         Spec(
-            "an RSA key", "ssh", "ssh: [10.0.0.0/8]", "ssh: [10.0.0.0/8], sshPublicKeys: [\"ssh-rsa AAAAB3NzaC1yc2EAAAADAQABAAAAQQ== me\"]"),
+            "a truncated key", "ssh", "ssh: [10.0.0.0/8]",
+            "ssh: [10.0.0.0/8], sshPublicKeys: [\"ssh-rsa AAAAB3NzaC1yc2EAAAADAQABAAAAQQ== me\"]"),
         Spec("an empty file", "it is empty", []),
         Spec("only comments", "it is empty", Array("# nothing\n".utf8)),
         Spec("not YAML", "demo.yaml:3:1: error: not YAML", Array("apiVersion: slipway.dev/v1alpha1\nkind: [\n".utf8)),

@@ -21,11 +21,9 @@ import Testing
         }
     }
 
-    @Test func refusesRSAWithTheReason() throws {
-        let problem = try #require(SSHPublicKey.problem(key("ssh-rsa", [[1, 0, 1], Array(repeating: 7, count: 257)])))
-        #expect(problem.message.contains("libssh2 1.10"))
-        #expect(problem.message.contains("SHA-1"))
-        #expect(problem.suggestion?.contains("ed25519") == true)
+    @Test func acceptsRSAKeysThatOpenSSHAccepts() {
+        #expect(SSHPublicKey.problem(key("ssh-rsa", [[1, 0, 1], Array(repeating: 7, count: 257)])) == nil)
+        #expect(SSHPublicKey.problem(key("ssh-rsa", [[1, 0, 1], Array(repeating: 7, count: 65)])) != nil)
     }
 
     @Test func refusesMalformedKeys() {

@@ -4,6 +4,7 @@ import Foundation
 /// Validates public keys in `authorized_keys` format: type, base64 and a comment.
 enum SSHPublicKey {
     private static let ed25519 = "ssh-ed25519"
+    private static let rsa = "ssh-rsa"
     private static let ecdsa = ["ecdsa-sha2-nistp256", "ecdsa-sha2-nistp384", "ecdsa-sha2-nistp521"]
 
     /// Whether the text may be a private key, which must not be shown.
@@ -26,19 +27,14 @@ enum SSHPublicKey {
         if text.hasPrefix("/") || text.hasPrefix("~") || text.hasSuffix(".pub") {
             return SpecTextProblem("\(TerminalText.quoted(text)) names a file; a spec holds the key itself", example)
         }
-        if type == "ssh-rsa" || type.hasPrefix("rsa-sha2-") {
-            return SpecTextProblem(
-                "RSA keys cannot be used: libssh2 1.10 signs with them by SHA-1 only, which OpenSSH 9 refuses",
-                "an ed25519 key: ssh-keygen -t ed25519")
-        }
         if type == "ssh-dss" {
             return SpecTextProblem("DSA keys are refused by every current OpenSSH", "an ed25519 key: ssh-keygen -t ed25519")
         }
-        guard type == ed25519 || ecdsa.contains(type) else {
+        guard type == ed25519 || type == rsa || ecdsa.contains(type) else {
             if type.hasPrefix("sk-") {
-                return SpecTextProblem("keys on security tokens (\(type)) are not supported yet", "an ed25519 or ECDSA key")
+                return SpecTextProblem("keys on security tokens (\(type)) are not supported yet", "an ed25519, ECDSA or RSA key")
             }
-            if fields.dropFirst().contains(where: { $0 == ed25519 || ecdsa.contains(String($0)) || $0 == "ssh-rsa" }) {
+            if fields.dropFirst().contains(where: { $0 == ed25519 || ecdsa.contains(String($0)) || $0 == rsa }) {
                 return SpecTextProblem("options before an SSH public key are not supported", example)
             }
             return SpecTextProblem("\(TerminalText.quoted(type)) is not the type of an SSH public key", example)
@@ -50,7 +46,7 @@ enum SSHPublicKey {
         return nil
     }
 
-    /// Whether the blob repeats its type and has exactly the fields of that type (RFC 8709, RFC 5656).
+    /// Whether the blob repeats its type and has exactly the fields of that type (RFC 4253, RFC 8709, RFC 5656).
     private static func isKey(_ blob: [UInt8], type: String) -> Bool {
         var fields: [ArraySlice<UInt8>] = []
         var rest = blob[...]
@@ -64,6 +60,8 @@ enum SSHPublicKey {
         }
         guard let name = fields.first, name.elementsEqual(type.utf8) else { return false }
         if type == ed25519 { return fields.count == 2 && fields[1].count == 32 }
+        // OpenSSH refuses a modulus of less than 1,024 bits.
+        if type == rsa { return fields.count == 3 && fields[2].count >= 128 }
         let sizes = ["nistp256": 65, "nistp384": 97, "nistp521": 133]
         guard fields.count == 3, let size = sizes[String(decoding: fields[1], as: UTF8.self)],
             type.hasSuffix(String(decoding: fields[1], as: UTF8.self))
