@@ -32,6 +32,19 @@ struct ImageTests {
         #expect(try await image(of: "demo-nodes-1a-2").hasPrefix("ami-0deb12"))
     }
 
+    @Test func `A machine from another image than today's is reported`() async throws {
+        let account = try await Account()
+        _ = try await account.cloud().ensureNetwork(Sample.network())
+        var request = Sample.machine("demo-nodes-1a-1", .worker)
+        request.cloud?.aws?.image = .debian(12, .amd64)
+        _ = try await account.cloud().createMachine(request)
+        var spec = Sample.spec()
+        spec.cloud.aws?.image = .debian(12, .amd64)
+        #expect(try await account.cloud().newerImages(Sample.identity, spec: spec) == [:])
+        spec.cloud.aws?.image = nil
+        #expect(try await account.cloud().newerImages(Sample.identity, spec: spec)["demo-nodes-1a-1"]?.hasPrefix("debian-13") == true)
+    }
+
     @Test func `An image hidden by Allowed AMIs is reported as hidden`() async throws {
         let account = try await Account()
         try await account.setSwitch("allowed-amis")

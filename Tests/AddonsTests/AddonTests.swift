@@ -24,6 +24,32 @@ struct AddonCase: CustomStringConvertible, Sendable {
         return input
     }
 
+    private static var onHosts: Cluster {
+        var cluster = Fixtures.cluster()
+        cluster.spec.cloud = CloudSpec(provider: .hosts, hosts: HostsCloudSpec())
+        cluster.spec.addons = nil
+        return cluster
+    }
+
+    @Test func hostsKeepVolumesOnTheirOwnDisksAndHandOutTheSpecsAddresses() throws {
+        var cluster = Self.onHosts
+        #expect(!Addon.loadBalancer.isConfigured(in: cluster.spec))
+        cluster.spec.cloud.hosts?.loadBalancerAddresses = IPv4Range("192.168.1.240/29")
+        let input = try AddonInput(cluster, for: nil)
+        #expect(try text(Addon.storage.objects(input)).contains("nodePathMap"))
+        #expect(try text(Addon.loadBalancer.objects(input)).contains("192.168.1.240-192.168.1.247"))
+    }
+
+    @Test func hostsMayBringTheirOwnCopyOfTheProvisioner() throws {
+        var cluster = Self.onHosts
+        var manifest = ManifestSpec(name: "volumes")
+        manifest.content = Addon.storage.manifests(try AddonInput(cluster, for: nil))
+        cluster.spec.manifests = [manifest]
+        var owners = Manifests.owners(in: cluster.spec)
+        #expect(Manifests.problems(manifest.content, of: manifest.name, owners: &owners).isEmpty)
+        #expect(Manifests.replacedAddons(in: cluster.spec) == ["storage"])
+    }
+
     private func text(_ objects: [JSONValue]) throws -> String {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]

@@ -41,6 +41,7 @@ import Testing
         ("resolver /etc/resolv.conf", "warning system", "loopback"),
         ("cgroup memory", "error system", "cgroup controllers that are off: memory"),
         ("module vxlan", "error modules", "vxlan"),
+        ("module wireguard", "error modules", "wireguard"),
         ("missing conntrack conntrack", "warning packages", "will install conntrack"),
         ("missing etcd etcd-server", "error packages", "system's own etcd"),
         ("cpus 1", "error size", "1 processors"),

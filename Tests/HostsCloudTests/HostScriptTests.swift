@@ -80,12 +80,12 @@ import Testing
         }
     }
 
-    /// The stub fails twice, while `pauses` counts down.
+    /// The stub fails twice, while `apt_retries` counts down.
     @Test(arguments: [("E: Could not get lock /var/lib/apt/lists/lock", "pause\npause\n0\n"), ("E: Unable to locate package", "1\n")])
     func aptIsRetriedOnlyForLockErrors(error: String, expected: String) async throws {
-        let waiting = function("patient_apt", of: HostTemplates.claimScript).replacing("apt-get", with: "apt")
-        let standIns = "apt() { [ $pauses = 3 ] || { echo '\(error)' >&2; return 100; }; }\nsleep() { echo pause; }\npauses=5\n"
-        let output = try await shell(standIns + waiting + "patient_apt update; echo $?")
+        let waiting = function("run_apt", of: HostTemplates.claimScript).replacing("apt-get", with: "apt")
+        let standIns = "apt() { [ $apt_retries = 3 ] || { echo '\(error)' >&2; return 100; }; }\nsleep() { echo pause; }\napt_retries=5\n"
+        let output = try await shell(standIns + waiting + "run_apt update; echo $?")
         #expect(output == expected)
     }
 }

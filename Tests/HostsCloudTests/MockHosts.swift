@@ -16,6 +16,11 @@ final class MockHosts: HostAccess {
         /// Extra lines for the survey output.
         var survey = ""
         var isSilent = false
+        var refusesLogin = false
+        /// The script that installed the peer table.
+        var tableScript = ""
+        /// The output of the check of the floating address.
+        var floatingAddress = ""
     }
 
     enum Kind: Sendable { case survey, inspect, claim, release, table, other }
@@ -29,6 +34,8 @@ final class MockHosts: HostAccess {
         let changed = host
         hosts.withLock { $0[Sample.address(number)] = changed }
     }
+
+    static func wireGuardKey(_ number: Int) -> String { Data(repeating: UInt8(number), count: 32).base64EncodedString() }
 
     func host(_ number: Int) -> Host { hosts.withLock { $0[Sample.address(number)] ?? Host() } }
 
@@ -44,6 +51,11 @@ final class MockHosts: HostAccess {
         let number = Int(address.rawValue & 255)
         let host = self.host(number)
         guard !host.isSilent else { throw SlipwayError(.unreachable, doing: "connecting", cause: "\(address) is silent") }
+        if host.refusesLogin {
+            var error = SlipwayError(.failed, doing: "logging in", cause: "\(address) rejects the login")
+            error.isLoginRefused = true
+            throw error
+        }
         let lastLine = String(decoding: script.utf8.reversed().prefix { $0 != 10 }.reversed(), as: UTF8.self)
         var kind = Kind.other
         var output = ""
@@ -58,6 +70,12 @@ final class MockHosts: HostAccess {
             kind = .claim
             let line = script.drop { $0 != "{" }.prefix { $0 != "'" }
             change(number) { $0.claimFile = $0.claimFile ?? String(line) }
+            if script.contains("ENCRYPTION=\("yes".shellQuoted)") {
+                output = "wireguard-key \(Self.wireGuardKey(number))\n"
+                change(number) { [output] in $0.survey += output }
+            }
+        } else if script.contains("echo distant") {
+            output = host.floatingAddress
         } else if script.hasSuffix(HostTemplates.releaseScript) {
             kind = .release
             change(number) { $0 = Host() }
@@ -66,7 +84,7 @@ final class MockHosts: HostAccess {
             output = Sample.inspection(of: address, time: Date().timeIntervalSince1970) + host.facts
         } else if lastLine.hasPrefix("put \"$kept/digest\"") {
             kind = .table
-            change(number) { $0.digest = String(lastLine.suffix(64)) }
+            change(number) { ($0.digest, $0.tableScript) = (String(lastLine.suffix(64)), script) }
         }
         let call = (kind: kind, endpoint: endpoint)
         calls.withLock { $0.append(call) }

@@ -2,6 +2,7 @@ import Bootstrap
 import ClusterModel
 import Foundation
 import PKI
+import Planning
 import SimulatedCloud
 import StateStore
 import Subprocess
@@ -52,6 +53,49 @@ import Testing
         }
     }
 
+    /// Runs `body` on a local cluster that has an access key for an S3-compatible server, and has uploaded one backup there.
+    private func withOwnServer(_ body: (Harness, _ id: String) async throws -> Void) async throws {
+        try await Harness.withCluster { harness in
+            let script = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("instance.py").path
+            let policy = #"{"Version": "2012-10-17", "Statement": [{"Effect": "Deny", "Action": "*", "Resource": "*"}]}"#
+            let process = try await ServerProcess.started(
+                try #require(S3Server.python), [script, "slipway-test", policy],
+                environment: ["PATH": "/usr/bin:/bin", "HOME": "/nonexistent"])
+            defer { process.end() }
+            let service = try JSONDecoder().decode(Service.self, from: Data(process.firstLine.utf8))
+            var cluster = Fixtures.cluster()
+            cluster.spec.backups = BackupSpec(store: Self.store)
+            cluster.spec.backups?.endpoint = service.s3
+            try await harness.update(cluster)
+            #expect(try await ValidateCluster(harness.context)("demo").warnings.contains { $0.cause.contains("no access key") })
+            let login = Secret(["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"].compactMap { service.admin[$0] }.joined(separator: ":"))
+            _ = try await StoreLogin(harness.context).forBackups(of: "demo", login: login, yes: true) { _ in }
+            // The file doesn't name the key, and the stored one is kept.
+            #expect(try await harness.update(cluster).plan.isEmpty)
+            try await send("20261221T100000Z-7", padding: 0, from: try await harness.state(), harness, service)
+            try await body(harness, "20261221T100000Z-7")
+        }
+    }
+
+    @Test func storedAccessKeyOpensAnotherServerEvenAfterADelete() async throws {
+        try await withOwnServer { harness, id in
+            #expect(try await Inspect(harness.context).backups("demo").map(\.id) == [id])
+            try await harness.delete()
+            try await restore(harness.context)
+            #expect(try await harness.validate() == [:])
+        }
+    }
+
+    @Test func accessKeyIsNotSentToANewEndpoint() async throws {
+        var stored = Fixtures.cluster()
+        stored.spec.backups = BackupSpec(store: Self.store)
+        stored.spec.backups?.endpoint = "https://one.example.com"
+        var moved = stored
+        moved.spec.backups?.endpoint = "https://two.example.com"
+        stored.spec.backups?.login = "0123456789abcdef"
+        #expect(moved.resolved(as: stored).spec.backups?.login == nil)
+    }
+
     /// Runs the machine's upload script against temporary folders.
     private func send(_ id: String, padding: Int, from state: ClusterState, _ harness: Harness, _ service: Service) async throws {
         let files = FileManager.default
@@ -78,6 +122,11 @@ import Testing
         let command = try text("/slipway-etcd-backup.service").firstMatch(of: /ExecStart=(.*)/).map { $0.1.split(separator: " ") }
         let arguments = try #require(command).dropFirst().map {
             String($0).replacing("https://slipway-test.s3.us-east-1.amazonaws.com", with: "\(service.s3)/slipway-test")
+                .replacing("/etc/kubernetes", with: "\(harness.folder)/etc")
+        }
+        if let login = state.desired.spec.backups?.storedLogin {
+            try secrets.bytes(of: .registryLogin(login)).revealText().write(
+                toFile: "\(harness.folder)/etc/backup-login.key", atomically: true, encoding: .utf8)
         }
         let variables = service.instance.merging(["PATH": "/usr/bin:/bin"]) { $1 }
         let result = try await Subprocess.run(
@@ -105,7 +154,7 @@ import Testing
         let padding = 2 * BackupStore.partSize
         try await withCopies(padding: padding) { harness, context, ids in
             let state = try await harness.state()
-            let sent = try #require(try UploadedBackups(Self.store, of: state.identity, state.desired.spec, context))
+            let sent = try #require(try await UploadedBackups(Self.store, of: state.identity, state.desired.spec, context))
             let key = BackupKey(try ClusterSecrets(decoding: try #require(try await harness.store.readSecrets("demo"))))
             let copy = try await sent.open(ids[2], key: key)
             #expect(copy.file.size == "etcd at \(ids[2])".utf8.count + padding)

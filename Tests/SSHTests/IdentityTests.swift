@@ -5,23 +5,12 @@ import Testing
 
 extension SSHTests {
     @Suite struct Identities {
-        @Test(arguments: ["ed25519", "ecdsa"])
+        @Test(arguments: ["ed25519", "ecdsa", "rsa"])
         func `The public key is derived from the private key`(type: String) async throws {
             try await withTemporaryFolder { folder in
                 let key = try await TestKey(type, in: folder)
                 let identity = try SSHIdentity(key.secret)
-                #expect(key.publicLine == String(decoding: identity.publicKey, as: UTF8.self) + " test\n")
-            }
-        }
-
-        @Test func `An RSA key is refused with a specific reason before connecting`() async throws {
-            try await withTemporaryFolder { folder in
-                let key = try await TestKey("rsa", in: folder)
-                let error = try await #require(throws: SlipwayError.self) { try await self.use(key.secret) }
-                #expect(error.cause.contains("RSA") && error.cause.contains("SHA-1"))
-                #expect(error.hint?.contains("ed25519") == true)
-                #expect(error.address == Address(.host, "test-a-1"))
-                #expect(error.retry == .permanent)
+                #expect(key.publicLine == identity.publicKey.line + " test\n")
             }
         }
 

@@ -1,38 +1,11 @@
 import ClusterModel
 import Foundation
-import Glibc
-import Subprocess
 import Testing
 
 @testable import SSH
 
 extension SSHTests {
     @Suite struct UserLogins {
-        private func tool(_ arguments: String...) async throws {
-            let result = try await Subprocess.run(.name("env"), arguments: Arguments(arguments), output: .discarded)
-            try #require(result.terminationStatus.isSuccess, "\(arguments)")
-        }
-
-        /// Runs `body` with a private ssh-agent that holds these keys.
-        private func withAgent(holding keys: [TestKey], in folder: String, _ body: (_ socket: String) async throws -> Void) async throws {
-            let socket = "\(folder)/agent"
-            let agent = Process()
-            agent.executableURL = URL(filePath: "/usr/bin/ssh-agent")
-            agent.arguments = ["-D", "-a", socket]
-            agent.standardOutput = FileHandle.nullDevice
-            agent.standardError = FileHandle.nullDevice
-            try agent.run()
-            let pid = agent.processIdentifier
-            defer { kill(pid, SIGKILL) }
-            for key in keys {
-                let isAdded = await eventually(within: 60) {
-                    (try? await tool("SSH_AUTH_SOCK=\(socket)", "ssh-add", "-q", key.path)) != nil
-                }
-                try #require(isAdded)
-            }
-            try await body(socket)
-        }
-
         @Test func `A precondition runs before scripts and uploads, on the same connection`() async throws {
             try await TestServer.with { server, hosts in
                 var endpoint = server.endpoint
@@ -58,9 +31,11 @@ extension SSHTests {
             let sudo = UserLogin.Sudo.password(Secret("open sesame"))
             let script = RemoteScript("true", timeout: .seconds(1), token: "0123", sudo: sudo)
             #expect(script.command.hasPrefix("exec sudo -k -S -p '' /bin/sh -c "))
-            #expect(script.command.contains("head -c 10)") && !script.command.contains("sesame"))
+            #expect(!script.command.contains("sesame") && !script.command.contains("\n"))
             #expect(script.prologue == Array("open sesame\ntrue\n#0123".utf8))
-            #expect(RemoteScript.termination(of: 7, sudo: .withoutPassword) == "exec sudo -n /bin/sh -c 'kill -TERM 7'")
+            let termination = RemoteScript.termination(of: 7, sudo: .withoutPassword)
+            #expect(
+                termination.hasPrefix("exec sudo -n /bin/sh -c ") && termination.contains(Data("kill -TERM 7".utf8).base64EncodedString()))
         }
 
         @Test func `An unknown host key is reported, and no login is attempted`() async throws {

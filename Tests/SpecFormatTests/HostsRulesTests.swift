@@ -20,6 +20,40 @@ import Testing
         expect(HostSpecs.text(pool: "min: 0, max: 3, \(hosts)"), at: "pools[0].min", "from zero")
     }
 
+    @Test func addedAddressesMustBeFree() {
+        let cases: [(String, String, String)] = [
+            ("floatingAddress", "10.0.0.21", "address of a host"), ("floatingAddress", "10.244.0.1", "range for pods"),
+            ("loadBalancerAddresses", "10.0.0.20-10.0.0.30", "contains the host 10.0.0.21"),
+            ("loadBalancerAddresses", "10.96.3.0/28", "range for services"), ("loadBalancerAddresses", "10.0.0.9-10.0.0.1", "not a range"),
+        ]
+        for (field, value, words) in cases { expect(HostSpecs.text(settings: "{\(field): \(value)}"), at: "cloud.hosts.\(field)", words) }
+        expect(HostSpecs.text(more: "addons: [{name: load-balancer}]"), at: "addons[0].name", "needs addresses")
+    }
+
+    @Test func publicAddressesWithoutEncryptionGetAWarning() throws {
+        func warns(_ settings: String, _ host: String = "203.0.113.7") -> Bool {
+            Specs.findings(HostSpecs.text(settings: settings, pool: "hosts: [\(host)]")).contains { $0.message.contains("not encrypted") }
+        }
+        #expect(warns("{}"))
+        #expect(!warns("{tunnel: {encryption: wireguard}}") && !warns("{tunnel: {encryption: none}}") && !warns("{network: 10.0.0.0/24}"))
+        #expect(!warns("{}", "{address: 203.0.113.7, clusterAddress: 100.64.0.7}"))
+    }
+
+    @Test func encryptionLowersTheDefaultMTU() throws {
+        for (tunnel, mtu) in [("encryption: wireguard", 1420), ("encryption: wireguard, mtu: 1450", 1450), ("encryption: none", 1450)] {
+            #expect(try HostSpecs.cluster(HostSpecs.text(settings: "{tunnel: {\(tunnel)}}")).spec.cloud.hosts?.tunnel.mtu == mtu)
+        }
+    }
+
+    @Test func backupsNeedAPlainEndpoint() {
+        expect(HostSpecs.text(more: "backups: {store: 's3://bucket'}"), at: "backups.store", "cannot log in")
+        for url in ["s3.example.com", "https://key:secret@s3.example.com", "https://s3.example.com/a b"] {
+            expect(
+                HostSpecs.text(more: "backups: {store: 's3://bucket', endpoint: '\(url)'}"), at: "backups.endpoint",
+                "only a host and a port")
+        }
+    }
+
     @Test func invalidHostAddressesAreRejected() {
         let cases: [(String, String, String)] = [
             ("node.example.com", "", "an IPv4 address is needed"), ("'ops@10.0.0.21'", "", "more than an IPv4 address"),
@@ -35,7 +69,7 @@ import Testing
         let cases: [(String, String, String)] = [
             ("port: 0", "port", "out of range"), ("port: 65536", "port", "out of range"), ("user: '-x'", "user", "plain user name"),
             ("user: a b", "user", "plain user name"), ("identity: id", "identity", "absolute"), ("zone: Rack", "zone", "a zone's name"),
-            ("hostKey: 'SHA256:a'", "hostKey", "fingerprint"), ("via: [a_b]", "via[0].address", "neither"),
+            ("hostKey: 'SHA256:a'", "hostKey", "fingerprint"), ("via: ['a b']", "via[0].address", "neither"),
             ("via: [{address: a, port: 0}]", "via[0].port", "out of range"),
             ("clusterAddress: 10.0.0.11", "clusterAddress", "another host"),
             ("clusterAddress: 10.244.0.1", "clusterAddress", "range for pods"),

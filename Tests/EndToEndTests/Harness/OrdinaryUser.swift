@@ -15,11 +15,20 @@ struct OrdinaryUser: Sendable {
         exec chroot "$root" "$@"
         """
 
+    /// Gives the user an account, which `ssh` needs: `account HOME COMMAND...`. The mount ends with the command.
+    private static let account = """
+        [ -e "$1/passwd" ] || { cat /etc/passwd && echo "ana:*:\(id):\(id)::$1:/bin/sh"; } | install -m 644 /dev/stdin "$1/passwd"
+        mount --bind "$1/passwd" /etc/passwd
+        shift
+        exec "$@"
+        """
+
     let mock: HostsMock
     /// Outside the harness's folder, which only root can enter.
     let home: String
     /// The root file system that the user's commands see. Nil for this machine's.
     let root: String?
+    var hasAccount = false
 
     static func with(_ mock: HostsMock, root: String? = nil, _ body: (OrdinaryUser) async throws -> Void) async throws {
         let user = OrdinaryUser(mock: mock, home: "/var/tmp/slipway-user-\(UUID().uuidString)", root: root)
@@ -35,13 +44,14 @@ struct OrdinaryUser: Sendable {
 
     /// Runs a command in the home folder, on the operator's network.
     @discardableResult
-    func run(_ command: String...) async throws -> ProgramResult {
+    func run(_ command: String..., meanwhile: (RunningProgram) async throws -> Void = { _ in }) async throws -> ProgramResult {
         let asUser: [String] = [
             "setpriv", "--reuid", Self.id, "--regid", Self.id, "--clear-groups",
             "env", "--ignore-environment", "--chdir", home, "HOME=\(home)", "PATH=/usr/bin:/bin",
         ]
         let inRoot: [String] = root.map { ["unshare", "--mount", "sh", "-euc", Self.enter, "enter", $0, home, Setup.mirror] } ?? []
-        var result = try await mock.run(at: .operatorNetwork, "env", inRoot + asUser + command)
+        let withAccount = hasAccount ? ["unshare", "--mount", "sh", "-euc", Self.account, "account", home] : []
+        var result = try await mock.run(at: .operatorNetwork, "env", inRoot + withAccount + asUser + command, meanwhile: meanwhile)
         result.command = command.joined(separator: " ")
         mock.harness.say("\(text(result.seconds))  \(result.status)  \(result.command)")
         return result

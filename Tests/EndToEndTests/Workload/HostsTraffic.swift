@@ -5,9 +5,10 @@ import Glibc
 struct HostsTraffic: Sendable {
     let cluster: HostsCluster
     var replicas = 4
+    var pool = "nodes"
 
     private var harness: Harness { cluster.harness }
-    private var server: TrafficServer { TrafficServer(harness: harness, replicas: replicas, spreads: true) }
+    var server: TrafficServer { TrafficServer(harness: harness, replicas: replicas, spreads: true, pool: pool) }
 
     func deploy() async throws {
         try await server.build()

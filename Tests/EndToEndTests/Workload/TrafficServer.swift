@@ -10,6 +10,7 @@ struct TrafficServer: Sendable {
     let replicas: Int
     /// Whether pods prefer nodes that don't have one yet.
     var spreads = false
+    var pool = "nodes"
 
     /// The binary, which also serves as the client on this host.
     var program: String { "\(files)/bin/traffic" }
@@ -37,7 +38,7 @@ struct TrafficServer: Sendable {
           template:
             metadata: {labels: {app: web}}
             spec:
-              nodeSelector: {slipway.dev/pool: nodes}
+              nodeSelector: {slipway.dev/pool: \(pool)}
               terminationGracePeriodSeconds: 40
               affinity: \(spreads ? Self.apart : "{}")
               containers:

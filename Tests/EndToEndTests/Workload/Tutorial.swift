@@ -1,27 +1,24 @@
 import Foundation
 
-/// The tutorial's application, deployed as documented, with DNS, volumes and an ingress. There is no registry, so its images are built from
-/// the distribution's packages.
+/// The tutorial's application, deployed as documented, with DNS, volumes and an ingress.
 struct Tutorial: Sendable {
-    private static let page = "docs/start/tutorial.md"
     private static let host = "notes.example.com"
 
     let sharedCluster: SharedCluster
 
-    private var folder: String { "\(sharedCluster.harness.folder)/tutorial" }
+    private var files: TutorialFiles { TutorialFiles(harness: sharedCluster.harness) }
+    private var folder: String { files.folder }
 
     func deploy() async throws {
         let harness = sharedCluster.harness
-        let files = FileManager.default
-        try files.createDirectory(atPath: folder, withIntermediateDirectories: true)
-        try files.copyItem(atPath: Manual.root.appendingPathComponent("examples").path, toPath: "\(folder)/examples")
+        try files.copyExamples()
         // Write directly to the worker's disk, because SSH would be slow for these 230 MB.
         let worker = try sharedCluster.worker
         let host = try await HostMachines(SharedCluster.name, of: sharedCluster.store)
         let archive = "\(host.folder(in: harness))/machines/\(worker.name)/containerd/images.tar"
-        try await packImages(into: archive)
+        try await files.packImages(into: archive)
         try await sharedCluster.on(worker, "ctr -n k8s.io images import /var/lib/containerd/images.tar >/dev/null")
-        try files.removeItem(atPath: archive)
+        try FileManager.default.removeItem(atPath: archive)
 
         let controller = try await PodImage.ingressController(harness)
         try await sharedCluster.store.slipway("load", "image", SharedCluster.name, controller.archive, "--yes").expect(0)
@@ -30,12 +27,9 @@ struct Tutorial: Sendable {
             spec.replacing(harness.mirror, with: try await PodImage.mirrorWithAddons(harness)).replacing("  addons: []\n", with: "")
                 + "  addons: [{name: dns}, {name: storage}]\n  manifests: [{name: ingress, files: [\(controller.manifest)]}]\n")
 
-        let web = URL(filePath: "\(folder)/examples/notes/deploy/3-web.yaml")
-        let text = try String(contentsOf: web, encoding: .utf8)
-        try Data(text.replacing("policy/v1\n", with: "\(Setup.budgetVersion)\n").utf8).write(to: web)
         let access = try await sharedCluster.kubectl("config", "view", "--minify", "--flatten")
         try Data(access.utf8).write(to: URL(filePath: "\(folder)/kubeconfig"))
-        for commands in try Manual.examples("sh", in: Self.page, under: "Deploy it") { try await run(commands) }
+        for commands in try Manual.examples("sh", in: TutorialFiles.page, under: "Deploy it") { try await run(commands) }
     }
 
     private func run(_ commands: String) async throws {
@@ -60,7 +54,7 @@ struct Tutorial: Sendable {
                 -keyout notes.key -out notes.pem 2>&1
             """)
         // Only create the Secret. The rest of that example gets the address of a different controller.
-        let commands = try Manual.examples("sh", in: Self.page, under: "Use it").joined().split(separator: "\n")
+        let commands = try Manual.examples("sh", in: TutorialFiles.page, under: "Use it").joined().split(separator: "\n")
         try await run(
             try unwrap(commands.first { $0.contains("create secret tls") }.map(String.init), "no command installs the certificate"))
         let address = try await sharedCluster.kubectl(
@@ -92,46 +86,4 @@ struct Tutorial: Sendable {
         let all = ["--context", SharedCluster.name, "--namespace", "notes"] + arguments
         return try await sharedCluster.harness.run("kubectl", all, environment: sharedCluster.store.environment).expect(0).output
     }
-
-    // MARK: Images
-
-    /// Builds one image for both the application, with its Dockerfile's packages, and a database that starts like the official image.
-    private func packImages(into archive: String) async throws {
-        let (files, root, example) = (FileManager.default, "\(folder)/root", "\(folder)/examples/notes")
-        for path in ["etc", "srv", "usr/bin"] { try files.createDirectory(atPath: "\(root)/\(path)", withIntermediateDirectories: true) }
-        try files.copyItem(atPath: "\(example)/notes", toPath: "\(root)/srv/notes")
-        try Data("root:x:0:0::/:/bin/sh\npostgres:x:999:999::/var/lib/postgresql:/bin/sh\n".utf8).write(
-            to: URL(filePath: "\(root)/etc/passwd"))
-        try files.createSymbolicLink(atPath: "\(root)/usr/bin/pg_isready", withDestinationPath: "/usr/lib/postgresql/15/bin/pg_isready")
-        try Data(Self.database.utf8).write(to: URL(filePath: "\(root)/usr/bin/database"))
-        try files.setAttributes([.posixPermissions: 0o755], ofItemAtPath: "\(root)/usr/bin/database")
-
-        let recipe = try String(contentsOfFile: "\(example)/Dockerfile", encoding: .utf8)
-        let install = try unwrap(recipe.firstMatch(of: /--no-install-recommends (.+)/), "the Dockerfile installs nothing")
-        let packages = install.output.1.split(separator: " ").map(String.init) + ["postgresql-15", "coreutils", "dash", "util-linux"]
-        // The database doesn't need its JIT compiler, and nothing here uses Perl.
-        let unused = ["*llvm*", "libz3*", "*perl*", "locales*", "libc-l10n*"]
-        try await PodImage.pack(
-            root, as: "example.com/notes:1", "docker.io/library/postgres:17", entry: #"["database"]"#,
-            options: packages.flatMap { ["--package", $0] } + unused.flatMap { ["--without", $0] }, into: archive, sharedCluster.harness)
-    }
-
-    private static let database = """
-        #!/bin/sh
-        set -eu
-        PATH=$PATH:/usr/lib/postgresql/15/bin
-        as_postgres() { setpriv --reuid=999 --regid=999 --clear-groups "$@"; }
-        mkdir -p "$PGDATA"
-        chown 999:999 "$PGDATA"
-        if [ ! -s "$PGDATA/PG_VERSION" ]; then
-            as_postgres initdb --no-sync --username="$POSTGRES_USER" --pwfile="$POSTGRES_PASSWORD_FILE" --auth=scram-sha-256
-            echo 'host all all all scram-sha-256' >>"$PGDATA/pg_hba.conf"
-            echo "CREATE DATABASE $POSTGRES_USER;" | as_postgres postgres --single -D "$PGDATA" postgres
-        fi
-        # On SIGINT, Postgres exits without waiting for its clients.
-        trap 'kill -INT "$!"' TERM
-        setpriv --reuid=999 --regid=999 --clear-groups postgres -D "$PGDATA" -c listen_addresses='*' -c unix_socket_directories=/tmp &
-        wait "$!" || wait "$!"
-
-        """
 }

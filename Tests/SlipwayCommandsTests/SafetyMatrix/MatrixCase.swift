@@ -10,7 +10,7 @@ import Testing
 struct MatrixCase: Sendable, CustomStringConvertible {
     enum Command: String, CaseIterable {
         case create, update, apply, roll, rollControlPlane, rollMachine, rollAll, reconcile, upgrade, rotate, backup, restore
-        case stop, start, delete, serve
+        case patch, stop, start, delete, serve
 
         /// The subcommand that it runs.
         var verb: String { rawValue.hasPrefix("roll") ? "rolling-update" : rawValue }
@@ -36,6 +36,8 @@ struct MatrixCase: Sendable, CustomStringConvertible {
             let file = try shell.write(cluster.spec(change), to: "wanted.yaml")
             // A stale store accepts another spec, because storing one changes nothing outside the store.
             if change != .none { try #require(await shell.run("replace", "-f", file).code == 0) }
+
+            if command == .patch { shell.offerUpgrades(["linux-image-amd64"]) }
 
             var found: [String] = []
             let before = shell.simulator.with { $0 }
@@ -175,6 +177,8 @@ struct MatrixCase: Sendable, CustomStringConvertible {
             let isNamed = report.output.replacing(/\s+/, with: " ").contains("slipway rolling-update") && command != .reconcile
             return report.code == 0 || isNamed ? [] : ["outcome: validate fails: \(report.output.suffix(300))"]
         }
+        // Local machines are never patched.
+        guard command != .patch || cluster.provider != .local else { return [] }
         // For what is missing (66) or exists already (73), the advice replaces the command instead of unblocking it.
         guard ![66, 73].contains(run.code) else { return [] }
         // Only their owner can repair a host or the only control plane node.

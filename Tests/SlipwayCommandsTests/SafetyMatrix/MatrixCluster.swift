@@ -101,6 +101,10 @@ extension Shell {
         try #require(run.code == 0, "\(line): \(run.messages)")
     }
 
+    func offerUpgrades(_ packages: [String]) {
+        for name in simulator.with({ Array($0.machines.keys) }) { simulator.machine(name) { $0.upgrades = packages } }
+    }
+
     func machines(_ role: MachineRole) -> [MachineRecord] {
         simulator.with { $0.machines.values.map(\.record) }.filter { $0.role == role }.sorted { $0.name < $1.name }
     }

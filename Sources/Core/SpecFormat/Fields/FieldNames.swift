@@ -38,7 +38,7 @@ enum FieldNames {
         let folded = key.lowercased().filter { $0.isLetter || $0.isNumber }
         if let meant = synonyms[folded], known.contains(meant) { return "did you mean '\(meant)'?" }
         let elsewhere = mappings.filter { $0.fields.contains(key) }
-        if elsewhere.count == 1 { return "'\(key)' belongs in \(elsewhere[0].path)" }
+        if (1...2).contains(elsewhere.count) { return "'\(key)' belongs in \(elsewhere.map(\.path).joined(separator: " or "))" }
         return "known here: \(known.joined(separator: ", "))"
     }
 }

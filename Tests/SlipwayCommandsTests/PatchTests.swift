@@ -1,0 +1,96 @@
+import ClusterModel
+import SimulatedCloud
+import Testing
+
+@Suite struct PatchTests {
+    private static let clusters = MatrixCluster.all.filter { $0.provider != .local }
+    private static let hosts = MatrixCluster(provider: .hosts, controlPlaneCount: 3)
+
+    private func boots(_ shell: Shell) -> [String: Int] { shell.simulator.with { $0.machines.mapValues(\.boots) } }
+
+    private func patch(_ shell: Shell, _ options: String...) async -> Shell.Run { await shell.run(Shell.arguments("patch") + options) }
+
+    @Test(arguments: clusters) func everyMachineIsUpgradedAndRebootedOnce(cluster: MatrixCluster) async throws {
+        try await cluster.withCopy { shell in
+            #expect(await patch(shell).output.contains("no updates are pending"))
+            shell.offerUpgrades(["libc6", "linux-image-amd64"])
+            let before = boots(shell)
+            let preview = await patch(shell, "--detailed-exit-code")
+            #expect(preview.code == 2 && preview.output.contains(/\(libc6\s+linux-image-amd64\)/), "\(preview.output)\(preview.messages)")
+            #expect(preview.output.contains("the API does not answer") == (cluster.controlPlaneCount == 1))
+            #expect(boots(shell) == before)
+            try await shell.require("patch --yes")
+            #expect(boots(shell) == before.mapValues { $0 + 1 })
+            #expect(await patch(shell, "--yes").messages.contains("no updates are pending"))
+            try await shell.require("validate")
+            #expect(shell.simulator.monitor?.violations == [])
+        }
+    }
+
+    @Test func onlyMachinesThatNeedItReboot() async throws {
+        try await Self.hosts.withCopy { shell in
+            let (before, worker) = (boots(shell), shell.machines(.worker)[1].name)
+            shell.offerUpgrades(["curl"])
+            shell.simulator.machine(worker) { $0.needsReboot = true }
+            #expect(await shell.run(Shell.arguments("validate")).output.contains("\(worker) needs a reboot"))
+            try await shell.require("patch --pool nodes --yes")
+            #expect(boots(shell).filter { before[$0.key] != $0.value }.map(\.key) == [worker])
+            #expect(
+                shell.simulator.with { $0.machines.values.filter { $0.upgrades != nil }.map(\.record.role) } == [
+                    .controlPlane, .controlPlane, .controlPlane,
+                ])
+            #expect(await !shell.run(Shell.arguments("validate")).output.contains("reboot"))
+        }
+    }
+
+    @Test func failedUpgradeStopsAtItsMachine() async throws {
+        try await Self.hosts.withCopy { shell in
+            let workers = shell.machines(.worker).map(\.name)
+            shell.offerUpgrades(["curl"])
+            shell.simulator.machine(workers[0]) { $0.upgrades = ["broken"] }
+            let run = await patch(shell, "--pool", "nodes", "--yes")
+            #expect(run.code == 1 && run.messages.contains("dpkg returned an error code"), "\(run.messages)")
+            #expect(shell.simulator.with { $0.machines[workers[1]]?.upgrades } == ["curl"])
+            try await shell.require("validate")
+        }
+    }
+
+    /// The run was killed after the reboot, so only the cordon shows that the machine isn't finished.
+    @Test func cordonOfAnInterruptedPatchIsResumedFirst() async throws {
+        try await Self.hosts.withCopy { shell in
+            let worker = shell.machines(.worker)[2].name
+            shell.offerUpgrades(["curl"])
+            shell.simulator.machine(worker) { $0.upgrades = nil }
+            shell.simulator.network(try shell.uid) { network in
+                for index in network.nodes.indices where network.nodes[index].name == worker {
+                    network.nodes[index].unschedulable = true
+                    network.nodes[index].annotations[DesiredNode.cordonAnnotation] = "20261228T120000000-patch"
+                }
+            }
+            let steps = await patch(shell, "-o", "json").output.matches(of: /node\/([a-z0-9-]+)#cordon-node/).map { String($0.1) }
+            #expect(steps.first == worker)
+            try await shell.require("patch --yes")
+            try await shell.require("validate")
+        }
+    }
+
+    @Test func deadWorkerIsSkippedAndDeadControlPlaneNodeIsRefused() async throws {
+        try await Self.hosts.withCopy { shell in
+            shell.offerUpgrades(["curl"])
+            let worker = shell.machines(.worker)[0].name
+            shell.simulator.machine(worker) { $0.hangs = true }
+            let run = await patch(shell, "--yes")
+            #expect(run.code == 0 && run.messages.contains("\(worker) is skipped"), "\(run.messages)")
+            shell.simulator.machine(shell.machines(.controlPlane)[2].name) { $0.hangs = true }
+            #expect(await patch(shell, "--yes").code == 77)
+        }
+    }
+
+    @Test func localMachinesAndUnknownNamesAreRefused() async throws {
+        try await Shell.withCluster { shell in #expect(await patch(shell).code == 77) }
+        try await Self.hosts.withCopy { shell in
+            #expect(await patch(shell, "--machine", "nope").code == 66)
+            #expect(await patch(shell, "--pool", "nope").code == 66)
+        }
+    }
+}
