@@ -40,12 +40,7 @@ public enum SlipwayMain {
         if JSONLines.isRequested(by: arguments) { commandEnvironment.console.json = JSONLines() }
         return await CommandEnvironment.$current.withValue(commandEnvironment) {
             do {
-                var command = try await parse(RepeatedOptions.joined(arguments))
-                if var asynchronous = command as? any AsyncParsableCommand {
-                    try await asynchronous.run()
-                } else {
-                    try command.run()
-                }
+                let arguments = try await execute(arguments, parse: parse)
                 // Truncated output is a failure, unless the command applied a plan: its changes were still made.
                 let isTruncated = commandEnvironment.console.outputs?.hasTruncatedOutput == true && !arguments.contains("--yes")
                 return isTruncated ? SlipwayExit.code(of: .failed) : SlipwayExit.done
@@ -53,6 +48,38 @@ public enum SlipwayMain {
                 return report(error, console: commandEnvironment.console)
             }
         }
+    }
+
+    /// Parses and runs a command line. If it lacks only the cluster's name, or is in kops' words, it is completed or translated first.
+    /// - Returns: the command line that ran.
+    private static func execute(
+        _ arguments: [String], isNamed: Bool = false, parse: ([String]) async throws -> any ParsableCommand
+    ) async throws -> [String] {
+        func withDefaultCluster() async throws -> [String] {
+            let path = CommandPath(arguments)
+            return try await execute(path.naming(DefaultCluster.name(for: path)), isNamed: true, parse: parse)
+        }
+        var command: any ParsableCommand
+        do {
+            command = try await parse(RepeatedOptions.joined(arguments))
+        } catch  where !(error is SlipwayError) && Slipway.exitCode(for: error) == .validationFailure {
+            let translated = KopsSynonyms.translate(arguments)
+            guard translated == arguments else { return try await execute(translated, isNamed: isNamed, parse: parse) }
+            if let advice = CommandLineAdvice.error(for: arguments) { throw advice }
+            let message = Slipway.message(for: error)
+            // With a default cluster, the name that was parsed may be meant as the next argument.
+            let mayLackName =
+                message == "Missing expected argument '<name>'"
+                || message.hasPrefix("Missing expected argument '<") && CommandEnvironment.current.variable(DefaultCluster.variable) != nil
+            guard !isNamed, mayLackName, CommandPath(arguments).takesClusterName else { throw error }
+            return try await withDefaultCluster()
+        }
+        do {
+            if var asynchronous = command as? any AsyncParsableCommand { try await asynchronous.run() } else { try command.run() }
+        } catch is MissingClusterName where !isNamed {
+            return try await withDefaultCluster()
+        }
+        return arguments
     }
 
     /// Prints the error and returns its exit code.

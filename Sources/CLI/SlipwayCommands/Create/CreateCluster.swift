@@ -54,11 +54,8 @@ struct CreateClusterCommand: AsyncParsableCommand {
     @OptionGroup var run: RunOptions
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
-    func validate() throws {
-        if name == nil, file == nil { throw ValidationError("Specify a cluster name, or a spec file with -f.") }
-    }
-
     func run() async throws {
+        if name == nil, file == nil { throw MissingClusterName() }
         let console = Console.current
         let cluster = if let file { try await spec(of: file, console) } else { try await spec(console) }
         try OpenToWorld.check(cluster, allowed: openToWorld)
@@ -81,6 +78,9 @@ struct CreateClusterCommand: AsyncParsableCommand {
 
     /// Builds the spec from the flags.
     private func spec(_ console: Console) async throws -> Cluster {
+        if cloud == nil, let zone = zones?.list.first(where: { $0.wholeMatch(of: /[a-z]{2}(-[a-z]+)+-[0-9][a-z]/) != nil }) {
+            console.say("warning: \(zone) looks like an AWS zone, but the cluster will run on this machine; for AWS, add --cloud aws")
+        }
         let flags = SpecFlags(
             name: name ?? "", cloud: cloud, zones: zones?.list, controlPlaneCount: controlPlaneCount, controlPlaneSize: controlPlaneSize,
             nodeCount: nodeCount, nodeSize: nodeSize, kubernetesVersion: kubernetesVersion, access: access?.list, openToWorld: openToWorld,

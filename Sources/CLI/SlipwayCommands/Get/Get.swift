@@ -43,7 +43,12 @@ struct GetClusters: AsyncParsableCommand {
 
     func run() async throws {
         try await options.print("ClusterList", from: store, { Render.List(items: try await $0.clusters()) }) { list in
-            guard !list.items.isEmpty else { return "no clusters\n" }
+            guard !list.items.isEmpty else {
+                if CommandEnvironment.current.variable("KOPS_STATE_STORE") != nil {
+                    Console.current.say("Slipway doesn't read $KOPS_STATE_STORE: its own store is in --state or $SLIPWAY_STATE")
+                }
+                return "no clusters\n"
+            }
             var table = Table("NAME", "CLOUD", "VERSION", "CONTROL PLANE", "WORKERS", "PHASE", "API")
             for cluster in list.items { table.rows.append(GetCluster.row(cluster)) }
             let problems = list.items.compactMap { cluster in

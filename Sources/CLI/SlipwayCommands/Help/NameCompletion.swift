@@ -20,7 +20,7 @@ enum NameCompletion {
 
     /// The instance types of the cloud on the command line, or of the local cloud.
     static let instanceTypes = CompletionKind.custom { words, _, prefix async in
-        let provider = option("--cloud", in: words).flatMap { CloudProvider(rawValue: $0) } ?? .byDefault
+        let provider = words.value(of: "--cloud").flatMap { CloudProvider(rawValue: $0) } ?? .byDefault
         return provider.traits.instanceTypes.map(\.name).filter { $0.hasPrefix(prefix) }
     }
 
@@ -31,18 +31,5 @@ enum NameCompletion {
         return (try? await store.readState(name)) ?? nil
     }
 
-    private static func store(_ words: [String]) -> (any StateStore)? {
-        let store = StoreAccess(
-            state: option("--state", in: words), keyFile: option("--key-file", in: words),
-            passphraseFile: option("--passphrase-file", in: words), kmsKey: option("--kms-key", in: words))
-        return try? store.store()
-    }
-
-    /// Returns an option's value. The last occurrence wins.
-    private static func option(_ name: String, in words: [String]) -> String? {
-        words.indices.reversed().lazy.compactMap { index in
-            if words[index] == name, index + 1 < words.count { return words[index + 1] }
-            return words[index].hasPrefix(name + "=") ? String(words[index].dropFirst(name.count + 1)) : nil
-        }.first
-    }
+    private static func store(_ words: [String]) -> (any StateStore)? { try? StoreAccess(commandLine: words).store() }
 }

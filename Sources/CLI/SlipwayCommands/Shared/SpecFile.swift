@@ -52,17 +52,13 @@ enum SpecFile {
     }
 
     /// Resolves the target cluster of a command that takes a name, a spec file, or both.
-    /// - Throws: `.usage` if both are missing, and any error from `read`.
+    /// - Throws: `MissingClusterName` if both are missing, and any error from `read`.
     static func target(name: String?, file: String?, console: Console) async throws -> (name: String, spec: Cluster?) {
         if let file {
             let spec = try await read(file, name: name, console: console)
             return (spec.name, spec)
         }
-        guard let name else {
-            throw SlipwayError(
-                .usage, doing: "reading the command line", cause: "no cluster was specified",
-                hint: "specify a cluster name, or a spec file with -f; to list the names: slipway get clusters")
-        }
+        guard let name else { throw MissingClusterName() }
         return (name, nil)
     }
 

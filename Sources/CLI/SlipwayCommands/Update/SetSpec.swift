@@ -31,6 +31,9 @@ struct SetClusterCommand: AsyncParsableCommand {
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func run() async throws {
+        if name.contains("="), CommandEnvironment.current.variable(DefaultCluster.variable).map({ $0 != name }) == true {
+            throw MissingClusterName()
+        }
         let console = Console.current
         try await CommandContext.with(store) { context in
             let stored = try await Inspect(context).spec(name)

@@ -1,9 +1,9 @@
 import ClusterModel
 
 /// Suggests corrections for typos.
-enum Suggestion {
+public enum Suggestion {
     /// Returns the candidate closest to `word`, or nil if none is close enough.
-    static func nearest(to word: String, among candidates: [String]) -> String? {
+    public static func nearest(to word: String, among candidates: [String]) -> String? {
         guard word.count <= 64 else { return nil }
         let folded = fold(word)
         if let same = candidates.first(where: { fold($0) == folded }) { return same }

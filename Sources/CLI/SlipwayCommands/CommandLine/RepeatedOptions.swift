@@ -1,30 +1,7 @@
-import ArgumentParser
 import ClusterModel
-import Foundation
 
 /// Handles repeated options, for which ArgumentParser would silently use the last value.
 enum RepeatedOptions {
-    /// ArgumentParser's help dump.
-    private struct Tool: Decodable { var command: Command }
-    private struct Command: Decodable {
-        var commandName: String
-        var subcommands: [Command]?
-        var arguments: [Argument]?
-    }
-    private struct Argument: Decodable {
-        struct Name: Decodable {
-            var kind: String
-            var name: String
-            var word: String { kind == "short" ? "-\(name)" : "--\(name)" }
-        }
-        var kind: String
-        var names: [Name]?
-        var isRepeating: Bool
-        var valueName: String?
-        /// Whether the option's value is a comma-separated list.
-        var takesList: Bool { valueName?.contains(",") == true }
-    }
-
     private struct Use {
         var index: Int
         /// The position of the value; equal to `index` for `--name=value`.
@@ -41,7 +18,8 @@ enum RepeatedOptions {
         let letters = Set(names.filter { !$0.hasPrefix("--") }.map { $0.dropFirst().prefix(1) })
         let mayRepeat =
             Set(names).count < names.count || names.contains { $0.hasPrefix("--") && letters.contains($0.dropFirst(2).prefix(1)) }
-        guard mayRepeat, let options = options(of: words) else { return arguments }
+        guard mayRepeat else { return arguments }
+        let options = CommandPath(arguments).arguments.filter { $0.kind == "option" && !$0.isRepeating }
         var uses: [String: [Use]] = [:]
         var index = 0
         while index < words.count {
@@ -69,17 +47,5 @@ enum RepeatedOptions {
             }
         }
         return result.compactMap { $0 }
-    }
-
-    private static let tool: Tool? = try? JSONDecoder().decode(Tool.self, from: Data(Slipway._dumpHelp().utf8))
-
-    /// Returns the single-value options of the command that the words select.
-    private static func options(of words: ArraySlice<String>) -> [Argument]? {
-        guard var command = tool?.command else { return nil }
-        for word in words {
-            guard let next = command.subcommands?.first(where: { $0.commandName == word }) else { break }
-            command = next
-        }
-        return (command.arguments ?? []).filter { $0.kind == "option" && !$0.isRepeating }
     }
 }

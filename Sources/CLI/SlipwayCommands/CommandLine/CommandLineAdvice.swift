@@ -1,0 +1,88 @@
+import ClusterModel
+import SpecFormat
+
+/// Explains a command line that doesn't parse, if it has a typo or a kops command whose equivalent is different.
+enum CommandLineAdvice {
+    /// What to do instead of a command, by its first words.
+    private static let commands: [(words: Set<String>, after: String, advice: String)] = [
+        (["all"], "get", "the spec includes the pools: slipway get spec NAME"),
+        (
+            ["keypairs", "keypair", "secrets", "secret"], "get",
+            "secrets stay encrypted in the store; for access: slipway export kubeconfig NAME"
+        ),
+        (["sshpublickey", "sshpublickeys"], "get", "the keys are in access.sshPublicKeys: slipway get spec NAME"),
+        (["nodes", "node"], "get", "for the machines and their nodes: slipway get machines NAME"),
+        (["ig", "instancegroup", "instancegroups", "pool"], "edit", "the spec includes the pools: slipway edit cluster NAME"),
+        (["ig", "instancegroup", "pool"], "set", "address the pool in the spec: slipway set cluster NAME pools.POOL.count=3"),
+        (["secret"], "create", "for a registry's password: slipway login registry NAME REGISTRY --username USER"),
+        (["sshpublickey"], "create", "add the key to access.sshPublicKeys: slipway edit cluster NAME"),
+        (["keypair"], "create", "to replace keys and authorities: slipway rotate cluster NAME --all"),
+        (["promote", "distrust", "trust"], "", "to replace keys and authorities: slipway rotate cluster NAME --all"),
+        (["toolbox", "dump"], "", "to collect the state and logs: slipway report NAME"),
+        (["scale"], "", "change the pool's count, then update: slipway set cluster NAME pools.POOL.count=3"),
+        (["destroy"], "", "did you mean: slipway delete cluster NAME"),
+    ]
+
+    /// What to do instead of an option, by the command that it is given to.
+    private static let options: [String: [(options: Set<String>, advice: String)]] = [
+        "rolling-update cluster": [
+            (["--force"], "to roll machines that are up to date, use --all"),
+            (["--cloudonly"], "machines are always drained first; if pods can't be evicted, use --force-drain"),
+            (["--instance-group-roles"], "use --pool control-plane, or --pool with a pool's name"),
+            (
+                ["--node-interval", "--master-interval", "--control-plane-interval", "--post-drain-delay", "--validation-timeout"],
+                "leave it out: Slipway waits until each machine is healthy and its pods run again"
+            ),
+        ],
+        "edit cluster": [(["--set", "--unset"], "use: slipway set cluster NAME PATH=VALUE")],
+        "update cluster": [
+            (["--target", "--out"], "use: slipway plan cluster NAME --target terraform --out FOLDER"),
+            (
+                ["--admin", "--create-kube-config", "--user"],
+                "the first build exports a kubeconfig; for another: slipway export kubeconfig NAME"
+            ),
+        ],
+        "create cluster": [
+            (["--ssh-public-key"], inSpec("access.sshPublicKeys")), (["--networking"], inSpec("network.provider")),
+            (["--master-zones", "--control-plane-zones"], inSpec("controlPlane.zones")), (["--dns-zone"], inSpec("cloud.aws.hostedZone")),
+            (["--network-id", "--vpc"], inSpec("cloud.aws.vpcID")), (["--image"], inSpec("cloud.aws.image")),
+            (["--node-volume-size", "--master-volume-size", "--control-plane-volume-size"], inSpec("cloud.aws.volumeSize")),
+            (["--cloud-labels"], inSpec("cloud.aws.tags")), (["--ssh-access"], "--access covers both the API and SSH"),
+        ],
+        "create pool": [(["--subnet"], "use --zones"), (["--role"], "leave it out: pools have workers")],
+        "delete cluster": [(["--unregister"], "to move the state instead of deleting the cluster: slipway state move NAME --to STORE")],
+        "export kubeconfig": [
+            (["--all"], "export each cluster by its name; to list them: slipway get clusters"), (["--user"], "use --as"),
+        ],
+        "replace": [(["--force"], "to create a cluster that doesn't exist: slipway create cluster -f FILE")],
+    ]
+
+    private static func inSpec(_ field: String) -> String {
+        "set \(field) in a spec file; add --dry-run -o yaml to get one from the other flags"
+    }
+
+    /// Returns the error to report, or nil if the parser's own message is the best there is.
+    static func error(for arguments: [String]) -> SlipwayError? {
+        let path = CommandPath(arguments)
+        func usage(_ cause: String, _ hint: String) -> SlipwayError {
+            SlipwayError(.usage, doing: "reading the command line", cause: cause, hint: hint)
+        }
+        let command = (["slipway"] + path.words).joined(separator: " ")
+        guard !path.subcommands.isEmpty, path.command.configuration.defaultSubcommand == nil else {
+            for option in path.rest.prefix(while: { $0 != "--" }).map({ KopsSynonyms.split($0).option }) {
+                guard let match = options[path.text]?.first(where: { $0.options.contains(option) }) else { continue }
+                return usage("\(command) has no option \(option)", match.advice)
+            }
+            return nil
+        }
+        guard let word = path.rest.first, !word.hasPrefix("-") else { return nil }
+        let cause = "\(command) has no command \(TerminalText.quoted(word))"
+        if let match = commands.first(where: { $0.after == path.text && $0.words.contains(word) }) { return usage(cause, match.advice) }
+        func didYouMean(_ rest: [String]) -> SlipwayError { usage(cause, "did you mean: \(command) \(rest.shellWords)") }
+        // Options aren't repeated, because one may hold a secret.
+        let operands = Array(path.rest.prefix { !$0.hasPrefix("-") })
+        if let near = Suggestion.nearest(to: word, among: path.subcommands) { return didYouMean([near] + operands.dropFirst()) }
+        if path.subcommands.contains("cluster"), operands.count == 1 { return didYouMean(["cluster"] + operands) }
+        return usage(cause, "list the commands: \(command) --help")
+    }
+}

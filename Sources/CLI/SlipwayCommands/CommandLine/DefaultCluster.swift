@@ -1,0 +1,51 @@
+import ClusterModel
+import StateStore
+
+/// Thrown, before anything else happens, by a command that needs a cluster's name and was given none.
+struct MissingClusterName: Error {}
+
+/// Chooses the cluster for a command line that names none.
+enum DefaultCluster {
+    static let variable = "SLIPWAY_CLUSTER"
+
+    /// The commands that only read, and so may guess the cluster.
+    private static let readingVerbs: Set<String> = ["get", "validate", "plan", "rehearse", "report", "status"]
+
+    /// Returns the name in the variable, or for a command that only reads, that of the store's only cluster.
+    /// - Throws: `.usage` if neither applies.
+    static func name(for path: CommandPath) async throws -> String {
+        let environment = CommandEnvironment.current
+        if let name = environment.variable(variable) { return name }
+        var cause = "no cluster was specified"
+        if readingVerbs.contains(path.words.first ?? "") {
+            let store = try StoreAccess(commandLine: path.rest).store()
+            let names = try await store.clusters()
+            if names.count == 1 { return names[0] }
+            cause += ", and \(store.location) has " + (names.isEmpty ? "none" : "\(names.count): \(names.joined(separator: ", "))")
+        }
+        if environment.variable("KOPS_CLUSTER_NAME") != nil { cause += "; Slipway doesn't read $KOPS_CLUSTER_NAME" }
+        let file = path.accepts("--file") ? ", give a spec file with -f," : ""
+        throw SlipwayError(
+            .usage, doing: "reading the command line", cause: cause,
+            hint: "add its name after '\(path.text)'\(file) or set $\(variable); to list the names: slipway get clusters")
+    }
+}
+
+extension StoreAccess {
+    /// Reads the store's options from a command line that may not parse. The last occurrence of an option wins.
+    init(commandLine words: [String]) {
+        self.init(
+            state: words.value(of: "--state"), keyFile: words.value(of: "--key-file"), passphraseFile: words.value(of: "--passphrase-file"),
+            kmsKey: words.value(of: "--kms-key"))
+    }
+}
+
+extension [String] {
+    /// Returns the last value of an option in a command line.
+    func value(of option: String) -> String? {
+        indices.reversed().lazy.compactMap { index in
+            if self[index] == option, index + 1 < count { return self[index + 1] }
+            return self[index].hasPrefix(option + "=") ? String(self[index].dropFirst(option.count + 1)) : nil
+        }.first
+    }
+}
