@@ -12,12 +12,21 @@ public struct UpdateCluster: Sendable {
 
     /// Plans towards the stored spec, or towards `spec` when one is given, and with `yes` stores it and applies the plan.
     /// - Parameter opensToWorld: whether `spec` may open the cluster to the whole internet.
-    /// - Throws: `.notFound`; any error from planning or the run.
+    /// - Parameter basis: the stored spec that `spec` was derived from.
+    /// - Throws: `.notFound`; `.tryAgain` if the stored spec is no longer `basis`; any error from planning or the run.
     public func callAsFunction(
-        _ name: String, spec: Cluster? = nil, opensToWorld: Bool = false, yes: Bool, drain: DrainOverrides = DrainOverrides(),
+        _ name: String, spec: Cluster? = nil, basis: Cluster? = nil, opensToWorld: Bool = false, yes: Bool,
+        drain: DrainOverrides = DrainOverrides(),
         preview: @Sendable (Plan) -> Void
     ) async throws -> OperationResult {
-        var run = PlanRun.update(drain: drain) { (spec ?? $0.desired).resolved(as: $0.desired) }
+        var run = PlanRun.update(drain: drain) { state in
+            guard basis == nil || basis == state.desired else {
+                throw SlipwayError(
+                    .tryAgain, at: Address(.cluster, name), doing: "changing the spec", cause: "another command has just changed it",
+                    hint: "run the same command again")
+            }
+            return (spec ?? state.desired).resolved(as: state.desired)
+        }
         if opensToWorld { run.consents.insert(.openToWorld) }
         return try await context.execute(run, on: name, spec: spec, yes: yes, preview: preview).finalResult
     }

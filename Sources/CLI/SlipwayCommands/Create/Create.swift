@@ -2,5 +2,5 @@ import ArgumentParser
 
 struct Create: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Create a cluster.", subcommands: [CreateClusterCommand.self])
+        abstract: "Create a cluster or a pool.", subcommands: [CreateClusterCommand.self, CreatePoolCommand.self])
 }

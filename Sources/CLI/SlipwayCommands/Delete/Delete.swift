@@ -4,7 +4,8 @@ import Operations
 
 struct Delete: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Delete a cluster.", subcommands: [DeleteClusterCommand.self])
+        abstract: "Delete a cluster, a pool or a machine.",
+        subcommands: [DeleteClusterCommand.self, DeletePoolCommand.self, DeleteMachineCommand.self])
 }
 
 struct DeleteClusterCommand: AsyncParsableCommand {

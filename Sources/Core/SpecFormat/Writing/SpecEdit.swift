@@ -18,6 +18,20 @@ public enum SpecEdit {
         return try Yams.serialize(node: root, sortKeys: false)
     }
 
+    /// Returns the spec's YAML with a pool of this name, which has only the given fields. Their values are YAML.
+    public static func setting(pool name: String, fields: [(key: String, value: String)], in cluster: Cluster) throws -> String {
+        var others = cluster
+        others.spec.pools.removeAll { $0.name == name }
+        guard let root = try Yams.compose(yaml: SpecEncoder.yaml(others), .basic) else {
+            throw SlipwayError(.bug, doing: "reading the stored spec", cause: "the spec is empty")
+        }
+        var pool = Node.Mapping([(Node("name"), Node(name, Yams.Tag(.str), .doubleQuoted))])
+        for (key, value) in fields { pool[Node(key)] = try split("\(key)=\(value)").value }
+        var pools = Array(root["spec"]?["pools"]?.sequence ?? [])
+        pools.insert(.mapping(pool), at: cluster.spec.pools.firstIndex { $0.name == name } ?? pools.endIndex)
+        return try Yams.serialize(node: setting(root, ["spec", "pools"], to: .sequence(Node.Sequence(pools)), place: ""), sortKeys: false)
+    }
+
     private static func refuse(_ cause: String, _ hint: String) -> SlipwayError {
         SlipwayError(.usage, doing: "reading the command line", cause: cause, hint: hint)
     }
@@ -97,7 +111,8 @@ public enum SpecEdit {
                     "\(place) has no '\(step)'",
                     known.isEmpty
                         ? "set the whole list, for example \(place)=[a, b]"
-                        : "the list has \(Suggestion.choice(known)); slipway edit cluster NAME adds and removes")
+                        : "the list has \(Suggestion.choice(known)); \(place.hasSuffix("pools") ? "slipway create pool NAME POOL adds one" : "slipway edit cluster NAME adds and removes")"
+                )
             }
             sequence[index] = try setting(sequence[index], rest, to: value, place: "\(place)[\(step)]")
             return .sequence(sequence)
