@@ -18,8 +18,12 @@ public enum Kubeconfig {
     /// Returns the text with the cluster added or updated, and its context set as the current one.
     ///
     /// - Parameter text: The file's current content; nil or blank if there is no file yet.
+    /// - Parameter keepsContext: Whether to leave the current context as it is.
+    /// - Parameter keepsPlugin: Whether an existing login through a credential plugin stays, since it outlasts any certificate.
     /// - Throws: `SlipwayError` when `text` is not a kubeconfig. Then nothing should be written.
-    public static func adding(_ entry: KubeconfigEntry, to text: String?) throws -> String {
+    public static func adding(_ entry: KubeconfigEntry, to text: String?, keepsContext: Bool = false, keepsPlugin: Bool = false) throws
+        -> String
+    {
         try editing(text ?? "", doing: "adding the cluster to the kubeconfig file", for: entry.identity) { document in
             let owned = OwnedNames(entry.identity)
             document.update(.clusters, named: owned.entry) { cluster in
@@ -30,13 +34,15 @@ public enum Kubeconfig {
                 cluster["server"] = .text(entry.url)
                 if let name = entry.serverName { cluster["tls-server-name"] = .text(name) }
             }
-            document.update(.users, named: owned.entry) { user in user = entry.login.user }
+            document.update(.users, named: owned.entry) { user in
+                if !keepsPlugin || user["exec"] == nil { user = entry.login.user }
+            }
             let context = try document.ownContexts(owned).first ?? document.freeContextName(owned)
             document.update(.contexts, named: context) { body in
                 body["cluster"] = .text(owned.entry)
                 body["user"] = .text(owned.entry)
             }
-            document.currentContext = context
+            if !keepsContext { document.currentContext = context }
         }
     }
 
@@ -58,6 +64,13 @@ public enum Kubeconfig {
     /// - Throws: `SlipwayError` when `text` is not a kubeconfig.
     public static func contextName(of cluster: ClusterIdentity, in text: String) throws -> String? {
         try reading(text, doing: "looking for the cluster in the kubeconfig file", for: cluster).ownContexts(OwnedNames(cluster)).first
+    }
+
+    /// Returns whether the cluster's user logs in through a credential plugin.
+    public static func hasPlugin(for cluster: ClusterIdentity, in text: String) throws -> Bool {
+        try reading(text, doing: "looking for the cluster in the kubeconfig file", for: cluster).entries(.users).contains {
+            $0["name"]?.scalar?.string == OwnedNames(cluster).entry && $0["user"]?["exec"] != nil
+        }
     }
 
     /// Returns whether the text has no clusters, users or contexts, so that the file is no longer needed.

@@ -20,24 +20,26 @@ extension CommandContext {
 
     /// Runs work that builds a cluster, and adds the cluster to the user's kubeconfig as soon as the API is up.
     static func exportingKubeconfig(
-        of name: String, ttl: Duration, context: OperationContext, _ work: (OperationContext) async throws -> Void
+        of name: String, ttl: Duration, keepsContext: Bool = false, context: OperationContext,
+        _ work: (OperationContext) async throws -> Void
     ) async throws {
         let console = Console.current
+        let file = KubeconfigFile(path: KubeconfigFile.current.path, keepsContext: keepsContext, keepsPlugin: true)
         let early = EarlyKubeconfig()
         do {
-            try await work(early.listening(to: context, cluster: name, ttl: ttl))
+            try await work(early.listening(to: context, cluster: name, ttl: ttl, file: file))
         } catch {
             // The cluster exists, and the user needs kubectl to find out why an application doesn't run.
             let isCreated = (error as? RunFailure)?.report.errors.allSatisfy { $0.address?.kind == .addon } ?? false
             guard await early.apiCameUp() || isCreated else { throw error }
             do {
-                try await KubeconfigFile.current.export(name, ttl: ttl, context: context, console: console)
+                try await file.export(name, ttl: ttl, context: context, console: console)
             } catch let other as SlipwayError {
                 console.say(other)
             }
             throw error
         }
         _ = await early.apiCameUp()
-        try await KubeconfigFile.current.exportCreated(name, ttl: ttl, context: context, console: console)
+        try await file.exportCreated(name, ttl: ttl, context: context, console: console)
     }
 }

@@ -51,6 +51,7 @@ struct CreateClusterCommand: AsyncParsableCommand {
     @Flag(help: "Print the spec, with defaults, without storing it.") var dryRun = false
     @Option(help: ArgumentHelp("How long the client certificate in your kubeconfig is valid.", valueName: "duration"))
     var adminTTL: Seconds = Seconds(18 * 3600)
+    @Flag(help: "Leave kubectl's current context as it is.") var keepContext = false
     @OptionGroup var run: RunOptions
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
@@ -72,7 +73,8 @@ struct CreateClusterCommand: AsyncParsableCommand {
                 try preview.finish(try await CreateCluster(context)(cluster, yes: run.yes) { preview.show($0) })
             }
             guard run.yes else { return try await create(context) }
-            try await CommandContext.exportingKubeconfig(of: cluster.name, ttl: adminTTL.duration, context: context, create)
+            try await CommandContext.exportingKubeconfig(
+                of: cluster.name, ttl: adminTTL.duration, keepsContext: keepContext, context: context, create)
         }
     }
 

@@ -8,12 +8,12 @@ final class EarlyKubeconfig: Sendable {
     private let export = Mutex<Task<Void, Never>?>(nil)
 
     /// Returns a copy of the context that starts the export when the API comes up.
-    func listening(to context: OperationContext, cluster: String, ttl: Duration) -> OperationContext {
+    func listening(to context: OperationContext, cluster: String, ttl: Duration, file: KubeconfigFile) -> OperationContext {
         var listening = context
         var reading = context
         // Recovery has already run by then, and it needs the lock that this run holds.
         reading.recovery = nil
-        listening.emit = { [self, reading, file = KubeconfigFile.current] event in
+        listening.emit = { [self, reading] event in
             context.emit(event)
             guard event.kind == .stepDone, event.action == .waitForAPI else { return }
             export.withLock { export in

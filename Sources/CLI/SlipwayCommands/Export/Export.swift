@@ -1,6 +1,7 @@
 import ArgumentParser
 import ClusterModel
 import Operations
+import PKI
 
 struct Export: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -19,7 +20,7 @@ struct ExportKubeconfig: AsyncParsableCommand {
 
             With --as, the kubeconfig is for a user in spec.access.people, with the permissions of their role. To hand it over:
 
-              KUBECONFIG=ana.yaml slipway export kubeconfig demo --as ana
+              slipway export kubeconfig demo --as ana --kubeconfig ana.yaml
 
             With --auth-plugin it does not expire: kubectl runs slipway for a fresh certificate. It works for anyone who has the state \
             store and its key.
@@ -34,6 +35,9 @@ struct ExportKubeconfig: AsyncParsableCommand {
     var person: String?
     @Flag(help: "Let kubectl run slipway for a fresh certificate when it needs one.") var authPlugin = false
     @Flag(help: "Log in through spec.access.oidc. Requires the kubectl plugin oidc-login.") var oidc = false
+    @Option(help: ArgumentHelp("The file to add the cluster to, or - to print a kubeconfig.", valueName: "file"), completion: .file())
+    var kubeconfig: String?
+    @Flag(help: "Leave kubectl's current context as it is.") var keepContext = false
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     mutating func validate() throws {
@@ -46,7 +50,12 @@ struct ExportKubeconfig: AsyncParsableCommand {
         let user: AdminAccess.User = oidc ? .issuer : person.map { .person($0) } ?? .administrator
         let plugin = authPlugin ? try ExportCredential.login(name, person: person, store: store) : nil
         try await CommandContext.with(store) { context in
-            try await KubeconfigFile.current.export(
+            guard kubeconfig != "-" else {
+                var entry = try await AdminAccess(context).kubeconfig(name, ttl: adminTTL.duration, for: user)
+                if let plugin { entry.login = plugin }
+                return console.print(try Kubeconfig.adding(entry, to: nil))
+            }
+            try await KubeconfigFile(path: kubeconfig ?? KubeconfigFile.current.path, keepsContext: keepContext).export(
                 name, ttl: adminTTL.duration, for: user, plugin: plugin, context: context, console: console)
         }
     }

@@ -7,6 +7,10 @@ import PKI
 /// One of the user's kubeconfigs.
 struct KubeconfigFile: Sendable {
     let path: String
+    /// Whether an export leaves the current context as it is.
+    var keepsContext = false
+    /// Whether an export keeps a login through a credential plugin. Only an explicit export may replace that with one that expires.
+    var keepsPlugin = false
 
     /// The file that clusters are added to: the first one that kubectl reads.
     static var current: KubeconfigFile { KubeconfigFile(path: UserPaths.current.kubeconfigs[0]) }
@@ -20,11 +24,16 @@ struct KubeconfigFile: Sendable {
         var entry = try await AdminAccess(context).kubeconfig(cluster, ttl: ttl, for: user)
         if let plugin { entry.login = plugin }
         let name = try await add(entry)
+        let hasOldPlugin =
+            try keepsPlugin && Kubeconfig.hasPlugin(for: entry.identity, in: String(decoding: UserFile.read(path), as: UTF8.self))
+        let person = if case .person(let person) = user { "as \(person), " } else { "" }
         let end =
-            if user == .issuer { "for its OIDC users" } else if plugin != nil { "for anyone with the state store and its key" } else {
+            if hasOldPlugin { "with the login that it had" } else if user == .issuer { "for its OIDC users" } else if plugin != nil {
+                "for anyone with the state store and its key"
+            } else {
                 "valid for \(Seconds(Int(ttl / .seconds(1))))"
             }
-        console.say("kubectl context \(name) in \(path), \(end)")
+        console.say("kubectl context \(name) in \(path), \(person)\(end)")
     }
 
     /// Exports a newly created cluster. Errors make clear that the cluster itself is fine.
@@ -66,7 +75,7 @@ struct KubeconfigFile: Sendable {
         try await BlockingWork.run {
             var name: String?
             try edit {
-                let text = try Kubeconfig.adding(entry, to: $0)
+                let text = try Kubeconfig.adding(entry, to: $0, keepsContext: keepsContext, keepsPlugin: keepsPlugin)
                 name = try Kubeconfig.contextName(of: entry.identity, in: text)
                 return text
             }
