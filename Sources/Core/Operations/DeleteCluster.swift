@@ -64,7 +64,7 @@ public struct DeleteCluster: Sendable {
                 }
                 let audited = try AuditedPlan(
                     plan, state: state, observation: Observation(cloud: seen), permissions: CommandKind.delete.permissions)
-                preview(plan)
+                preview(plan.located(on: await open.location(of: state, region: state?.place.region)))
                 guard yes, !plan.isEmpty else { return OperationResult(plan: plan, report: nil) }
                 var sent: UploadedBackups?
                 if let state {

@@ -72,7 +72,9 @@ extension OperationContext {
                 try await open.cloud.preflight(desired.sized(by: state))
             }
             let phases = Phases(run: run, open: open, desired: desired)
-            return try await yes ? phases.apply(show: preview) : phases.preview(show: preview)
+            let location = await open.location(of: state, region: desired.spec.cloud.place.region)
+            func show(_ plan: Plan) { preview(plan.located(on: location)) }
+            return try await yes ? phases.apply(show: show) : phases.preview(show: show)
         }
     }
 }

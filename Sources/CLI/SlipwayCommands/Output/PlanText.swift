@@ -44,7 +44,9 @@ struct PlanText {
         }
     }
 
-    var title: String {
+    var title: String { wrap(action + (plan.location.map { " on \($0)" } ?? ""), width: page.textWidth) }
+
+    private var action: String {
         switch plan.intent {
         case .create: "Plan to create cluster \(plan.cluster.name)"
         case .update: "Plan to update cluster \(plan.cluster.name)"

@@ -32,10 +32,12 @@ public struct Plan: Codable, Sendable, Equatable {
     public var givesHostsBack: Bool?
     /// A description of the network that the plan creates. Nil if the network exists, or is only an address range.
     public var networkSummary: String?
+    /// Where the cluster runs, for example `AWS, account 123456789012, us-east-1`. Set only in plans that are shown.
+    public var location: String?
 
     private enum CodingKeys: String, CodingKey {
         case formatVersion, intent, cluster, steps, tokens, warnings, notes, deletesVolumes, needsRoll, givesHostsBack, networkSummary
-        case deferrals, forecast, opensTheWay
+        case deferrals, forecast, opensTheWay, location
     }
 
     public init(
