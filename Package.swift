@@ -142,7 +142,7 @@ let package = Package(
         .systemLibrary(name: "CZlib", path: "Sources/IO/CZlib", providers: [.apt(["zlib1g-dev"])]),
         target("AWSCloud", in: .providers, ["AWSAPI", "AWSRequests", "ClusterModel"]),
         target("LocalCloud", in: .providers, ["HostFiles", "ClusterModel", "Templates", subprocess, systemPackage, mustache, crypto]),
-        target("HostsCloud", in: .providers, ["Bootstrap", "ClusterModel", "Templates", subprocess, systemPackage, crypto]),
+        target("HostsCloud", in: .providers, ["Bootstrap", "ClusterModel", "HostFiles", "Templates", subprocess, systemPackage, crypto]),
         target("KopsImport", in: .core, ["SpecFormat", "Addons", "ClusterModel"]),
         // Separate from ClusterModel, so that a new rule or message doesn't rebuild every target.
         target("SpecFormat", in: .core, ["Addons", "ClusterModel", yams]),

@@ -126,7 +126,8 @@ public struct CreateCluster: Sendable {
             guard isNewest(version) else {
                 throw SlipwayError(
                     .unreachable, doing: "choosing the Kubernetes release", cause: error.cause,
-                    hint: "this host has a mirror of Kubernetes \(version): slipway create cluster \(cluster.name) --assets \(folder)",
+                    hint:
+                        "this host has a mirror of Kubernetes \(version): slipway create cluster \(cluster.name) --assets \(folder.shellWord)",
                     retry: error.retry)
             }
             context.say("the official releases are unreachable: using Kubernetes \(version) from \(folder)")

@@ -46,7 +46,7 @@ public struct MoveState: Sendable {
                 guard await target.state == nil else {
                     throw SlipwayError(
                         .refused, at: Address(.state, name), doing: "undoing the move", cause: "\(location) has the cluster already",
-                        hint: "finish it with: slipway state move \(name) --to \(location)")
+                        hint: "finish it with: slipway state move \(name) --to \(location.shellWord)")
                 }
                 for (kept, other) in [(context.store.backups, there.store.backups), (context.store.images, there.store.images)] {
                     let copied = Set(try await kept.list(name))

@@ -64,7 +64,7 @@ public struct OperationContext: Sendable {
         SlipwayError(
             .refused, at: Address(.state, cluster), doing: "taking the lock",
             cause: "its state is being moved to \(destination), and that move did not finish",
-            hint: "finish it with: slipway state move \(cluster) --to \(destination)")
+            hint: "finish it with: slipway state move \(cluster) --to \(destination.shellWord)")
     }
 
     /// Tells the user to back up a newly created key, which exists nowhere else yet.

@@ -1,5 +1,6 @@
 public import ClusterModel
 import Foundation
+import HostFiles
 
 /// The credentials that the user running Slipway has for logging in to their hosts.
 public struct Operator: Sendable {
@@ -75,5 +76,5 @@ public struct Operator: Sendable {
         return login
     }
 
-    private static func text(at path: String) -> String? { try? String(contentsOfFile: path, encoding: .utf8) }
+    private static func text(at path: String) -> String? { try? SmallFile.text(at: path) }
 }

@@ -34,9 +34,10 @@ func counted(_ count: Int, _ noun: String) -> String { "\(count) \(noun)\(count 
 extension String {
     private static let nonBreakingSpace: Character = "\u{A0}"
 
-    /// The text with non-breaking spaces inside command lines, because a wrapped command can't be copied.
+    /// The text with non-breaking spaces inside command lines, because a wrapped command can't be copied. A command ends at the first
+    /// punctuation outside a quoted word.
     var withUnbreakableCommands: String {
-        replacing(/\b(slipway|kubectl|sudo|systemctl|journalctl) [^;,()\n]*[^;,()\n ]/) { match in
+        replacing(/\b(slipway|kubectl|sudo|systemctl|journalctl|chmod)(?: +(?:(?:'[^'\n]*'|\\')+[^;,()\n ]*|[^;,()\n ]+))+/) { match in
             String(match.0.map { $0 == " " ? String.nonBreakingSpace : $0 })
         }
     }

@@ -27,7 +27,7 @@ enum SpecFile {
         guard !KopsFile(name: file, bytes: bytes).looksLikeKops else {
             throw SlipwayError(
                 .invalidSpec, doing: "reading the spec \(file)", cause: "this is a kops file, not a Slipway spec",
-                hint: "convert it to a spec: slipway import kops \(path)")
+                hint: "convert it to a spec: slipway import kops \(path.shellWord)")
         }
         return try check(await decode(bytes, file: file, name: name, folder: folder ?? beside), console: console)
     }

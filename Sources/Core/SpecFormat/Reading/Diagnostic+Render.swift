@@ -38,10 +38,16 @@ extension Diagnostic {
 }
 
 extension SpecDiagnostics {
-    /// Formats all diagnostics, followed by their counts. There is no trailing newline.
+    /// A file that isn't a spec at all has an error on every line.
+    private static let shownLimit = 50
+
+    /// Formats the diagnostics, followed by their counts. There is no trailing newline.
     public func render(width: Int = 80, color: Bool = false) -> String {
         let counts = [(errors.count, "error"), (warnings.count, "warning")].filter { $0.0 > 0 }.map { TerminalText.counted($0.0, $0.1) }
-        return (diagnostics.map { $0.render(width: width, color: color) } + [counts.joined(separator: ", ")]).joined(separator: "\n")
+        // Errors come first in a truncated list, because they are why the file is refused.
+        let shown = diagnostics.count <= Self.shownLimit ? diagnostics : Array((errors + warnings).prefix(Self.shownLimit))
+        let total = counts.joined(separator: ", ") + (shown.count < diagnostics.count ? "; only the first \(shown.count) are shown" : "")
+        return (shown.map { $0.render(width: width, color: color) } + [total]).joined(separator: "\n")
     }
 }
 

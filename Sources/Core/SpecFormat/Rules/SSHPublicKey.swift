@@ -24,6 +24,9 @@ enum SSHPublicKey {
         let fields = text.split(separator: " ", omittingEmptySubsequences: true)
         guard let type = fields.first.map(String.init) else { return SpecTextProblem("an SSH public key is empty", example) }
         if text.contains(where: \.isNewline) { return SpecTextProblem("an SSH public key is one line", "one list item for each key") }
+        if text.unicodeScalars.contains(where: { $0.properties.generalCategory == .control && $0 != "\t" }) {
+            return SpecTextProblem("an SSH public key has a control character", "remove it from the key's comment")
+        }
         if text.hasPrefix("/") || text.hasPrefix("~") || text.hasSuffix(".pub") {
             return SpecTextProblem("\(TerminalText.quoted(text)) names a file; a spec holds the key itself", example)
         }

@@ -72,6 +72,7 @@ indirect enum HCLValue {
     }
 
     private static func key(_ name: String) -> String {
-        name.wholeMatch(of: /[A-Za-z][A-Za-z0-9_-]*/) == nil ? quoted(name) : name
+        // A bare `for` at the start of an object begins a loop, and the other three are values.
+        ["for", "null", "true", "false"].contains(name) || name.wholeMatch(of: /[A-Za-z][A-Za-z0-9_-]*/) == nil ? quoted(name) : name
     }
 }

@@ -1,3 +1,4 @@
+import Addons
 public import ClusterModel
 import Yams
 
@@ -49,13 +50,22 @@ public enum SpecEdit {
             throw refuse("'\(assignment)' is not a valid assignment", "write PATH=VALUE, for example spec.pools[nodes].count=3")
         }
         let text = String(assignment[assignment.index(after: place)...])
+        if (try? AliasBudget.excess(text)) != nil { throw refuse(AliasBudget.problem, AliasBudget.advice) }
         do {
             let value = try Yams.compose(yaml: text, .basic) ?? Node("", Yams.Tag(.null), .plain)
             return (String(assignment[..<place]), value)
         } catch {
-            throw refuse("the value of '\(assignment[..<place])' is not YAML", "put quotes around a text: '\"\(text)\"'")
+            throw refuse(
+                "the value of '\(assignment[..<place])' is not YAML", "put quotes around a text: \(doubleQuoted(text).shellQuoted)")
         }
     }
+
+    private static func doubleQuoted(_ text: String) -> String {
+        "\"\(text.unicodeScalars.map { YAMLText.escape($0) ?? String($0) }.joined())\""
+    }
+
+    /// No field of a spec is nested nearly this deep.
+    private static let maximumPathLength = 32
 
     /// Splits `spec.pools[nodes].labels[example.com/tier]` into `spec`, `pools`, `nodes`, `labels`, `example.com/tier`.
     private static func components(_ path: String) throws -> [String] {
@@ -75,6 +85,9 @@ public enum SpecEdit {
                 rest = rest[end...]
                 if rest.first == "." { rest = rest.dropFirst() }
             }
+        }
+        guard components.count <= maximumPathLength else {
+            throw refuse("the path has more than \(maximumPathLength) parts", "slipway get spec NAME shows every field")
         }
         guard !components.isEmpty, !components.contains("") else {
             throw refuse(

@@ -80,11 +80,11 @@ public enum PrivateFile {
         if status.isFolder { try refuse("the path is a folder", "specify a file") }
         guard status.kind != .file else {
             if !isReadOnly(file) { try check(status, path, refuse: refuse) }
-            return try files.readAll(file)
+            return try SmallFile.bytes(of: file)
         }
         let identity = FileIdentity(device: status.device, inode: status.inode)
         if let known = piped.withLock({ $0[identity] }) { return known }
-        let bytes = try files.readAll(file)
+        let bytes = try SmallFile.bytes(of: file)
         piped.withLock { $0[identity] = bytes }
         return bytes
     }

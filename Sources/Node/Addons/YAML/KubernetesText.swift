@@ -53,6 +53,9 @@ enum KubernetesText {
                 let nodes = try YAMLNodes(text, renames: 100)
                 return try nodes.roots.map { root in
                     func start(of node: Node) -> Int { line - 1 + (node.mark?.line ?? 1) }
+                    if let line = Self.line(tooDeepIn: root) {
+                        throw YAMLProblem(message: "values are nested more than \(maximumDepth) levels deep", line: line)
+                    }
                     let items = root.mapping?.first { $0.key.scalar?.string == "items" }?.value.sequence
                     return Document(
                         value: try NodeConverter(names: nodes.renamedKeys).value(root), line: start(of: root),
@@ -64,6 +67,18 @@ enum KubernetesText {
             problem.line = problem.line.map { $0 + line - 1 }
             throw problem
         }
+    }
+
+    /// Foundation's JSON encoder fails beyond 512 levels, and objects are encoded in lists.
+    static let maximumDepth = 510
+
+    private static func line(tooDeepIn root: Node) -> Int? {
+        var level = [root]
+        for _ in 0..<maximumDepth {
+            level = level.flatMap { node in node.mapping.map { Array($0.values) } ?? node.sequence.map(Array.init) ?? [] }
+            if level.isEmpty { return nil }
+        }
+        return level.first { $0.scalar == nil }.map { $0.mark?.line ?? 1 }
     }
 
     /// Converts a document's nodes to values.

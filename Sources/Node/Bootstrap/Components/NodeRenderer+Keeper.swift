@@ -25,7 +25,7 @@ extension NodeRenderer {
     mutating func addKeeper(_ keeper: KeeperSpec) throws {
         addScript(NodeKeeper.name, NodeTemplates.keeperScript, effect: .nothing)
         addScript("\(NodeKeeper.name)-fetch", NodeTemplates.fetchScript, effect: .nothing)
-        let url: String = keeper.package.hasPrefix("/") ? "file://\(keeper.package)" : keeper.package
+        let url: String = keeper.package.hasPrefix("/") ? "file://\(keeper.package.replacing("%", with: "%25"))" : keeper.package
         var command = CommandText(
             NodePaths.script(NodeKeeper.name), url, keeper.sha256, "\(NodeKeeper.folder)/program", "serve", "run", input.cluster.name,
             "--yes", "--inside")

@@ -1,5 +1,6 @@
 import ClusterModel
 import Foundation
+import HostFiles
 
 /// The sections of AWS' shared files, `~/.aws/config` and `~/.aws/credentials`.
 struct SharedConfig: Sendable, Equatable {
@@ -30,8 +31,8 @@ struct SharedConfig: Sendable, Equatable {
     private static func text(_ path: String) throws -> String {
         guard FileManager.default.fileExists(atPath: path) else { return "" }
         do {
-            return try String(contentsOfFile: path, encoding: .utf8)
-        } catch {
+            return try SmallFile.text(at: path)
+        } catch  where !(error is SlipwayError) {
             throw SlipwayError(.failed, doing: "reading \(path)", cause: SystemErrorText.of(error))
         }
     }

@@ -1,5 +1,6 @@
 import ClusterModel
 import Foundation
+import HostFiles
 
 /// Credentials of an ECS task role or an EKS pod.
 struct ContainerCredentials: CredentialSource {
@@ -44,7 +45,7 @@ struct ContainerCredentials: CredentialSource {
         guard let path = settings.variable("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE") else {
             return settings.variable("AWS_CONTAINER_AUTHORIZATION_TOKEN")
         }
-        guard let text = try? String(contentsOfFile: path, encoding: .utf8) else {
+        guard let text = try? SmallFile.text(at: path) else {
             throw CredentialChain.error("$AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE, \(path), cannot be read", hint: nil)
         }
         return text.trimmingCharacters(in: .whitespacesAndNewlines)

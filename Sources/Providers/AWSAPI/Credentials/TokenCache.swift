@@ -61,7 +61,7 @@ struct TokenCache: Sendable {
     }
 
     private func read() -> (token: JSONValue, end: Date)? {
-        guard let data = FileManager.default.contents(atPath: path), let token = try? JSONDecoder().decode(JSONValue.self, from: data),
+        guard let text = try? SmallFile.text(at: path), let token = try? JSONDecoder().decode(JSONValue.self, from: Data(text.utf8)),
             let time = end(token)
         else { return nil }
         return (token, time)

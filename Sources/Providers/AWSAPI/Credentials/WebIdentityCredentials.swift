@@ -1,5 +1,6 @@
 import ClusterModel
 import Foundation
+import HostFiles
 
 /// Role credentials obtained with a token from another identity provider, such as a Kubernetes pod's token.
 struct WebIdentityCredentials: CredentialSource {
@@ -18,7 +19,7 @@ struct WebIdentityCredentials: CredentialSource {
 
     /// Exchanges the token in `file` for the role's credentials. The file is read every time, because its issuer rotates it.
     static func exchange(_ file: String, for role: AssumedRole, tokens: STSClient) async throws -> AWSCredentials {
-        guard let text = try? String(contentsOfFile: file, encoding: .utf8) else {
+        guard let text = try? SmallFile.text(at: file) else {
             throw CredentialChain.error("the web identity token in \(file) cannot be read", hint: "is the file there, and readable?")
         }
         return try await tokens.assume(role, token: Secret(text.trimmingCharacters(in: .whitespacesAndNewlines)))
