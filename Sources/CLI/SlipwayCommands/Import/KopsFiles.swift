@@ -7,15 +7,12 @@ enum KopsFiles {
     /// - Parameters:
     ///   - source: The path's name in messages.
     ///   - input: Reads standard input, if the path is `-`.
+    ///   - notice: Reports a file that is skipped.
     /// - Throws: `.notFound` if a file can't be read.
-    static func read(_ path: String, called source: String, input: () throws -> [UInt8]) throws -> [KopsFile] {
+    static func read(_ path: String, called source: String, input: () throws -> [UInt8], notice: (String) -> Void) throws -> [KopsFile] {
         if path == "-" { return [KopsFile(name: source, bytes: try bytes(of: source, input))] }
         guard isFolder(path) else { return [try file(path)] }
-        guard FileManager.default.fileExists(atPath: "\(path)/config") else {
-            throw SlipwayError(
-                .notFound, doing: "reading \(path)", cause: "the folder has no file called config",
-                hint: "specify the folder named after the cluster in a copy of the kops state store")
-        }
+        guard FileManager.default.fileExists(atPath: "\(path)/config") else { return try manifests(in: path, notice: notice) }
         // Read only known files, because the store also holds the cluster's private keys, secrets and backups.
         var files = [try file("\(path)/config")]
         for folder in ["instancegroup", "clusteraddons"] {
@@ -26,6 +23,23 @@ enum KopsFiles {
             for key in keys { files.append(try file(key, isPublicKey: true)) }
         }
         return files
+    }
+
+    /// Reads the kops files of a folder and its subfolders, as teams keep them in Git. Other YAML files may lie beside them.
+    private static func manifests(in folder: String, notice: (String) -> Void) throws -> [KopsFile] {
+        let all = try entries(of: folder).flatMap { try isFolder($0) ? entries(of: $0) : [$0] }
+        let files = try all.filter { ["yaml", "yml", "json"].contains(($0 as NSString).pathExtension) && !isFolder($0) }.map {
+            try file($0)
+        }
+        guard files.contains(where: \.looksLikeKops) else {
+            throw SlipwayError(
+                .notFound, doing: "reading \(folder)", cause: "the folder has no file called config, and no YAML file of kops",
+                hint: "specify the folder named after the cluster in a copy of the kops state store, or the cluster's files")
+        }
+        for skipped in all where !files.contains(where: { $0.name == skipped && $0.looksLikeKops }) {
+            notice("skipped \(skipped): it is not a kops file")
+        }
+        return files.filter(\.looksLikeKops)
     }
 
     private static func file(_ path: String, isPublicKey: Bool = false) throws -> KopsFile {

@@ -3,7 +3,7 @@ import ClusterModel
 
 /// A file printed by kops or taken from its state store.
 public struct KopsFile: Sendable {
-    let name: String
+    public let name: String
     let bytes: [UInt8]
     private let isPublicKey: Bool
 
@@ -34,10 +34,10 @@ public struct KopsFile: Sendable {
         // kops prints this warning before a spec that includes all defaults.
         if start.hasPrefix("//") { throw KopsInput.completed }
         do {
-            return try JSONValue.documents(yaml: text).flatMap(Self.items)
+            return try JSONValue.strictDocuments(yaml: text).flatMap(Self.items)
         } catch let problem as YAMLProblem {
             // A kops dry run prints comma-separated JSON objects without enclosing brackets.
-            if start.hasPrefix("{"), let list = try? JSONValue.documents(yaml: "[\(text)]") { return list.flatMap(Self.items) }
+            if start.hasPrefix("{"), let list = try? JSONValue.strictDocuments(yaml: "[\(text)]") { return list.flatMap(Self.items) }
             // The parser may fail a line or two after a template marker. Markers elsewhere may belong to a script.
             let marked = lines(where: Self.isTemplate)
             let failed: Int = problem.line ?? marked.first ?? 0

@@ -10,6 +10,8 @@ enum KubernetesText {
         var line: Int
         /// The line on which each of its `items` starts.
         var itemLines: [Int] = []
+        /// The keys whose values a later key of the same name replaced.
+        var repeatedKeys: [(name: String, line: Int)] = []
     }
 
     static func documents(_ text: String) throws(YAMLProblem) -> [Document] {
@@ -59,7 +61,7 @@ enum KubernetesText {
                     let items = root.mapping?.first { $0.key.scalar?.string == "items" }?.value.sequence
                     return Document(
                         value: try NodeConverter(names: nodes.renamedKeys).value(root), line: start(of: root),
-                        itemLines: items?.map(start) ?? [])
+                        itemLines: items?.map(start) ?? [], repeatedKeys: nodes.renamedKeys.map { ($0.value, line - 1 + $0.key.line) })
                 }
             }
         } catch {
@@ -150,4 +152,13 @@ enum KubernetesText {
 extension JSONValue {
     /// Parses the documents of a YAML text the way kubectl does.
     public static func documents(yaml text: String) throws -> [JSONValue] { try KubernetesText.documents(text).map(\.value) }
+
+    /// Like `documents(yaml:)`, but a repeated key is an error instead of replacing the earlier value.
+    public static func strictDocuments(yaml text: String) throws -> [JSONValue] {
+        let documents = try KubernetesText.documents(text)
+        guard let key = documents.flatMap(\.repeatedKeys).min(by: { $0.line < $1.line }) else { return documents.map(\.value) }
+        throw YAMLProblem(
+            message: "the key \(TerminalText.quoted(key.name)) appears again further down", line: key.line,
+            suggestion: ["apiVersion", "kind"].contains(key.name) ? "put a line with --- between two objects" : "keep one of them")
+    }
 }
