@@ -263,6 +263,7 @@ differences() {
     comm -13 "$before/snapshot" "$kept/after" | awk 'NR == FNR { known[$1]; next } $1 != "setting" || $2 in known { print "new", $0 }' \
         "$before/settings" -
     comm -23 "$before/snapshot" "$kept/after" | awk '$1 != "setting" { print "gone", $0 }'
+    [ -z "$(ls /var/lib/slipway/volumes 2>/dev/null)" ] || echo 'new volumes with their data in /var/lib/slipway/volumes'
     [ ! -e "$before/packages" ] || sort -u "$before/packages" | sed 's/^/package /'
 }
 

@@ -193,7 +193,7 @@ private struct HomeLab {
         for host in Self.hosts {
             let left = try await mock.on(
                 host,
-                "ip -o address | grep -e slipway0 -e \(Self.floatingAddress); pgrep -l 'keepalived|wireguard'; find /etc -name '*slipway-[fpa]*'"
+                "set +e; ip -o address | grep -e slipway0 -e \(Self.floatingAddress); pgrep -l 'keepalived|wireguard'; find /etc -name '*slipway-[fpa]*'"
             )
             try check(left.isEmpty, "\(host.rawValue) keeps:\n\(left)")
             if try await mock.on(host, "find /var/lib -path '*/slipway/volumes/*' -name PG_VERSION") != "" { volumes += 1 }

@@ -73,7 +73,8 @@ import Testing
         let verbs = Set(HelpTests.commands.filter { $0.count == 1 }.map { $0[0] })
         #expect(
             verbs == [
-                "create", "replace", "set", "edit", "unlock", "update", "rolling-update", "reconcile", "upgrade", "rotate", "apply", "stop",
+                "create", "replace", "set", "edit", "unlock", "update", "rolling-update", "reconcile", "upgrade", "patch", "rotate",
+                "apply", "stop",
                 "start", "backup", "restore", "delete", "import", "serve",
                 "status",
                 "get", "validate", "plan", "rehearse", "export", "ssh", "load", "login", "state", "completion", "schema", "man",

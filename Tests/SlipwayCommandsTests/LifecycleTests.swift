@@ -54,7 +54,7 @@ import Testing
             let other = await shell.run("create", "cluster", "other", "-f", "\(shell.folder)/demo.yaml", "--yes")
             #expect(other.code == 65, "the name must match the file's")
             let nothing = await shell.run("create", "cluster", "--yes")
-            #expect(nothing.code == 64 && nothing.messages.contains("Specify a cluster name, or a spec file with -f."))
+            #expect(nothing.code == 64 && nothing.messages.contains("no cluster was specified"))
         }
     }
 

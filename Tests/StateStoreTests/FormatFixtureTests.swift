@@ -543,7 +543,13 @@ import Testing
             .union(keys(StateCoding.decode(JSONValue.self, Self.begunRecord.line())))
             .union(records.reduce(into: Set<String>()) { $0.formUnion(keys(try StateCoding.decode(JSONValue.self, $1.line()))) })
         let schemas = named(StateJSONSchema.document).union(named(StateJSONSchema.journalLine))
-        let onHosts = keys(try StateCoding.decode(JSONValue.self, StateDocument(Self.stateOnHosts()).bytes()))
+        var lab = try Self.stateOnHosts()
+        lab.desired.spec.cloud.hosts?.floatingAddress = Fixtures.address("10.0.0.10")
+        lab.desired.spec.cloud.hosts?.loadBalancerAddresses = IPv4Range("10.0.0.240/28")
+        lab.desired.spec.cloud.hosts?.tunnel.encryption = .wireguard
+        lab.desired.spec.backups = BackupSpec(store: "s3://all")
+        lab.desired.spec.backups?.endpoint = "https://s3.example.com"
+        let onHosts = keys(try StateCoding.decode(JSONValue.self, StateDocument(lab).bytes()))
         #expect(schemas.subtracting(written).subtracting(onHosts) == [], "in a schema and never written")
     }
 }

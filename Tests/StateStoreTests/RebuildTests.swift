@@ -113,7 +113,8 @@ import Testing
                     await session.abandon()
                 }
                 hook.clear()
-                let session = try await fixture.lock()
+                // A process that another test is starting shares the lock's descriptor until it has called exec.
+                let session = try await fixture.lock(timeout: .seconds(60))
                 if await session.state == nil { _ = try await session.rebuild(try Sample.state(), secrets: secrets) }
                 await session.release()
                 #expect(try await fixture.store.readState("demo")?.uid == Sample.state().uid, "failed at operation \(act)")

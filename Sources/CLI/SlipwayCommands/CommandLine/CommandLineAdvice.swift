@@ -1,3 +1,4 @@
+import ArgumentParser
 import ClusterModel
 import SpecFormat
 
@@ -20,7 +21,7 @@ enum CommandLineAdvice {
         (["promote", "distrust", "trust"], "", "to replace keys and authorities: slipway rotate cluster NAME --all"),
         (["toolbox", "dump"], "", "to collect the state and logs: slipway report NAME"),
         (["scale"], "", "change the pool's count, then update: slipway set cluster NAME pools.POOL.count=3"),
-        (["destroy"], "", "did you mean: slipway delete cluster NAME"),
+        (["destroy"], "", "slipway delete cluster NAME"),
     ]
 
     /// What to do instead of an option, by the command that it is given to.
@@ -34,9 +35,9 @@ enum CommandLineAdvice {
                 "leave it out: Slipway waits until each machine is healthy and its pods run again"
             ),
         ],
-        "edit cluster": [(["--set", "--unset"], "use: slipway set cluster NAME PATH=VALUE")],
+        "edit cluster": [(["--set", "--unset"], "slipway set cluster NAME PATH=VALUE")],
         "update cluster": [
-            (["--target", "--out"], "use: slipway plan cluster NAME --target terraform --out FOLDER"),
+            (["--target", "--out"], "slipway plan cluster NAME --target terraform --out FOLDER"),
             (
                 ["--admin", "--create-kube-config", "--user"],
                 "the first build exports a kubeconfig; for another: slipway export kubeconfig NAME"
@@ -78,11 +79,11 @@ enum CommandLineAdvice {
         guard let word = path.rest.first, !word.hasPrefix("-") else { return nil }
         let cause = "\(command) has no command \(TerminalText.quoted(word))"
         if let match = commands.first(where: { $0.after == path.text && $0.words.contains(word) }) { return usage(cause, match.advice) }
-        func didYouMean(_ rest: [String]) -> SlipwayError { usage(cause, "did you mean: \(command) \(rest.shellWords)") }
+        func suggesting(_ rest: [String]) -> SlipwayError { usage(cause, "\(command) \(rest.shellWords)") }
         // Options aren't repeated, because one may hold a secret.
         let operands = Array(path.rest.prefix { !$0.hasPrefix("-") })
-        if let near = Suggestion.nearest(to: word, among: path.subcommands) { return didYouMean([near] + operands.dropFirst()) }
-        if path.subcommands.contains("cluster"), operands.count == 1 { return didYouMean(["cluster"] + operands) }
+        if let near = Suggestion.nearest(to: word, among: path.subcommands) { return suggesting([near] + operands.dropFirst()) }
+        if path.subcommands.contains("cluster"), operands.count == 1 { return suggesting(["cluster"] + operands) }
         return usage(cause, "list the commands: \(command) --help")
     }
 }

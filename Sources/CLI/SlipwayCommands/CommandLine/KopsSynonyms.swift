@@ -59,6 +59,6 @@ enum KopsSynonyms {
         while count < words.count, case let (option, value) = split(words[count]), let hasValue = leading[option] {
             count += hasValue && value == nil ? 2 : 1
         }
-        return words.dropFirst(count) + words.prefix(count)
+        return Array(words.dropFirst(count) + words.prefix(count))
     }
 }

@@ -7,7 +7,7 @@ struct CreatePoolCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "pool",
         abstract: "Add a pool of workers to a cluster.",
-        usage: "slipway create pool <name> <pool> [--count <n>] [--size <type>] [--yes] [options]",
+        usage: "slipway create pool <name> <pool> [--count <n>] [--yes] [options]",
         discussion: """
             Shows the plan of an update with the new pool. With --yes it stores the pool in the spec and creates its machines. Set \
             other fields of the pool with slipway set.
