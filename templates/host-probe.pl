@@ -71,7 +71,8 @@ sub answer {
         my $way = inet_ntoa($address) . ($packet =~ /^l/ ? ' large' : ' udp');
         if ($listener) {
             send($socket, substr($packet, 0, 1) . length $packet, 0, $peer);
-            delete $expected{"$way $listener->[1]"};
+            # A packet that measures the path isn't the one that the sender is waiting to have answered.
+            delete $expected{"$way $listener->[1]"} if $packet !~ /^s/;
         } elsif ($packet =~ /^s(\d+)$/) {
             $fits{inet_ntoa($address)} = $1 if $1 > ($fits{inet_ntoa($address)} || 0);
         } else {

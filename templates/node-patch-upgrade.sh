@@ -6,7 +6,7 @@ export LC_ALL=C
 dpkg --force-confdef --force-confold --configure -a </dev/null || :
 # The preview has reported an unreachable archive. The others may still have upgrades.
 run_apt update -qq || :
-run_apt upgrade -q --yes --with-new-pkgs -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold
+run_apt upgrade -q --yes --with-new-pkgs -o Dpkg::Use-Pty=0 -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold
 
 # Programs keep the old code of a replaced library until they restart. Those of containers have their own libraries.
 grep -lsE ' /(usr/)?lib[^ ]*[.]so[^ ]* [(]deleted[)]$' /proc/[0-9]*/maps | while read -r maps; do

@@ -50,7 +50,7 @@ import Testing
         #expect(harness.hosts.host(1).tableScript.contains(FloatingAddress.removalScript))
     }
 
-    @Test(arguments: [("used", "another device"), ("distant", "not on its LAN")])
+    @Test(arguments: [("used", "another device"), ("distant", "not on its LAN"), ("broadcast", "broadcast address")])
     func unusableFloatingAddressIsRefused(output: String, words: String) async throws {
         let harness = try await HostsHarness.withTwoHosts()
         harness.hosts.change(1) { $0.floatingAddress = output }

@@ -28,6 +28,23 @@ import Testing
         #expect(orders(probe.script(for: new, listening: [member.address: [6443]])) == ofNew)
     }
 
+    @Test func measuringPacketsDoNotEndTheListener() async throws {
+        let port = try ReservedPort().number
+        let client = """
+            $socket = IO::Socket::INET->new(PeerAddr => "127.0.0.1", PeerPort => \(port), Proto => "udp");
+            sub ask {
+                for (1 .. 60) {
+                    send($socket, $_[0], 0);
+                    return $answer if IO::Select->new($socket)->can_read(60) && defined recv($socket, $answer, 9, 0);
+                    sleep 1;
+                }
+            }
+            print ask("ss"), " ", ask("u");
+            """
+        let listener = "perl -e \(HostTemplates.probeScript.shellQuoted) 127.0.0.1 120 1472 listen:udp:\(port) expect:127.0.0.1:udp:\(port)"
+        #expect(try await shell("\(listener) & perl -MIO::Socket::INET -MIO::Select -e \(client.shellQuoted); wait") == "s2 u1")
+    }
+
     @Test func workersDoNotProbeEachOtherWithoutTunnel() {
         let peers = [peer(1, .worker, isNew: true), peer(2, .worker, isNew: true)]
         let script = ReachProbe(peers: peers, tunnel: nil).script(for: peers[0], listening: [:])

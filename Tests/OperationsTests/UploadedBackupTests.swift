@@ -86,6 +86,24 @@ import Testing
         }
     }
 
+    @Test func wrongAccessKeyIsReportedAndBlocksADeleteUntilTheBucketIsGivenUp() async throws {
+        try await withOwnServer { harness, _ in
+            _ = try await StoreLogin(harness.context).forBackups(of: "demo", login: Secret("id:wrong"), yes: true) { _ in }
+            #expect(harness.events.all.contains { $0.message.contains("could not list the backups") })
+            harness.simulator.changes.clear()
+            for deletingBackups in [true, false] {
+                let error = await #expect(throws: SlipwayError.self) {
+                    try await DeleteCluster(harness.context)(
+                        "demo", lostAt: CloudLocation(.local), yes: true, deletingBackups: deletingBackups
+                    ) { _ in }
+                }
+                #expect(error?.hint?.contains("backups=") == true && harness.simulator.changes.all.isEmpty)
+            }
+            _ = try await ReplaceSpec(harness.context)(Fixtures.cluster())
+            try await harness.delete()
+        }
+    }
+
     @Test func accessKeyIsNotSentToANewEndpoint() async throws {
         var stored = Fixtures.cluster()
         stored.spec.backups = BackupSpec(store: Self.store)

@@ -26,6 +26,20 @@ import Testing
         #expect(try problems(BackupSpec(every: Seconds(7200))) { $0.backupAge = Seconds(8200) } == [])
     }
 
+    @Test func firstFailedUploadIsAWarning() throws {
+        var cluster = Fixtures.cluster()
+        cluster.spec.backups = BackupSpec(store: "s3://backups/slipway")
+        var model = ModelCluster(cluster)
+        try model.converge()
+        for (age, warns) in [(5, false), (120, true)] {
+            model.change(Self.controlPlaneNode) { $0.unsentBackupAge = Seconds(age) }
+            let warnings = HealthWarnings(
+                desired: model.desired, state: model.state, observation: model.observation, probes: Probes(), history: .init(),
+                now: model.now)
+            #expect(warnings.all.contains { $0.name == "backup" } == warns)
+        }
+    }
+
     @Test func failingUploadsToTheBucketAreReported() throws {
         let sent = BackupSpec(store: "s3://backups/slipway")
         func change(_ age: Int?) -> (inout HostFacts) -> Void {

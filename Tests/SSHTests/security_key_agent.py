@@ -16,15 +16,15 @@ TYPE, APPLICATION, USER_PRESENT = b"sk-ssh-ed25519@openssh.com", b"ssh:", b"\x01
 folder = sys.argv[1]
 
 
-def openssl(*arguments):
+def openssl(*arguments: str) -> bytes:
     return subprocess.run(["openssl", *arguments], cwd=folder, check=True, capture_output=True).stdout
 
 
-def string(data):
+def string(data: bytes) -> bytes:
     return struct.pack(">I", len(data)) + data
 
 
-def sign(data):
+def sign(data: bytes) -> bytes:
     flags = USER_PRESENT + struct.pack(">I", 7)
     with open(f"{folder}/message", "wb") as file:
         file.write(hashlib.sha256(APPLICATION).digest() + flags + hashlib.sha256(data).digest())
@@ -32,7 +32,7 @@ def sign(data):
 
 
 class Agent(socketserver.StreamRequestHandler):
-    def handle(self):
+    def handle(self) -> None:
         while size := self.rfile.read(4):
             request = self.rfile.read(struct.unpack(">I", size)[0])
             if request[0] == 11:

@@ -39,6 +39,10 @@ import Testing
         #expect(!warns("{}", "{address: 203.0.113.7, clusterAddress: 100.64.0.7}"))
     }
 
+    @Test func oneUntaintedHostIsAClusterWithoutWarnings() {
+        #expect(Specs.findings(HostSpecs.text(plane: "{hosts: [10.0.0.11], taints: []}", pool: "hosts: []")).isEmpty)
+    }
+
     @Test func encryptionLowersTheDefaultMTU() throws {
         for (tunnel, mtu) in [("encryption: wireguard", 1420), ("encryption: wireguard, mtu: 1450", 1450), ("encryption: none", 1450)] {
             #expect(try HostSpecs.cluster(HostSpecs.text(settings: "{tunnel: {\(tunnel)}}")).spec.cloud.hosts?.tunnel.mtu == mtu)

@@ -11,7 +11,7 @@ extension MachineDriver {
     func upgradePackages(on machine: String, state: ClusterState, context: StepContext) async throws -> StepOutcome {
         try await ControlPlaneGate(login: login, machine: machine, state: state).begin(context)
         let doing = "upgrading its packages"
-        context.progress(doing)
+        context.progress("\(doing); if you interrupt, apt continues and the node stays cordoned")
         try await login.run(SystemPatch.upgradeScript(isFirst: true), on: machine, state: state, doing: doing)
         let lines = ProgressOnChange(context.progress)
         let result = try await context.run.poll(every: .seconds(2), for: Self.upgradeTimeout, onTransientError: { lines.report($0.cause) })

@@ -70,8 +70,10 @@ public struct DeleteCluster: Sendable {
                 if let state {
                     sent = try await UploadedBackups(state.desired.spec.backups?.store, of: state.identity, state.desired.spec, context)
                 }
+                // List the bucket first, because the keys for it are deleted with the state.
+                let uploaded = try await list(sent, of: name)
                 if let state, !deletingBackups {
-                    if let sent { try await keep(sent, of: state) }
+                    if let sent { try await keep(uploaded, in: sent, of: state) }
                     // With --uid, this may be an older copy of the store, whose secrets can't decrypt later backups.
                     if try await !Admission(context).hasOlderSpec(state, seen: seen), !state.deleting, seen.network != nil {
                         try await BackupStore(name, in: context.store).refreshSecrets(of: identity, from: context.store)
@@ -119,12 +121,23 @@ public struct DeleteCluster: Sendable {
         return OperationResult(plan: Plan(intent: .delete, cluster: cluster, steps: []), report: nil)
     }
 
+    private func list(_ sent: UploadedBackups?, of name: String) async throws -> [String: Int] {
+        do {
+            return try await sent?.list() ?? [:]
+        } catch var error as SlipwayError where error.code != .tryAgain {
+            error.hint =
+                (error.hint.map { "\($0); " } ?? "")
+                + "nothing was deleted; if the bucket is gone for good: slipway set cluster \(name) backups="
+            throw error
+        }
+    }
+
     /// Saves the secrets with a record of each uploaded backup. Only they can decrypt it, and they are deleted with the state.
-    private func keep(_ sent: UploadedBackups, of state: ClusterState) async throws {
+    private func keep(_ sizes: [String: Int], in sent: UploadedBackups, of state: ClusterState) async throws {
         guard let sealed = try await context.store.sealedSecrets(state.name) else { return }
         let backupStore = BackupStore(state.name, in: context.store)
         let known = Set(try await backupStore.records(uid: state.uid).map(\.id))
-        for (id, size) in try await sent.list() where !known.contains(id) {
+        for (id, size) in sizes where !known.contains(id) {
             let record = BackupRecord(
                 formatVersion: BackupRecord.sentFormatVersion, id: id, cluster: state.identity, lineage: state.lineage, machine: "",
                 size: size, partSize: BackupStore.partSize, sha256: "", desired: state.specOfData, highWater: state.highWater,

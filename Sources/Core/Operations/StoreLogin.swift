@@ -21,7 +21,7 @@ public struct StoreLogin: Sendable {
     /// - Parameter login: `ACCESS_KEY_ID:SECRET`, or nil to remove the existing key.
     /// - Throws: `.usage` if the spec names no endpoint; the errors of a registry login.
     public func forBackups(of name: String, login: Secret?, yes: Bool, preview: @Sendable (Plan) -> Void) async throws -> OperationResult {
-        try await store(login, of: name, as: "store the backups' access key of", yes: yes, preview: preview) { spec, change in
+        let result = try await store(login, of: name, as: "store the backups' access key of", yes: yes, preview: preview) { spec, change in
             guard var backups = spec.backups, backups.endpoint != nil || login == nil else {
                 throw SlipwayError(
                     .usage, at: Address(.cluster, name), doing: "storing the access key", cause: "the spec names no server for backups",
@@ -30,6 +30,9 @@ public struct StoreLogin: Sendable {
             backups.login = change(backups.login)
             spec.backups = backups
         }
+        // This reports a wrong key or bucket now. It is no error, because only the machines may have a route to the server.
+        if yes, let state = try await context.store.readState(name) { _ = await UploadedBackups.all(of: state, context) }
+        return result
     }
 
     /// - Parameter edit: applies a change to the field of the spec that refers to the login.

@@ -12,6 +12,7 @@ extension HostsCloud {
         // A device that ignores pings still answers ARP.
         let script = """
             ip -4 route show match \(floating) | grep -v ' via ' | grep -qv '^default' || { echo distant; exit 0; }
+            if ip -4 route get \(floating) | grep -q '^broadcast'; then echo broadcast; exit 0; fi
             \(mayBeHeld ? "exit 0" : "")
             if ping -c 1 -W 1 \(floating) >/dev/null 2>&1 || ip neigh show \(floating) | grep -q REACHABLE; then echo used; fi
             """
@@ -25,6 +26,9 @@ extension HostsCloud {
                 findings[host] = HostReport.Finding(
                     .error, "address", "the floating address \(floating) is not on its LAN",
                     remedy: "set \(field) to a free address of a LAN that all control plane hosts share, or use apiAddress instead")
+            } else if lines.first("broadcast") != nil {
+                findings[host] = HostReport.Finding(
+                    .error, "address", "\(floating) is the broadcast address of its LAN", remedy: "set \(field) to a free address")
             } else if lines.first("used") != nil {
                 findings[host] = HostReport.Finding(
                     .error, "address", "another device on its LAN uses the floating address \(floating)",
@@ -43,7 +47,11 @@ extension HostsCloud {
         let findings = try await checkFloatingAddress(on: hosts)
         for host in hosts {
             guard let finding = findings[host.address] else { continue }
-            guard finding.severity != .error else { throw finding.refusal(of: host) }
+            guard finding.severity != .error else {
+                throw SlipwayError(
+                    .refused, at: Address(.host, "\(host.address)"), doing: "checking the floating address", cause: finding.cause,
+                    hint: finding.remedy)
+            }
             say("\(host.address): \(finding.cause): \(finding.remedy)")
         }
     }

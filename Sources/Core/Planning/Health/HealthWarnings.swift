@@ -153,7 +153,16 @@ public struct HealthWarnings: Sendable {
                     "store one: slipway login backups \(state.name) --access-key-id ID --yes")
             ]
         }
-        // Snapshots that go to a bucket are checked by the condition `etcd`.
+        // The marker also exists during an upload. One that stays for long fails the condition `etcd`.
+        if let store = desired.spec.backups?.store,
+            let machine = observation.hosts.filter({ $0.value.facts?.unsentBackupAge ?? Seconds(0) > Seconds(60) }).keys.min()
+        {
+            return [
+                warning(
+                    "backup", "the last snapshot of \(machine) hasn't reached \(store)",
+                    "see why: slipway ssh \(state.name) \(machine) -- journalctl -u slipway-etcd-backup -n 20")
+            ]
+        }
         guard desired.spec.backups?.store == nil, let last = history.lastBackup else { return [] }
         let days = Int(now.timeIntervalSince(last) / 86_400)
         guard days >= Self.backupMaximumDays else { return [] }

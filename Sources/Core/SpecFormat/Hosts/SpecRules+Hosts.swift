@@ -24,9 +24,6 @@ extension SpecRules {
         }
         checkHostEntries()
         checkHostNetwork()
-        if spec.pools.isEmpty, plane.taints == nil {
-            warning(.controlPlane, "there are no workers, and the control plane runs no workloads", "add a pool, or set taints: []")
-        }
     }
 
     /// Rejects host lists on clouds that create their machines.

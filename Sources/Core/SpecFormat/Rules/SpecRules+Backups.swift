@@ -19,7 +19,7 @@ extension SpecRules {
             }
             guard !spec.cloud.provider.traits.machinesHaveRoles, backups.endpoint == nil else { return }
             error(
-                .backups.field("store"), "machines of this cloud cannot log in to \(folder.url)",
+                .backups.field("store"), "outside AWS, machines cannot log in to \(folder.url) without an access key",
                 "set backups.endpoint to the URL of its server, then store an access key: slipway login backups NAME")
         } catch {
             self.error(.backups.field("store"), error.cause, "a folder of a bucket, for example s3://my-backups/slipway")

@@ -73,9 +73,10 @@ extension SpecRules {
             checkScaling(of: pool, at: path)
             checkUpdate(of: pool, at: path.field("update"))
         }
-        if spec.pools.allSatisfy({ $0.count == 0 }) {
+        if spec.pools.allSatisfy({ $0.count == 0 }), !spec.controlPlane.runsWorkloads {
             warning(
-                .pools, "the cluster has no machines besides its control plane: nothing can run on it", "a pool with a count",
+                .pools, "the cluster has no machines besides its control plane: nothing can run on it",
+                "a pool with a count, or controlPlane.taints: []",
                 related: spec.pools.indices.map { FieldPath.pools.index($0).field("count") })
         }
         let machines = spec.pools.reduce(min(spec.controlPlane.count, Self.maximumMachines)) { $0 + Self.bounded($1.largestSize) }
