@@ -16,7 +16,7 @@ import Testing
             spec.spec.kubernetesVersion = nil
             let shown = Mutex<Plan?>(nil)
             let result = try await CreateCluster(harness.context)(spec, yes: false) { plan in shown.withLock { $0 = plan } }
-            #expect(result.report == nil && shown.withLock { $0 } == result.plan && !result.plan.isEmpty)
+            #expect(result.report == nil && shown.withLock { $0 } == result.plan.located(on: "this machine") && !result.plan.isEmpty)
             #expect(harness.simulator.isEmpty && harness.simulator.changes.all.isEmpty && harness.simulator.scripts.all.isEmpty)
             let state = try await harness.state()
             #expect(state.desired.spec.kubernetesVersion == Fixtures.version, "the version is resolved once and stored")
