@@ -16,6 +16,17 @@ import Testing
         return try NodeContent.render(input)
     }
 
+    @Test func percentSignInThePackagesPathIsEncoded() throws {
+        var keeper = Self.keeper
+        keeper.package = "/srv/slipway_1%3a0.1.deb"
+        guard case .text(let unit)? = try content(.controlPlane, keeper).file(at: Self.unit)?.content else {
+            Issue.record("the keeper has no unit")
+            return
+        }
+        // systemd reads %% as %.
+        #expect(unit.contains("file:///srv/slipway_1%%253a0.1.deb"))
+    }
+
     @Test func addingOrRemovingKeeperRestartsNothingElse() throws {
         let plain = try content(.controlPlane, nil)
         let kept = try content(.controlPlane, Self.keeper)

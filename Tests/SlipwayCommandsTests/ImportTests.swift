@@ -35,6 +35,29 @@ import Testing
         }
     }
 
+    @Test func objectsWithoutASeparatorAreRefused() async throws {
+        try await Shell.with { shell in
+            let run = await shell.run("import", "kops", "-", input: Self.all + Self.master.replacing("master", with: "second"))
+            #expect(run.code == 65 && run.messages.contains("standard input:8") && run.messages.contains("---"), "\(run)")
+        }
+    }
+
+    @Test func severalFilesAndFoldersAreOneInput() async throws {
+        try await Shell.with { shell in
+            try FileManager.default.createDirectory(atPath: "\(shell.folder)/git/groups", withIntermediateDirectories: true)
+            let cluster = try shell.write(Self.cluster, to: "git/cluster.yaml")
+            _ = try shell.write(Self.master, to: "git/groups/master.yaml")
+            _ = try shell.write("resources: []\n", to: "git/kustomization.yaml")
+            func spec(_ run: Shell.Run) -> [Substring] { run.output.split(separator: "\n").filter { !$0.hasPrefix("#") } }
+            let joined = await shell.run("import", "kops", "-", input: Self.all)
+            for paths in [[cluster, "\(shell.folder)/git/groups"], ["\(shell.folder)/git"]] {
+                let run = await shell.run(["import", "kops"] + paths)
+                #expect(run.code == 0 && spec(run) == spec(joined), "\(run)")
+                #expect(run.messages.contains("kustomization.yaml") == (paths.count == 1))
+            }
+        }
+    }
+
     @Test func jsonPrintsOnlyTheReportAndStrictFailsOnLoss() async throws {
         try await Shell.with { shell in
             let run = await shell.run("import", "kops", "-", "-o", "json", "--strict", input: Self.all)

@@ -26,6 +26,11 @@ import Testing
         #expect(SSHPublicKey.problem(key("ssh-rsa", [[1, 0, 1], Array(repeating: 7, count: 65)])) != nil)
     }
 
+    @Test func refusesControlCharactersInTheComment() {
+        let line = key("ssh-ed25519", [Array(repeating: 7, count: 32)]) + " a\u{1B}[0m"
+        #expect(SSHPublicKey.problem(line)?.message.contains("control character") == true)
+    }
+
     @Test func refusesMalformedKeys() {
         #expect(SSHPublicKey.problem(key("ssh-ed25519", [Array(repeating: 7, count: 31)])) != nil)
         #expect(SSHPublicKey.problem(key("ssh-ed25519", [Array(repeating: 7, count: 32), [1]])) != nil)

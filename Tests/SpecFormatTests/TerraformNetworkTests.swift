@@ -24,6 +24,10 @@ import Testing
         #expect(local?.code == .usage)
     }
 
+    @Test func keywordsAreQuotedAsKeys() {
+        #expect(HCLValue.object([("for", .text("billing"))]).text(depth: 0).contains(#""for" = "billing""#))
+    }
+
     @Test func stringsAreEscapedAgainstInterpolation() {
         #expect(HCLValue.quoted("${path.module} \"%{ if }\"\\\n") == #""$${path.module} \"%%{ if }\"\\\n""#)
         let value = HCLValue.object([
