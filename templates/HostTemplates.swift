@@ -10,7 +10,9 @@ public enum HostTemplates {
     /// Defines `install_missing`.
     public static var packageFunctions: String { text(PackageResources.node_apt_sh + PackageResources.host_packages_sh) }
     public static var floatingAddressUnit: String { text(PackageResources.host_floating_address_service) }
-    public static var releaseScript: String { text(PackageResources.host_originals_sh + PackageResources.host_release_sh) }
+    public static var releaseScript: String {
+        text(PackageResources.host_originals_sh + PackageResources.node_user_files_sh + PackageResources.host_release_sh)
+    }
     public static var tunnelScript: String { text(PackageResources.host_pod_tunnel_sh) }
     public static var tunnelUnit: String { text(PackageResources.host_pod_tunnel_service) }
     public static var tunnelTimer: String { text(PackageResources.host_pod_tunnel_timer) }

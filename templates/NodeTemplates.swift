@@ -26,7 +26,7 @@ public enum NodeTemplates {
     public static var hostKeyStageScript: String { text(PackageResources.node_host_key_stage_sh) }
     /// Sandboxing options for units that only need files and sockets.
     public static var hardening: String { text(PackageResources.node_hardening_conf) }
-    public static var installScript: String { text(PackageResources.node_install_sh) }
+    public static var installScript: String { text(PackageResources.node_user_files_sh + PackageResources.node_install_sh) }
     public static var keeperUnit: String { text(PackageResources.node_keeper_service) }
     public static var keeperScript: String { text(PackageResources.node_keeper_sh) }
     public static var apiserverUnit: String { text(PackageResources.node_kube_apiserver_service) }
@@ -41,6 +41,7 @@ public enum NodeTemplates {
     public static var podProbeScript: String { text(PackageResources.node_pod_probe_sh) }
     public static var podBridgeScript: String { text(PackageResources.node_pod_bridge_sh) }
     public static var requiredToolsScript: String { text(PackageResources.node_required_programs_sh) }
+    public static var setupScript: String { text(PackageResources.node_setup_sh) }
     public static var spotNoticeUnit: String { text(PackageResources.node_spot_notice_service) }
     public static var spotNoticeScript: String { text(PackageResources.node_spot_notice_sh) }
 

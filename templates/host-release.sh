@@ -222,7 +222,23 @@ foreign_namespaces() {
     done
 }
 
+# A file from the spec that the owner has edited since stays, with its original beside it.
+restore_user_files() {
+    recorded_paths | while read -r path; do
+        original=$(record_of "$path")/original
+        if [ -e "$path" ] && [ "$(delivery_of "$path")" = edited ] && ! diff -q --no-dereference "$original" "$path" >/dev/null 2>&1; then
+            printf 'changed file %s\n' "$path"
+            [ -e "$original" ] || [ -L "$original" ] || continue
+            cp -aT --remove-destination "$original" "$path.before-slipway"
+            printf 'new file %s\n' "$path.before-slipway"
+        else
+            restore_original "$path"
+        fi
+    done
+}
+
 restore_files() {
+    restore_user_files
     for path in $PATHS; do
         case $path in
         # Nothing in /run outlasts a boot.
@@ -306,7 +322,7 @@ if [ -d "$before" ]; then
     sync "$kept"
 fi
 # Until here a repeated run needs the record of deliveries.
-[ ! -d "$before.old" ] || rm -rf /etc/slipway/content.* /etc/slipway/changed /etc/slipway/etcd-* /etc/slipway/recovery*
+[ ! -d "$before.old" ] || rm -rf /etc/slipway/content.* /etc/slipway/changed /etc/slipway/originals /etc/slipway/etcd-* /etc/slipway/recovery*
 [ ! -e "$kept/report" ] || awk '!seen[$0]++' "$kept/report"
 rm -rf "$kept"
 rm -f "$receipt" "$receipt.new"

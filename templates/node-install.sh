@@ -17,6 +17,16 @@ trap 'exit 143' TERM
 tar --extract --file=- --directory="$stage" --same-permissions --same-owner
 cd "$stage"
 if [ -e .slipway-content ]; then
+    if [ -e .slipway-user-files ]; then
+        while read -r path; do keep_original "$path"; done <.slipway-user-files
+        rm .slipway-user-files
+    fi
+    recorded_paths | grep -vxF -f .slipway-content | while read -r path; do
+        echo "$path" >>"$pending"
+        restore_original "$path"
+    done
+    # The originals that were just put back must stay.
+    recorded_paths >>.slipway-content
     sed -n 's/^[0-9a-f]*  //p' /etc/slipway/content.sha256 2>/dev/null | grep -vxF -f .slipway-content | while read -r path; do
         if [ -e "$path" ] || [ -L "$path" ]; then
             echo "$path" >>"$pending"

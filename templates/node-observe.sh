@@ -17,6 +17,7 @@ spec=$(sed -n 's/.*"specDigest" *: *"\([0-9a-f]*\)".*/\1/p' /etc/slipway/content
 until=$(sed -n 's/.*"certificatesUntil" *: *"\([0-9]*\)".*/\1/p' /etc/slipway/content.json 2>/dev/null | head -n 1)
 secrets=$(sed -n 's/.*"secrets" *: *"\([0-9a-f-]*\)".*/\1/p' /etc/slipway/content.json 2>/dev/null | head -n 1)
 release=$(sed -n 's/.*"release" *: *"\([0-9A-Za-z.+-]*\)".*/\1/p' /etc/slipway/content.json 2>/dev/null | head -n 1)
+settings=$(sed -n 's/.*"settings" *: *"\([0-9A-Za-z+\/=]*\)".*/\1/p' /etc/slipway/content.json 2>/dev/null | head -n 1)
 # Kubelet renews its own certificate while it runs. One that was off for the certificate's year needs another.
 if [ -n "$(find -L /var/lib/kubelet/pki/kubelet-client-current.pem -mtime +364 2>/dev/null)" ]; then until=$(date +%s); fi
 certificates_as_der() {
@@ -52,6 +53,10 @@ if [ -e /etc/slipway/content.json ]; then
             sha256sum --check --quiet /etc/slipway/content.sha256 2>/dev/null | sed -n 's/: FAILED\( open or read\)\{0,1\}$//p'
             # A delivery that broke off has put these right, but what runs may still have the wrong ones.
             [ ! -e /etc/slipway/changed ] || sed 's/^[0-9a-f]*  //' /etc/slipway/content.sha256 | grep -xFf /etc/slipway/changed
+            # It may also have added a file from the spec, which no checksum covers yet.
+            [ ! -d /etc/slipway/originals ] || for record in /etc/slipway/originals/*/path; do
+                [ ! -e "$record" ] || cut -c 67- /etc/slipway/content.sha256 | grep -qxFf "$record" || cat "$record"
+            done
         } | while read -r path; do printf '"%s",' "$(json "$path")"; done)
     else
         damaged='"/etc/slipway/content.sha256",'
@@ -126,5 +131,5 @@ done <<END
 $states
 
 END
-printf '{"specDigest":"%s","damagedFiles":[%s],"binaries":"%s","companions":[%s],"services":{%s},"hasEtcdData":%s,"isFormingEtcd":%s,"bootID":"%s","certificatesUntil":%s,"certificatesFrom":%s,"time":%s,"secrets":"%s","release":"%s","recoveryKit":"%s","backupAge":%s,"unsentBackupAge":%s,"diskUsed":%s,"needsReboot":%s,"issuers":[%s],"etcd":%s}\n' \
-    "$spec" "${damaged%,}" "$version" "${companions%,}" "${services%,}" "$data" "$forming" "$(json "$boot")" "${until:-null}" "$from" "${now:-null}" "$secrets" "$release" "$kit" "$backup" "$unsent" "$disk" "$reboot" "${issuers%,}" "$etcd"
+printf '{"specDigest":"%s","damagedFiles":[%s],"binaries":"%s","companions":[%s],"services":{%s},"hasEtcdData":%s,"isFormingEtcd":%s,"bootID":"%s","certificatesUntil":%s,"certificatesFrom":%s,"time":%s,"secrets":"%s","release":"%s","settings":"%s","recoveryKit":"%s","backupAge":%s,"unsentBackupAge":%s,"diskUsed":%s,"needsReboot":%s,"issuers":[%s],"etcd":%s}\n' \
+    "$spec" "${damaged%,}" "$version" "${companions%,}" "${services%,}" "$data" "$forming" "$(json "$boot")" "${until:-null}" "$from" "${now:-null}" "$secrets" "$release" "$settings" "$kit" "$backup" "$unsent" "$disk" "$reboot" "${issuers%,}" "$etcd"

@@ -108,7 +108,7 @@ public struct CloudDriver: Driver {
         let secrets = try await secretsCache.secrets()
         let hostKey = secrets.hostKey(for: design.name)
         let spec = await context.state().desired.spec
-        let make = try await make(design.name, spec, cluster: cluster, context: context)
+        let make = try await make(design, spec, cluster: cluster, context: context)
         let entry = entry(design, make, cluster: cluster, hostKey: hostKey.fingerprint)
         let token = entry.token
         // Record the intent before calling the cloud, so that the machine is known to be ours whatever happens next.
@@ -128,14 +128,15 @@ public struct CloudDriver: Driver {
         tags[Tag.hostKey] = hostKey.fingerprint
         tags.merge(make?.tags ?? [:]) { _, new in new }
         let (binaries, notes) = try await RunContext.waiting { try await self.binaries(for: design, spec) }
-        let record = try await cloud.createMachine(
-            MachineRequest(
-                cluster: cluster, design: design, token: token, tags: tags, hostKey: hostKey.privateKeyFile,
-                authorizedKeys: secrets.authorizedKeys(comment: "slipway-\(cluster.name)") + spec.access.sshPublicKeys,
-                toolsCheck: design.role.isNodeRole
-                    ? RequiredTools.check(
-                        for: design.role, version: design.version ?? spec.kubernetesVersion, sharesAPIAddress: cloud.sharesAPIAddress)
-                    : nil, wantedFiles: binaries, markerFiles: notes, cloud: spec.cloud.applying(make)))
+        var request = MachineRequest(
+            cluster: cluster, design: design, token: token, tags: tags, hostKey: hostKey.privateKeyFile,
+            authorizedKeys: secrets.authorizedKeys(comment: "slipway-\(cluster.name)") + spec.access.sshPublicKeys,
+            toolsCheck: design.role.isNodeRole
+                ? RequiredTools.check(
+                    for: design.role, version: design.version ?? spec.kubernetesVersion, sharesAPIAddress: cloud.sharesAPIAddress)
+                : nil, wantedFiles: binaries, markerFiles: notes, cloud: spec.cloud.applying(make))
+        request.poolTags = spec.group(design.pool)?.tags ?? [:]
+        let record = try await cloud.createMachine(request)
         if design.host != nil, let own = record.tags[Tag.hostKey] {
             try await context.record(.hostKeyPinned(name: design.name, fingerprint: own))
         }
@@ -157,7 +158,7 @@ public struct CloudDriver: Driver {
             let hostKey = secrets.hostKey(for: design.name)
             try await context.record(
                 .machineIntended(
-                    entry(design, state.desired.spec.cloud.settings.make, cluster: state.identity, hostKey: hostKey.fingerprint)))
+                    entry(design, state.desired.spec.template(of: design.pool), cluster: state.identity, hostKey: hostKey.fingerprint)))
         }
     }
 
@@ -171,9 +172,9 @@ public struct CloudDriver: Driver {
 
     /// Returns the spec's machine configuration, unless an earlier run created the machine with a different one and failed to record it.
     private func make(
-        _ name: String, _ spec: ClusterSpec, cluster: ClusterIdentity, context: StepContext
+        _ design: DesiredMachine, _ spec: ClusterSpec, cluster: ClusterIdentity, context: StepContext
     ) async throws -> MachineTemplate? {
-        let wanted = spec.cloud.settings.make
+        let (name, wanted) = (design.name, spec.template(of: design.pool))
         guard let intended = await context.state().machines[name]?.make, intended != wanted else { return wanted }
         return try await cloud.tags(cluster, machine: name).flatMap { MachineTemplate(tags: $0) } ?? wanted
     }

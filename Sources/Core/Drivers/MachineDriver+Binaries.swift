@@ -93,18 +93,31 @@ extension MachineDriver {
         var path: String
     }
 
-    /// Runs each new binary with its rendered flags.
-    private func check(_ version: KubernetesVersion, staged: [NodeBinary], on machine: String, state: ClusterState) async throws {
-        var upgraded = state
-        upgraded.machines[machine]?.version = version
-        let script = try BinaryCheck.script(for: try NodeContents.input(machine, state: upgraded, secretsVersion: ""), staged: staged)
+    /// Runs each binary with its rendered flags. Returns the first one that refuses them, and its reason.
+    func rejection(
+        of input: NodeContentInput, staged: [NodeBinary], on machine: String, state: ClusterState
+    ) async throws -> (name: String, reason: String)? {
+        let script = try BinaryCheck.script(for: input, staged: staged)
         let result = try await login.hosts.run(script, on: login.endpoint(machine, state: state), timeout: .seconds(120))
-        guard result.exitStatus != 0 else { return }
+        guard result.exitStatus != 0 else { return nil }
         let lines = result.text.split(separator: "\n").map { TerminalText.clean(String($0)) }
         guard result.exitStatus == BinaryCheck.rejected, let name = lines.first, let reason = lines.last else {
             throw SlipwayError(
                 .failed, doing: "checking the new binaries", cause: "the check ended with status \(result.exitStatus)",
                 hint: "run the same command again", retry: .transient)
+        }
+        return (name, reason)
+    }
+
+    /// Checks new binaries with Slipway's flags and then with the user's, so that the error says which of them to change.
+    private func check(_ version: KubernetesVersion, staged: [NodeBinary], on machine: String, state: ClusterState) async throws {
+        var upgraded = state
+        upgraded.machines[machine]?.version = version
+        let input = try NodeContents.input(machine, state: upgraded, secretsVersion: "")
+        var plain = input
+        plain.settings = NodeSettings()
+        guard let (name, reason) = try await rejection(of: plain, staged: staged, on: machine, state: state) else {
+            return try await checkFlags(of: input, staged: staged, on: machine, state: state)
         }
         let isOfKubernetes = KubernetesBinary(rawValue: name) != nil
         let previous = state.machines.values.compactMap(\.version).max()

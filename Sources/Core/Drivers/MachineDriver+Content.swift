@@ -5,8 +5,17 @@ import PKI
 import Planning
 
 extension MachineDriver {
-    /// Delivers files, certificates and units in one archive and applies the changes. Writes the manifest last, to mark the delivery as
-    /// complete.
+    /// What a delivery knows about its machine.
+    struct Delivery {
+        var machine: String
+        var state: ClusterState
+        var secrets: ClusterSecrets
+        var facts: HostFacts
+        /// When the facts were requested and when they arrived, for comparing clocks.
+        var asked: Date
+        var answered: Date
+    }
+
     func installContent(on machine: String, state: ClusterState, context: StepContext) async throws -> StepOutcome {
         let secrets = try await secretsCache.secrets()
         let input = try NodeContents.input(machine, state: state, secretsVersion: secrets.versionID)
@@ -22,9 +31,25 @@ extension MachineDriver {
         try RollbackGuard.check(secrets.mark, on: machine, facts, cluster: state.name)
         try RollbackGuard.checkRelease(of: facts, on: machine)
         try RollbackGuard.checkIssuers(of: machine, facts, state: state)
+        let change = SettingsChange(on: facts, to: input.settings, role: input.role)
+        if change != nil { try await checkFlags(of: input, on: machine, state: state) }
         // The first delivery restarts nothing.
         if facts.specDigest != nil { try await ControlPlaneGate(login: login, machine: machine, state: state).begin(context) }
+        let delivery = Delivery(machine: machine, state: state, secrets: secrets, facts: facts, asked: asked, answered: answered)
+        do {
+            try await deliver(input, change: change, delivery, context: context)
+        } catch let error as SlipwayError where error.code == .failed && error.retry == .permanent {
+            guard let change else { throw error }
+            throw await revert(change, of: input, after: error, delivery, context: context)
+        }
+        return .changed
+    }
 
+    /// Delivers files, certificates and units in one archive and applies the changes. Writes the manifest last, to mark the delivery as
+    /// complete.
+    func deliver(_ input: NodeContentInput, change: SettingsChange?, _ delivery: Delivery, context: StepContext) async throws {
+        let (machine, state, secrets, facts) = (delivery.machine, delivery.state, delivery.secrets, delivery.facts)
+        let content = try NodeContent.render(input, digests: digests)
         let kept = try await keptCertificates(
             content, facts: facts, secrets: secrets, on: machine, state: state, context: context)
         let keptNames = Set(kept.map(\.name))
@@ -35,8 +60,8 @@ extension MachineDriver {
         if !missing.isEmpty || facts.certificatesFrom != nil {
             let doing = "issuing its certificates"
             // A machine whose clock is ahead accepts the certificates, so that must not block its repair.
-            if let time = facts.time, Double(time) < answered.timeIntervalSince1970 {
-                try ClockCheck.requireAgreement(with: machine, facts, asked: (asked, answered), doing: doing)
+            if let time = facts.time, Double(time) < delivery.answered.timeIntervalSince1970 {
+                try ClockCheck.requireAgreement(with: machine, facts, asked: (delivery.asked, delivery.answered), doing: doing)
             }
             if let early = CertificateRenewal.start(ofCAs: secrets.caStart, of: state, now: context.run.now()) {
                 throw SlipwayError(
@@ -62,13 +87,20 @@ extension MachineDriver {
         if content.services.contains(.etcd), facts.specDigest == nil, input.companions != nil {
             try await login.run(EtcdUser.script, on: machine, state: state, doing: "creating the user etcd")
         }
-        let archive = try NodeDelivery.archive(files, folders: content.folders, whole: content.files.map(\.path))
+        let userFiles = input.settings.files.map(\.path)
+        let archive = try NodeDelivery.archive(files, folders: content.folders, whole: content.files.map(\.path), userFiles: userFiles)
         let delivered = try await login.run(
             NodeDelivery.script(), on: machine, state: state, doing: "delivering its content", input: archive, timeout: .seconds(120))
         let changed = NodeDelivery.changedFiles(in: delivered.text)
         var effects = content.effects(ofChanged: changed)
         // Nothing is running on a new machine, and querying systemd for each unit would delay its start by seconds.
         if facts.specDigest == nil, facts.services.values.allSatisfy({ $0 == "inactive" }) { (effects.restart, effects.reload) = ([], []) }
+        let setupInputs = Set(userFiles + [SetupScript.path])
+        if input.settings.setupScript != nil, change?.runsSetupScript == true || changed.contains(where: setupInputs.contains) {
+            // The script may start units that are among the files.
+            if effects.reloadsUnits { try await login.run("systemctl daemon-reload", on: machine, state: state, doing: "reloading units") }
+            try await runSetupScript(on: machine, state: state, context: context)
+        }
         if let endpoint = try await endpointToLeave(restarting: effects.restart, on: machine, facts: facts, state: state) {
             try await outside(endpoint, machine: machine, state: state, context: context) {
                 try await execute(effects, on: machine, state: state, context: context)
@@ -79,13 +111,13 @@ extension MachineDriver {
             let hasAPIServer: Bool = ["active", "activating"].contains(facts.services[.apiserver] ?? "")
             try await execute(effects, waits: !(lacksEtcd && hasAPIServer), on: machine, state: state, context: context)
         }
-        let manifest = ContentManifest(
+        if let change { try await requireReadiness(after: change, delivery, context: context) }
+        var manifest = ContentManifest(
             content, delivered: files, keeping: kept, certificatesUntil: expiries.min().map { Int($0.timeIntervalSince1970) },
             secrets: secrets.mark)
+        manifest.settings = input.settings
         try await login.run(
-            manifest.finishScript, on: machine, state: state,
-            doing: "recording the delivered files")
-        return .changed
+            manifest.finishScript, on: machine, state: state, doing: "recording the delivered files", input: manifest.finishInput)
     }
 
     /// Applies the effects of changed files. Only running services are restarted.

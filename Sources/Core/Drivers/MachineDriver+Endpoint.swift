@@ -45,7 +45,8 @@ extension MachineDriver {
             // Check again, because deregistering can take minutes.
             try await ControlPlaneGate(login: login, machine: machine, state: state).begin(context)
             try await restart()
-            try await waitForReadiness(of: machine, state: state, context: context)
+            // A timeout is not an error, because the rest of the plan may fix the cause.
+            _ = try await waitForReadiness(of: machine, state: state, context: context)
             try await serviceStart.join(endpoint, machine: machine, state: state, context: context)
         } catch {
             // Rejoin, because the endpoint may need this machine. Its health checks will notice if the machine is broken.
@@ -59,16 +60,19 @@ extension MachineDriver {
     }
 
     /// Waits until the API server is ready. The endpoint only checks the port, but an API server rejects all requests until it has loaded
-    /// the roles. A timeout is not an error, because the rest of the plan may fix the cause.
-    private func waitForReadiness(of machine: String, state: ClusterState, context: StepContext) async throws {
+    /// the roles. Returns false after a timeout.
+    func waitForReadiness(of machine: String, state: ClusterState, context: StepContext) async throws -> Bool {
         let host = try await login.endpoint(machine, state: state)
         let lines = ProgressOnChange(context.progress)
-        _ = try await context.run.poll(every: .seconds(1), for: ServiceStart.timeout, onTransientError: { lines.report($0.cause) }) {
+        let isReady = try await context.run.poll(
+            every: .seconds(1), for: ServiceStart.timeout, onTransientError: { lines.report($0.cause) }
+        ) {
             () async throws -> Bool? in
             let answer = try await login.hosts.run(APIReadiness.script, on: host, timeout: .seconds(30))
             if APIReadiness.health(from: answer.text, errors: answer.errorText).status == .ready { return true }
             lines.report("waiting until its API server is ready")
             return nil
         }
+        return isReady != nil
     }
 }

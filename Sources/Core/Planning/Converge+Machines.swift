@@ -119,7 +119,7 @@ extension Converge {
                     host, .machine(.installContent(specDigest: digest)), after: (isNew ? [connected] : done) + turn,
                     // This restarts services, so only one control plane node changes at a time and the API stays up.
                     tokens: mark.isInitialised && machine.design.role == .controlPlane ? [.unavailable(pool: machine.design.pool)] : [],
-                    reason: reason))
+                    reason: settingsChange(of: machine)?.reason ?? reason))
         }
         return done
     }

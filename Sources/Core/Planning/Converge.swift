@@ -110,6 +110,7 @@ struct Converge {
         try planPoolChanges()
         if updatesRecoveryBundles { planRecoveryBundles() }
         planBastionSwap()
+        orderSettingsChanges()
         builder.sort()
     }
 

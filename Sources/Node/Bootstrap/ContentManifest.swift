@@ -1,5 +1,6 @@
 public import ClusterModel
 import Crypto
+import Foundation
 
 /// A machine's record of the content delivered to it. It is written last, so a machine without it has an incomplete delivery.
 public struct ContentManifest: Codable, Sendable, Equatable {
@@ -7,6 +8,9 @@ public struct ContentManifest: Codable, Sendable, Equatable {
     public static let checksumsPath = "/etc/slipway/content.sha256"
     /// The file that lists the paths changed by unfinished deliveries.
     static let pendingPath = "/etc/slipway/changed"
+
+    /// The file with the user's settings that were last applied completely. It is absent if there are none.
+    public static let settingsPath = "/etc/slipway/content.settings"
 
     /// The content's `NodeContent.specDigest`.
     public var specDigest: String
@@ -18,6 +22,7 @@ public struct ContentManifest: Codable, Sendable, Equatable {
     public var certificatesUntil: Int?
     /// The mark of the secrets that the content was rendered with.
     public var secrets: SecretsMark?
+    public var settings = NodeSettings()
 
     /// - Parameters:
     ///   - delivered: All files of `content`, except those of the kept certificates.
@@ -43,20 +48,38 @@ public struct ContentManifest: Codable, Sendable, Equatable {
         var fields = ["contentDigest": contentDigest, "specDigest": specDigest, "release": SlipwayVersion.text]
         if let secrets { fields["secrets"] = "\(secrets)" }
         if let certificatesUntil { fields["certificatesUntil"] = "\(certificatesUntil)" }
+        if !settings.isEmpty { fields["settings"] = NodeSettings.encoded(summary: settings.summary) }
         return CanonicalJSON.text(fields) + "\n"
     }
 
     /// A script that writes both files and clears the list of pending changes. It ends a delivery, after every effect has been applied.
+    /// Run it with `finishInput`.
     public var finishScript: String {
         """
         set -eu
         umask 077
         printf '%s' \(checksums.shellWord) >\(Self.checksumsPath).new
         printf '%s' \(json.shellWord) >\(Self.path).new
+        \(settings.isEmpty ? "rm -f \(Self.settingsPath)" : "cat >\(Self.settingsPath).new; mv -f \(Self.settingsPath).new \(Self.settingsPath)")
         mv -f \(Self.checksumsPath).new \(Self.checksumsPath)
+        for record in /etc/slipway/originals/*/path; do
+            [ ! -e "$record" ] || cut -c 67- \(Self.checksumsPath) | grep -qxFf "$record" || mv -T "${record%/*}" "$(mktemp -d /etc/slipway/originals/.old.XXXXXX)"
+        done
+        rm -rf /etc/slipway/originals/.old.*
         mv -f \(Self.path).new \(Self.path)
         rm -f \(Self.pendingPath)
 
         """
+    }
+
+    /// The standard input for `finishScript`. Files can be too large for a command line.
+    public var finishInput: [UInt8] { settings.isEmpty ? [] : Array(CanonicalJSON.text(settings).utf8) }
+
+    /// A script that prints the settings of the last complete delivery.
+    public static let settingsScript = "[ ! -e \(settingsPath) ] || cat \(settingsPath)"
+
+    /// Parses the output of `settingsScript`.
+    public static func settings(from output: String) throws -> NodeSettings {
+        output.isEmpty ? NodeSettings() : try JSONDecoder().decode(NodeSettings.self, from: Data(output.utf8))
     }
 }

@@ -39,6 +39,7 @@ public struct NodeContentInput: Sendable, Hashable {
     public var podMTU: Int?
     /// Whether the cloud can reclaim the machine.
     public var isSpot = false
+    public var settings = NodeSettings()
     /// A value that changes whenever the cluster's secrets do.
     public var secretsVersion: String
     public var late: LateValues
@@ -91,6 +92,7 @@ public struct NodeContentInput: Sendable, Hashable {
         region = spec.cloud.place.region
         oidc = spec.access.oidc
         isSpot = machine.market == .spot
+        settings = NodeSettings(of: machine, in: spec)
     }
 
     /// A copy with placeholder late values, for digests.

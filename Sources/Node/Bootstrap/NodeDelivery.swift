@@ -26,12 +26,18 @@ public enum NodeDelivery {
 
     /// Returns the standard input for `script`.
     /// - Parameter whole: All paths of the machine's content, so that obsolete files are removed. Nil when delivering individual files.
+    /// - Parameter userFiles: Those of `whole` that come from the spec. Their originals are kept, and restored when they leave `whole`.
     /// - Throws: `.failed` if a path is too long for the archive format.
-    public static func archive(_ files: [DeliveredFile], folders: [NodeFolder] = [], whole: [String]? = nil) throws -> [UInt8] {
+    public static func archive(
+        _ files: [DeliveredFile], folders: [NodeFolder] = [], whole: [String]? = nil, userFiles: [String] = []
+    ) throws -> [UInt8] {
         var archive = TarArchive()
         if let whole {
             let paths = whole.map { "\($0)\n" }.joined()
             try archive.append(.file, ".slipway-content", mode: 0o600, content: Array(paths.utf8))
+            if !userFiles.isEmpty {
+                try archive.append(.file, ".slipway-user-files", mode: 0o600, content: Array(userFiles.map { "\($0)\n" }.joined().utf8))
+            }
         }
         let list = folders.sorted { $0.path < $1.path }.map { "\(String($0.mode, radix: 8)) \($0.path)\n" }.joined()
         try archive.append(.file, ".slipway-folders", mode: 0o600, content: Array(list.utf8))

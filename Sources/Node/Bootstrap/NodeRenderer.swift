@@ -39,6 +39,7 @@ struct NodeRenderer {
         try copy.addComponents()
         // On user-provided hosts, the owner controls who may log in.
         if !input.provider.traits.usesExistingHosts { copy.addLogins() }
+        try copy.addUserFiles()
         return NodeContent(
             files: copy.files.sorted { $0.path < $1.path }, folders: copy.folders.sorted { $0.path < $1.path },
             certificates: copy.certificates.sorted { $0.name < $1.name }, services: services, specDigest: "")

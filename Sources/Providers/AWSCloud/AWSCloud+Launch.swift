@@ -64,7 +64,9 @@ extension AWSCloud {
         let place = try await ids(request.cluster).place(of: role)
         let debian = try await part("security group", of: request.cluster, \.debian)
         let image = try await image(settings.image, debian: debian, for: request.instanceType)
-        var given = request.tags.merging(settings.tags ?? [:]) { ours, _ in ours }
+        let custom = (settings.tags ?? [:]).merging(request.poolTags) { _, pool in pool }
+        var given = request.tags.merging(custom) { ours, _ in ours }
+        if !request.poolTags.isEmpty { given[AWSTags.ownKeys] = TrackedList(Array(request.poolTags.keys)).ec2Text }
         given[AWSTags.machine] = request.name
         let tags = AWSTags.owned(given, cluster: request.cluster, name: request.name)
         let userData = UserData(

@@ -30,7 +30,9 @@ extension AWSCloud {
             }
             try await cacheArchitectures(of: types)
             problems += mixedPoolProblems(spec.spec)
-            problems += try await imageProblems(spec, types)
+            for (image, uses) in Dictionary(grouping: uses, by: \.image).sorted(by: { $0.value[0].type < $1.value[0].type }) {
+                problems += try await imageProblems(image ?? spec.spec.cloud.aws?.image, of: spec, Set(uses.map(\.type)).sorted())
+            }
             problems += try await recordProblems(spec)
             // The desired network can't always be computed for a zone that doesn't exist.
             var listSizes: [String: Int] = [:]
@@ -50,18 +52,17 @@ extension AWSCloud {
 
     static let maxPools = AWSCloudSpec.spareTags
 
-    /// An instance type and the zones that must offer it.
-    private typealias InstanceUse = (type: String, zones: [String])
+    /// An instance type and the zones that must offer it, with its pool's own image if it has one.
+    private typealias InstanceUse = (type: String, zones: [String], image: AWSImage?)
 
     private func uses(_ spec: ClusterSpec) -> [InstanceUse] {
-        var uses: [InstanceUse] = [(spec.controlPlane.instanceType, spec.controlPlane.zones)]
-        for pool in spec.pools { uses += pool.instanceTypes.map { ($0, pool.zones) } }
-        if let bastion = spec.cloud.aws?.bastionType { uses.append((bastion, Array(spec.controlPlane.zones.prefix(1)))) }
+        var uses: [InstanceUse] = [(spec.controlPlane.instanceType, spec.controlPlane.zones, spec.controlPlane.image)]
+        for pool in spec.pools { uses += pool.instanceTypes.map { ($0, pool.zones, pool.image) } }
+        if let bastion = spec.cloud.aws?.bastionType { uses.append((bastion, Array(spec.controlPlane.zones.prefix(1)), nil)) }
         return uses
     }
 
-    private func imageProblems(_ cluster: Cluster, _ types: [String]) async throws -> [String] {
-        let named = cluster.spec.cloud.aws?.image
+    private func imageProblems(_ named: AWSImage?, of cluster: Cluster, _ types: [String]) async throws -> [String] {
         let problems = try await imageProblems(named, debian: AWSImage.debianRelease, types)
         guard named == nil, !problems.isEmpty else { return problems }
         // An existing cluster may be pinned to an older Debian release. Check that only now, because it costs a call.
@@ -92,7 +93,7 @@ extension AWSCloud {
         ).flatMap(\.instanceTypeOfferings)
         let offered = Set(offers.map { "\($0.instanceType ?? "") \($0.location ?? "")" })
         var problems: [String] = []
-        for (type, zones) in uses {
+        for (type, zones, _) in uses {
             for zone in zones where usable.contains(zone) && !offered.contains("\(type) \(zone)") {
                 problems.append("\(zone) has no \(type)")
             }
@@ -106,7 +107,10 @@ extension AWSCloud {
         let bastions = spec.spec.hasBastion ? 1 : 0
         let machines = nodes + bastions
         let desired = try DesiredAWSNetwork(spec.spec)
-        let gibibytes = machines * (spec.spec.cloud.aws?.volumeSize ?? 0)
+        let counts =
+            [(MachineRole.controlPlanePool, spec.spec.controlPlane.count), (MachineRole.bastionPool, bastions)]
+            + spec.spec.pools.map { ($0.name, $0.count) }
+        let gibibytes = counts.map { pool, count in count * (spec.spec.template(of: pool)?.volumeSize ?? 0) }.reduce(0, +)
         func count(_ number: Int, _ what: String) -> String { "\(number) \(what)\(number == 1 ? "" : "s")" }
         let which = spot == 0 ? "" : " (\(spot) of them spot)"
         let addresses =

@@ -78,7 +78,8 @@ extension AWSCloud {
             var newer: [String: String] = [:]
             for instance in try await inventory(cluster).instances where instance.state?.name == "running" {
                 guard let name = instance.machineName, let type = instance.instanceType else { continue }
-                let current = try await image(spec.cloud.aws?.image, debian: debian, for: type)
+                let own = AWSTags.read(instance.tags)[Tag.pool].flatMap(spec.group)?.image
+                let current = try await image(own ?? spec.cloud.aws?.image, debian: debian, for: type)
                 if current.id != instance.imageId { newer[name] = current.name }
             }
             return newer

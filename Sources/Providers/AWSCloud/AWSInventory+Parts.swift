@@ -43,6 +43,7 @@ extension AWSInventory {
         if let dns { parts[AWSNetworkPart.record(dns.record.name)] = condition(of: dns) }
         for (role, profile) in profiles { parts[AWSNetworkPart.ownPermissions(role)] = profile.nodePermissions.part }
         for (key, value) in ownTags { parts[AWSNetworkPart.ownTag(key)] = value }
+        for (pool, fingerprint) in poolTagFingerprints { parts[AWSNetworkPart.ownTags(of: pool)] = fingerprint }
         for (role, profile) in profiles { parts[AWSNetworkPart.ownBoundary(role)] = profile.boundary }
         for role in MachineRole.nodeRoles { parts[AWSNetworkPart.ownGroups(role)] = trackedList(AWSTags.ownGroups(role)).part }
         for (role, profile) in profiles { parts[AWSNetworkPart.ownPolicies(role)] = profile.ownPolicies.part }

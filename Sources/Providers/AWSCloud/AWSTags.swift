@@ -17,8 +17,10 @@ enum AWSTags {
     static let permissions = "slipway.dev/permissions"
     /// On the workers' security group, since the network has no tag to spare: the Debian release to use if the spec names no image.
     static let debian = "slipway.dev/debian"
-    /// On the workers' security group: the keys of the user's custom tags (`TrackedList`).
+    /// On the workers' security group: the keys of the user's custom tags (`TrackedList`). On instances: the keys of their pool's tags.
     static let ownKeys = "slipway.dev/own-tags"
+    /// On the workers' security group: a fingerprint of each pool's tags (`TrackedList`).
+    static let poolTags = "slipway.dev/pool-tags"
     /// On instance profiles: the permissions boundary that Slipway set on the role, which profiles don't otherwise report.
     static let boundary = "slipway.dev/boundary"
     /// On the workers' security group: the user's security groups for machines with this role (`TrackedList`).

@@ -28,6 +28,7 @@ extension NetworkBuilder {
         }
         if role == .worker { tags[AWSTags.debian] = "\(AWSImage.debianRelease)" }
         if role == .worker, !desired.tags.isEmpty { tags[AWSTags.ownKeys] = TrackedList(Array(desired.tags.keys)).ec2Text }
+        if role == .worker, !desired.poolTags.isEmpty { tags[AWSTags.poolTags] = TrackedList(desired.poolTagList).ec2Text }
         for (kind, ids) in desired.ownGroups where role == .worker { tags[AWSTags.ownGroups(kind)] = TrackedList(ids).ec2Text }
         let all = tags
         return try await cloud.once(

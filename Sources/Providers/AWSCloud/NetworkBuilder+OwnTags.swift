@@ -7,11 +7,12 @@ extension NetworkBuilder {
     func changeOwnTags() async throws {
         let tracked = found.trackedList(AWSTags.ownKeys)
         let keys = Array(desired.tags.keys)
-        guard tracked != TrackedList(keys) || found.ownTags != desired.tags else { return }
+        guard tracked != TrackedList(keys) || found.ownTags != desired.tags else { return try await changePoolTags(isForced: false) }
         let gone = tracked.items.filter { desired.tags[$0] == nil }
         // Each step removes tags first, because the number of tags is limited and IAM's keys are case-insensitive.
         try await trackingChange(AWSTags.ownKeys, keys) {
             try await retagEC2(without: gone)
+            try await changePoolTags(isForced: true)
             try await retagLoadBalancers(without: gone)
             try await retagRoles(without: gone)
         }

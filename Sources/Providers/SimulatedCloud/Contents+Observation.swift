@@ -31,6 +31,7 @@ extension Simulator.Contents {
                 machine.certificatesUntil = facts.certificatesUntil
                 machine.secrets = facts.secrets?.description
                 machine.release = facts.release
+                machine.settingsSummary = facts.settings.map(NodeSettings.encoded(summary:))
                 machine.recoveryDigest = facts.recoveryKit
                 machine.hasPauseImage = facts.services[.kubelet] == "active"
             } else if case .initialised = state.etcd {

@@ -73,6 +73,11 @@ extension Simulator {
         /// The secrets mark and the Slipway release recorded by the last delivery.
         public var secrets: String?
         public var release: String?
+        /// The user's settings that the last delivery recorded: their encoded summary, and the settings themselves.
+        public var settingsSummary: String?
+        public var settings: String?
+        /// The first line of each setup script that has run, oldest first.
+        public var setupRuns: [String]?
         public var hasPauseImage = false
         /// The imported add-on images.
         public var images: Set<String>?

@@ -93,7 +93,7 @@ enum MachineScript {
 
     /// Returns whether the script changes the machine.
     static func changes(_ script: String) -> Bool {
-        if ProbeScripts.isProbe(script) { return false }
+        if ProbeScripts.isProbe(script) || script == ContentManifest.settingsScript { return false }
         if let patch = PatchScripts.describe(script) { return patch.changes }
         if script.hasPrefix(NodeDelivery.script()) { return true }
         if reads.contains(script) || RequiredTools.isCheck(script) || BinaryCheck.isCheck(script) { return false }
@@ -108,6 +108,7 @@ enum MachineScript {
         if script.hasPrefix(NodeDelivery.script()) {
             return script == NodeDelivery.script() ? "deliver" : "deliver and" + words(script, after: "systemctl start --no-block").joined()
         }
+        if script == SetupScript.runner { return "run the setup script" }
         if BinaryCheck.isCheck(script) { return "check the binaries" }
         if script == HostKeyRenewal.stageScript() { return "make a host key ready" }
         if let label = BackupScripts.label(script) { return label }
@@ -136,6 +137,12 @@ enum MachineScript {
             return success(machine.facts(etcd, hasQuorum: contents.hasQuorum(machine.cluster, moment), moment))
         }
         if PatchScripts.describe(script) != nil { return success(PatchScripts.answer(script, on: &machine, moment)) }
+        if script == ContentManifest.settingsScript { return success(machine.settings ?? "") }
+        if script == SetupScript.runner {
+            let first = machine.text(SetupScript.path).text(beforeAnyOf: "\n")
+            machine.setupRuns = (machine.setupRuns ?? []) + [first]
+            return status(first != "false")
+        }
         if script == RecoveryBundle.digestScript { return success(machine.recoveryDigest.map { $0 + "\n" } ?? "") }
         if script == RecoveryBundle.readScript {
             guard let bundle = machine.recoveryKit.value else { return HostResult(exitStatus: 3, output: [], errorOutput: []) }
@@ -186,6 +193,8 @@ enum MachineScript {
             machine.certificatesUntil = ContentManifestScript.field("certificatesUntil", script).flatMap { Int($0) }
             machine.secrets = ContentManifestScript.field("secrets", script)
             machine.release = ContentManifestScript.field("release", script)
+            machine.settingsSummary = ContentManifestScript.field("settings", script)
+            machine.settings = input.isEmpty ? nil : String(decoding: input, as: UTF8.self)
             machine.damagedFiles = []
             return success("")
         }

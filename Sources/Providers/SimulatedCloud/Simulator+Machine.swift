@@ -34,6 +34,7 @@ extension Simulator.Machine {
             var certificatesUntil: Int?
             var secrets: String?
             var release: String?
+            var settings: String?
             var recoveryKit: String?
             var issuers: [String]
             var etcd: Etcd?
@@ -60,14 +61,15 @@ extension Simulator.Machine {
             hasEtcdData: hasEtcdData, isFormingEtcd: files[EtcdFormation.path] != nil,
             bootID: bootID, needsReboot: needsReboot,
             certificatesUntil: hasOldKubeletClient == true ? Int(moment.now.timeIntervalSince1970) : certificatesUntil, secrets: secrets,
-            release: release, recoveryKit: recoveryDigest, issuers: issuers,
+            release: release, settings: settingsSummary, recoveryKit: recoveryDigest, issuers: issuers,
             etcd: etcd)
         guard let json = try? JSONEncoder().encode(facts) else { preconditionFailure("facts are encodable") }
         return String(decoding: json, as: UTF8.self) + "\n"
     }
 
     private static let readBack = [
-        EtcdFormation.path, NodePaths.authorizedKeys, NodePaths.authority(.kubernetes), "/etc/systemd/system/\(NodeService.apiserver.unit)",
+        SetupScript.path, EtcdFormation.path, NodePaths.authorizedKeys, NodePaths.authority(.kubernetes),
+        "/etc/systemd/system/\(NodeService.apiserver.unit)",
     ]
 
     /// Applies a delivery and returns the paths of new or changed files.

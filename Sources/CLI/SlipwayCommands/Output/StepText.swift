@@ -1,3 +1,4 @@
+import Bootstrap
 import ClusterModel
 
 /// Describes plan steps for the user.
@@ -41,7 +42,8 @@ enum StepText {
         case .machine(.connect): return "log in, host key verified"
         case .machine(.stageBinaries(let version)): return "copy Kubernetes \(version) to \(name), and check that it runs"
         case .machine(.installBinaries(let version)): return "Kubernetes \(version)"
-        case .machine(.installContent): return "units, configuration and certificates"
+        case .machine(.installContent):
+            return step.reason.field == SettingsChange.reasonField ? step.reason.new ?? "" : "units, configuration and certificates"
         case .machine(.keepRecoveryKit): return "recovery bundle (root-only copy of the spec and secrets)"
         case .machine(.startEtcd): return "start etcd on \(step.machineName), if its data is there"
         case .machine(.startServices(let services)): return "start \(list(services)) on \(step.machineName)"

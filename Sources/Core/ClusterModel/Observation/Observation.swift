@@ -59,6 +59,8 @@ public struct HostFacts: Codable, Sendable, Equatable {
     public var needsReboot: Bool?
     /// The API server's token issuers, the signing one first. Nil if there is no API server, or if its unit is damaged.
     public var issuers: [String]?
+    /// The user's settings that were last applied completely, with digests in place of long texts. Nil if there are none.
+    public var settings: [String: String]?
 
     public init(
         specDigest: String?, damagedFiles: [String] = [], binaries: KubernetesVersion? = nil,

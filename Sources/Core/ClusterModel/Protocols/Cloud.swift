@@ -225,6 +225,8 @@ public struct MachineRequest: Sendable {
     public var markerFiles: [String: String]
     /// The cloud settings, for the image and the disk size.
     public var cloud: CloudSpec?
+    /// The user's tags for the machine's pool.
+    public var poolTags: [String: String] = [:]
 
     public init(
         cluster: ClusterIdentity, design: DesiredMachine, token: String, tags: [String: String], hostKey: Secret, authorizedKeys: [String],

@@ -222,6 +222,14 @@ public struct ControlPlaneSpec: Codable, Sendable, Equatable {
     /// The nodes' taints. If nil, they have the control plane's standard taint, which keeps workloads away.
     public var taints: [Taint]?
 
+    // See `MachineGroupSpec`.
+    public var kubelet: [String: JSONValue]?
+    public var files: [FileSpec]?
+    public var setupScript: String?
+    public var image: AWSImage?
+    public var volumeSize: Int?
+    public var tags: [String: String]?
+
     public init(count: Int, zones: [String], instanceType: String, update: ControlPlaneUpdateSpec? = nil) {
         self.count = count
         self.zones = zones
@@ -269,6 +277,14 @@ public struct PoolSpec: Codable, Sendable, Equatable {
     public var update: UpdateSpec
     /// The existing hosts. Hosts beyond `count` are spares. Nil on clouds that create machines.
     public var hosts: [HostSpec]?
+
+    // See `MachineGroupSpec`.
+    public var kubelet: [String: JSONValue]?
+    public var files: [FileSpec]?
+    public var setupScript: String?
+    public var image: AWSImage?
+    public var volumeSize: Int?
+    public var tags: [String: String]?
 
     public init(
         name: String, zones: [String], count: Int, instanceType: String, labels: [String: String] = [:], taints: [Taint] = [],

@@ -12,6 +12,12 @@ extension PoolSpec {
         maximum = try fields.decodeIfPresent(Int.self, forKey: .max)
         otherInstanceTypes = try fields.decodeIfPresent([String].self, forKey: .otherInstanceTypes)
         hosts = try fields.decodeIfPresent([HostSpec].self, forKey: .hosts)
+        kubelet = try fields.decodeIfPresent([String: JSONValue].self, forKey: .kubelet)
+        files = try fields.decodeIfPresent([FileSpec].self, forKey: .files)
+        setupScript = try fields.decodeIfPresent(String.self, forKey: .setupScript)
+        image = try fields.decodeIfPresent(AWSImage.self, forKey: .image)
+        volumeSize = try fields.decodeIfPresent(Int.self, forKey: .volumeSize)
+        tags = try fields.decodeIfPresent([String: String].self, forKey: .tags)
     }
 
     public func encode(to encoder: any Encoder) throws {
@@ -28,9 +34,16 @@ extension PoolSpec {
         if spot { try fields.encode(spot, forKey: .spot) }
         try fields.encode(update, forKey: .update)
         try fields.encodeIfPresent(hosts, forKey: .hosts)
+        try fields.encodeIfPresent(kubelet, forKey: .kubelet)
+        try fields.encodeIfPresent(files, forKey: .files)
+        try fields.encodeIfPresent(setupScript, forKey: .setupScript)
+        try fields.encodeIfPresent(image, forKey: .image)
+        try fields.encodeIfPresent(volumeSize, forKey: .volumeSize)
+        try fields.encodeIfPresent(tags, forKey: .tags)
     }
 
     private enum CodingKeys: CodingKey {
         case name, zones, count, min, max, instanceType, otherInstanceTypes, labels, taints, spot, update, hosts
+        case kubelet, files, setupScript, image, volumeSize, tags
     }
 }

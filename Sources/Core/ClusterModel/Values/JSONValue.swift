@@ -1,5 +1,5 @@
 /// Any JSON value, for objects whose shape Slipway does not own.
-public enum JSONValue: Sendable, Equatable {
+public enum JSONValue: Sendable, Hashable {
     case null
     case bool(Bool)
     case int(Int)
@@ -17,6 +17,12 @@ public enum JSONValue: Sendable, Equatable {
     public var flag: Bool? { if case .bool(let flag) = self { flag } else { nil } }
     public var elements: [JSONValue] { if case .array(let elements) = self { elements } else { [] } }
     public var members: [String: JSONValue] { if case .object(let members) = self { members } else { [:] } }
+
+    /// Returns this value with `other` laid over it. Objects are merged key by key, and any other value is replaced.
+    public func merging(_ other: JSONValue) -> JSONValue {
+        guard case .object(let own) = self, case .object(let others) = other else { return other }
+        return .object(own.merging(others) { $0.merging($1) })
+    }
 }
 
 extension JSONValue: Codable {

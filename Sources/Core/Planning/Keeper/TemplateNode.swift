@@ -21,11 +21,11 @@ public struct TemplateNode: Sendable, Equatable {
         labels = design.labels.merging(ofKubelet) { _, new in new }
         taints = design.taints
         func quantities(_ resources: ComputeResources) -> [String: String] {
-            ["cpu": resources.cpuQuantity, "memory": resources.memoryQuantity, "pods": "110"]
+            ["cpu": resources.cpuQuantity, "memory": resources.memoryQuantity, "pods": "\(pool.kubelet?["maxPods"]?.number ?? 110)"]
         }
         capacity = quantities(type.resources)
         allocatable = quantities(type.allocatable(.worker, sharesHost: spec.cloud.provider.traits.sharesHost))
-        guard let gibibytes = spec.cloud.settings.make?.volumeSize else { return }
+        guard let gibibytes = spec.template(of: pool.name)?.volumeSize else { return }
         capacity["ephemeral-storage"] = "\(gibibytes)Gi"
         // Underestimate, or a pod that only fits the template would trigger machines that it can't use.
         allocatable["ephemeral-storage"] = "\(gibibytes * 4 / 5)Gi"

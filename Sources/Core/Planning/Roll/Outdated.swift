@@ -35,7 +35,7 @@ struct Outdated: Equatable {
         if let version = entry.version {
             return Reason("kubernetesVersion", old: "\(version)", new: cluster.kubernetesVersion.map { "\($0)" })
         }
-        guard let make = entry.make, let wanted = cluster.cloud.settings.make else { return nil }
+        guard let make = entry.make, let wanted = cluster.template(of: entry.pool) else { return nil }
         return make.difference(from: wanted)
     }
 

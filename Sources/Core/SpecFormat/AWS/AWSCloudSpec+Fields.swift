@@ -28,12 +28,7 @@ extension AWSCloudSpec {
         SpecField(
             "bastionType", \.bastionType, .text, "Instance type of the bastion used to log in to private machines. Absent: none."),
         SpecField(
-            "image", \.image,
-            .value(like: "^(ami-.+|ssm:.+|[^/]+/.+)$", isPlain: false, parse: { AWSImage($0) }) {
-                SpecTextProblem(
-                    "\(TerminalText.quoted($0)) is not a valid image reference",
-                    "ami-ID, ssm:PARAMETER, or OWNER/NAME such as 136693071363/debian-13-amd64-*")
-            }, without: "Debian, the newest when a machine is created",
+            "image", \.image, .image, without: "Debian, the newest when a machine is created",
             "ami-ID, ssm:PARAMETER, or OWNER/NAME. Absent: Debian 13, or the release that the cluster was created with."),
         SpecField(
             "volumeSize", \.volumeSize, .integer(from: 8),
@@ -68,6 +63,14 @@ extension AWSCloudSpec {
         SpecField(
             "issuerURL", \.issuerURL, .text, "A custom issuer URL for IAM roles for pods. Absent: the URL of issuerStore."),
     ]
+}
+
+extension SpecValueFormat where Value == AWSImage {
+    static let image = value(like: "^(ami-.+|ssm:.+|[^/]+/.+)$", isPlain: false, parse: { AWSImage($0) }) {
+        SpecTextProblem(
+            "\(TerminalText.quoted($0)) is not a valid image reference",
+            "ami-ID, ssm:PARAMETER, or OWNER/NAME such as 136693071363/debian-13-amd64-*")
+    }
 }
 
 extension SpecValueFormat where Value == [String: String] {

@@ -47,9 +47,11 @@ extension SpecRules {
                 .awsRegion, "\(TerminalText.quoted(aws.region)) is not a valid region name", "for example us-east-1",
                 related: [.controlPlaneZones])
         }
-        if !AWSFormat.volumeSizes.contains(aws.volumeSize) {
+        let sizes: [(Int?, FieldPath)] =
+            [(aws.volumeSize, FieldPath.volumeSize)] + groups.map { ($0.group.volumeSize, $0.path.field("volumeSize")) }
+        for case (let size?, let path) in sizes where !AWSFormat.volumeSizes.contains(size) {
             error(
-                .volumeSize, "a root volume of \(aws.volumeSize) GiB is out of range",
+                path, "a root volume of \(size) GiB is out of range",
                 "\(AWSFormat.volumeSizes.lowerBound) to \(AWSFormat.volumeSizes.upperBound)")
         }
         if spec.network.egress == false {

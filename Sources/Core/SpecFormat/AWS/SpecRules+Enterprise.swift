@@ -9,7 +9,10 @@ extension SpecRules {
     private static let reservedTagPrefixes = ["aws:", "slipway.dev/", "kubernetes.io", "ebs.csi.aws.com/", "elbv2.k8s.aws/"]
 
     mutating func checkEnterpriseRules(_ aws: AWSCloudSpec) {
-        checkTags(aws.tags ?? [:])
+        checkTags(aws.tags ?? [:], at: .awsTags, most: max(0, min(Self.maxTags, AWSCloudSpec.spareTags - spec.pools.count)))
+        for (group, path) in groups {
+            checkTags(group.tags ?? [:], at: path.field("tags"), most: max(0, Self.maxTags - (aws.tags?.count ?? 0)))
+        }
         if let boundary = aws.permissionsBoundary { error(.permissionsBoundary, Self.policyProblem(boundary)) }
         if let path = aws.rolePath { error(.rolePath, Self.pathProblem(path)) }
         if let key = aws.volumeKey { error(.volumeKey, Self.volumeKeyProblem(key, region: aws.region)) }
@@ -21,21 +24,20 @@ extension SpecRules {
         checkPrefixLists(aws.sshPrefixLists ?? [], at: .sshPrefixLists)
     }
 
-    private mutating func checkTags(_ tags: [String: String]) {
-        let most = max(0, min(Self.maxTags, AWSCloudSpec.spareTags - spec.pools.count))
+    private mutating func checkTags(_ tags: [String: String], at path: FieldPath, most: Int) {
         if tags.count > most {
-            error(.awsTags, "there is no room for \(TerminalText.counted(tags.count, "tag")) beside Slipway's own", "at most \(most)")
+            error(path, "there is no room for \(TerminalText.counted(tags.count, "tag")) beside Slipway's own", "at most \(most)")
         }
         var seen: Set<String> = []
         for (key, value) in tags.sorted(by: { $0.key < $1.key }) {
             let isFirst = seen.insert(key.lowercased()).inserted
             let twice = SpecTextProblem("the tag \(TerminalText.quoted(key)) is given twice: IAM ignores case", "keep one of them")
             let problem: SpecTextProblem? = isFirst ? Self.tagKeyProblem(key) : twice
-            error(FieldPath.awsTags.key(key), problem, isAboutKey: true)
+            error(path.key(key), problem, isAboutKey: true)
             // A value of 256 characters would be mistaken for the first piece of a split value.
             if !Self.isTagText(value, marks: "_.:/=+-@", most: 255) {
                 error(
-                    FieldPath.awsTags.key(key), "\(TerminalText.quoted(value)) is not a valid tag value",
+                    path.key(key), "\(TerminalText.quoted(value)) is not a valid tag value",
                     "at most 255 letters, digits, inner spaces and _.:/=+-@")
             }
         }

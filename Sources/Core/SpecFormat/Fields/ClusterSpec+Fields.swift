@@ -72,7 +72,9 @@ extension FieldPath {
 // MARK: Machines
 
 extension ControlPlaneSpec {
-    fileprivate static let fields: [SpecField<ControlPlaneSpec>] = [
+    fileprivate static let fields = ownFields + groupFields
+
+    private static let ownFields: [SpecField<ControlPlaneSpec>] = [
         SpecField<ControlPlaneSpec>("count", \.count, .integer(from: 1), "Machines of the control plane, an odd number.")
             .implied(where: { $0.count == $0.hosts?.count }),
         SpecField("zones", \.zones, .names, where: { !$1.traits.listsHosts }, "A zone."),
@@ -100,7 +102,9 @@ extension PoolSpec {
     /// The initial value of a pool before its fields are read. `ClusterDraft` derives the remaining defaults.
     static let blank = PoolSpec(name: SpecDefaults.poolName, zones: [], count: 0, instanceType: "")
 
-    fileprivate static let fields: [SpecField<PoolSpec>] = [
+    fileprivate static let fields = ownFields + groupFields
+
+    private static let ownFields: [SpecField<PoolSpec>] = [
         SpecField("name", \.name, .name, "The pool's name, part of its machines' names."),
         SpecField("zones", \.zones, .names, where: { !$1.traits.listsHosts }, "A zone."),
         SpecField<PoolSpec>("count", \.count, .integer(from: 0), "Total number of machines, spread over the zones.")

@@ -90,22 +90,23 @@ struct SpecReader {
         return fields
     }
 
-    /// Reads a mapping with user-defined keys. A key without a value maps to an empty string.
-    mutating func texts(_ entry: Entry?) -> [String: String]? {
+    /// Reads a mapping with user-defined keys. A key is left out if `value` returns nil for it.
+    mutating func map<Value>(_ entry: Entry?, value: (inout SpecReader, Entry) -> Value?) -> [String: Value]? {
         guard let entry, let pairs = pairs(of: entry) else { return nil }
-        var texts: [String: String] = [:]
+        var values: [String: Value] = [:]
         var seen: [String: SourceMark?] = [:]
         for (name, key, node) in pairs {
             let path = entry.path.key(name)
             guard isFirst(name, key, path, &seen) else { continue }
             marks[path] = FindingLocator.Marks(key: key, value: Self.isNull(node) ? nil : Self.mark(node))
-            if Self.isNull(node) {
-                texts[name] = ""
-            } else if let text = text(Entry(key: key, node: node, path: path)) {
-                texts[name] = text
-            }
+            values[name] = value(&self, Entry(key: key, node: node, path: path))
         }
-        return texts
+        return values
+    }
+
+    /// Reads a mapping of strings with user-defined keys. A key without a value maps to an empty string.
+    mutating func texts(_ entry: Entry?) -> [String: String]? {
+        map(entry) { reader, entry in Self.isNull(entry.node) ? "" : reader.text(entry) }
     }
 
     private mutating func isFirst(_ name: String, _ key: SourceMark?, _ path: FieldPath, _ seen: inout [String: SourceMark?]) -> Bool {

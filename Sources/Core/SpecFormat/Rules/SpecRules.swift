@@ -31,6 +31,7 @@ struct SpecRules {
         checkRequiredAccess()
         checkControlPlane()
         checkPools()
+        checkSettings()
         checkNetwork()
         checkAddons()
         checkManifests()

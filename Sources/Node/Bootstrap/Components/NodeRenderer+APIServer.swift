@@ -12,8 +12,9 @@ extension NodeRenderer {
     mutating func addAPIServer() throws {
         try addAPIServerCertificates()
         try addAPIWatch()
-        commands.append(apiserverCommand)
-        addUnit(.apiserver, part: .machine, try unitText(NodeTemplates.apiserverUnit, values: ["command": apiserverCommand.text]))
+        let command = customized(apiserverCommand, as: .apiServer)
+        commands.append(command)
+        addUnit(.apiserver, part: .machine, try unitText(NodeTemplates.apiserverUnit, values: ["command": command.text]))
         if let authority = input.oidc?.certificateAuthority { addAuthority(issuerAuthority, authority, effect: .restart([.apiserver])) }
         addConfiguration(admission, try YAMLText.text(Admission.configuration), part: .pool, effect: .restart([.apiserver]))
         addConfiguration(auditPolicy, try YAMLText.text(AuditPolicy.object(gates)), part: .pool, effect: .restart([.apiserver]))

@@ -42,7 +42,7 @@ extension NodeRenderer {
                 part: .pool))
         try addController(
             .controllerManager, name: "controller-manager", user: "system:kube-controller-manager",
-            description: "Kubernetes controller manager", kubeconfig: kubeconfig, command: command)
+            description: "Kubernetes controller manager", kubeconfig: kubeconfig, command: customized(command, as: .controllerManager))
     }
 
     mutating func addScheduler() throws {
@@ -61,7 +61,7 @@ extension NodeRenderer {
         command.flag("tls-min-version", TLSProfile.minimumVersion)
         try addController(
             .scheduler, name: "scheduler", user: "system:kube-scheduler", description: "Kubernetes scheduler", kubeconfig: kubeconfig,
-            command: command)
+            command: customized(command, as: .scheduler))
     }
 
     private mutating func addController(

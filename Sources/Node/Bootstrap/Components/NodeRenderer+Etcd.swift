@@ -35,6 +35,7 @@ extension NodeRenderer {
         }
         command.flag("logger", "zap")
         command.flag("log-outputs", "stderr")
+        command = customized(command, as: .etcd)
 
         commands.append(command)
         addScript("slipway-etcd-start", NodeTemplates.etcdStartScript, effect: .restart([.etcd]))

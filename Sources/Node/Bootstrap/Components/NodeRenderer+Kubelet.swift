@@ -24,7 +24,9 @@ extension NodeRenderer {
             try unitText(
                 NodeTemplates.kubeletUnit,
                 values: [
-                    "facts": NodePaths.machineFacts, "reserved": NodePaths.reserved,
+                    "facts": NodePaths.machineFacts,
+                    // The machine's own reservation would override the user's.
+                    "reserved": input.settings.kubelet["systemReserved"] == nil ? NodePaths.reserved : "/dev/null",
                     "environment": environment(kubeletEnvironment),
                     "prepare": UnitQuoting.argument(NodePaths.script("slipway-kubelet-prepare")),
                     "settings": CommandText(NodePaths.script("slipway-kubelet-settings"), NodePaths.kubeletSettings).text,
@@ -152,7 +154,7 @@ extension NodeRenderer {
             object["shutdownGracePeriodCriticalPods"] = "15s"
         }
         if let address = input.dnsAddress { object["clusterDNS"] = [.string("\(address)")] }
-        return .object(object)
+        return customizedKubelet(.object(object))
     }
 
     private mutating func addKubeletCertificates() throws {

@@ -16,6 +16,7 @@ extension NodeRenderer {
             configuration, try YAMLText.text(proxyConfiguration(kubeconfig: kubeconfig)), part: .machine, effect: .restart([.proxy]))
         var command = CommandText("\(NodePaths.binaries)/kube-proxy")
         command.flag("config", configuration)
+        command = customized(command, as: .kubeProxy)
         commands.append(command)
         addUnit(.proxy, part: .pool, try unitText(NodeTemplates.proxyUnit, values: ["command": command.text]))
     }
@@ -37,6 +38,6 @@ extension NodeRenderer {
             // Zero leaves these settings unchanged, because they affect the host's whole kernel.
             members["conntrack"] = ["maxPerCore": 0, "min": 0, "tcpCloseWaitTimeout": "0s", "tcpEstablishedTimeout": "0s"]
         }
-        return .object(members)
+        return customizedProxy(.object(members))
     }
 }

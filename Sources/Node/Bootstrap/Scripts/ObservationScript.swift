@@ -44,6 +44,7 @@ public enum ObservationScript {
         if isUnitWhole, let issuers = printed.issuers, !issuers.isEmpty { facts.issuers = issuers }
         facts.secrets = printed.secrets.flatMap { SecretsMark(text: $0) }
         facts.release = printed.release.flatMap { $0.isEmpty ? nil : $0 }
+        facts.settings = printed.settings.flatMap(NodeSettings.summary(encoded:))
         return facts
     }
 
@@ -72,6 +73,7 @@ public enum ObservationScript {
         var time: Int?
         var secrets: String?
         var release: String?
+        var settings: String?
         var recoveryKit: String?
         var backupAge: Int?
         var unsentBackupAge: Int?

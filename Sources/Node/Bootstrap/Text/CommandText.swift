@@ -24,6 +24,18 @@ struct CommandText {
         words.append("--\(name)=${\(variable)}")
     }
 
+    /// The value of a flag, or nil if the command doesn't have it.
+    subscript(name: String) -> String? { index(of: name).map { String(arguments[$0].dropFirst(name.count + 3)) } }
+
+    /// Replaces a flag's value, or adds the flag.
+    mutating func override(_ name: String, _ value: String) {
+        guard let index = index(of: name) else { return flag(name, value) }
+        arguments[index] = "--\(name)=\(value)"
+        words[index] = UnitQuoting.argument(arguments[index])
+    }
+
+    private func index(of name: String) -> Int? { arguments.firstIndex { $0.hasPrefix("--\(name)=") } }
+
     /// The command with one word per line.
     var text: String { words.joined(separator: " \\\n    ") }
 }

@@ -63,6 +63,8 @@ public struct DesiredAWSNetwork: Sendable, Equatable {
     public let hostedZone: String?
     /// Custom tags for every resource.
     public let tags: [String: String]
+    /// Further tags for the machines of the control plane and the pools, by pool. It has no empty entries.
+    public let poolTags: [String: [String: String]]
     /// The ARN of the permissions boundary for the machines' roles.
     public let boundary: String?
     /// The IAM path of the machines' roles and instance profiles, or nil for the default.
@@ -122,6 +124,8 @@ public struct DesiredAWSNetwork: Sendable, Equatable {
         dnsName = aws.dnsName
         hostedZone = aws.hostedZone
         tags = aws.tags ?? [:]
+        let byPool = spec.poolNames.map { ($0, spec.group($0)?.tags ?? [:]) }.filter { !$1.isEmpty }
+        poolTags = Dictionary(byPool) { first, _ in first }
         boundary = aws.permissionsBoundary
         rolePath = aws.rolePath
         nodePermissions = spec.pullsFromECR ? [Self.ecr] : []
@@ -184,6 +188,7 @@ public struct DesiredAWSNetwork: Sendable, Equatable {
             parts[AWSNetworkPart.ownPermissions(role)] = nodePermissions.joined(separator: ", ")
         }
         for (key, value) in tags { parts[AWSNetworkPart.ownTag(key)] = value }
+        for (pool, tags) in poolTags { parts[AWSNetworkPart.ownTags(of: pool)] = AWSNetworkPart.fingerprint(of: tags) }
         for role in MachineRole.nodeRoles { parts[AWSNetworkPart.ownBoundary(role)] = boundary }
         for (role, ids) in ownGroups { parts[AWSNetworkPart.ownGroups(role)] = ids.joined(separator: ", ") }
         for (role, arns) in ownPolicies { parts[AWSNetworkPart.ownPolicies(role)] = arns.joined(separator: ", ") }
@@ -293,6 +298,12 @@ public enum AWSNetworkPart {
     public static func isOwn(_ part: String) -> Bool { part.hasPrefix("own ") }
     public static func ownPermissions(_ role: MachineRole) -> String { "own rights \(role.groupName)" }
     public static func ownTag(_ key: String) -> String { "own tag \(key)" }
+    public static func ownTags(of pool: String) -> String { "own tags of \(pool)" }
+    /// Returns a short value that changes with the tags (FNV-1a). There is no room on the network for the tags themselves.
+    public static func fingerprint(of tags: [String: String]) -> String {
+        let text = tags.map { "\($0)=\($1)" }.sorted().joined(separator: ",")
+        return String(text.utf8.reduce(UInt32(2_166_136_261)) { ($0 ^ UInt32($1)) &* 16_777_619 }, radix: 16)
+    }
     public static func ownPolicies(_ role: MachineRole) -> String { "own policies \(role.groupName)" }
     public static func ownGroups(_ role: MachineRole) -> String { "own security groups \(role.groupName)" }
     public static func ownBoundary(_ role: MachineRole) -> String { "own permissions boundary \(role.groupName)" }

@@ -1,0 +1,56 @@
+/// The settings that the control plane and each pool have in common.
+public protocol MachineGroupSpec: Sendable {
+    /// Fields of `KubeletConfiguration`, which are merged into Slipway's own.
+    var kubelet: [String: JSONValue]? { get set }
+    var files: [FileSpec]? { get set }
+    /// A script that runs as root before the node joins, and again when it or `files` changes.
+    var setupScript: String? { get set }
+    /// Replaces `AWSCloudSpec.image` for these machines.
+    var image: AWSImage? { get set }
+    /// Replaces `AWSCloudSpec.volumeSize` for these machines.
+    var volumeSize: Int? { get set }
+    /// Tags for these machines, in addition to `AWSCloudSpec.tags`.
+    var tags: [String: String]? { get set }
+}
+
+extension ControlPlaneSpec: MachineGroupSpec {}
+extension PoolSpec: MachineGroupSpec {}
+
+/// A file that the user puts on machines.
+public struct FileSpec: Codable, Sendable, Hashable {
+    public static let defaultMode = "0644"
+
+    public var path: String
+    public var content: String
+    /// The permissions in octal, or nil for `defaultMode`.
+    public var mode: String?
+
+    public init(path: String, content: String, mode: String? = nil) {
+        self.path = path
+        self.content = content
+        self.mode = mode
+    }
+
+    /// The parsed permissions, or nil if `mode` is invalid.
+    public var permissions: UInt16? {
+        let text = mode ?? Self.defaultMode
+        guard (3...4).contains(text.count), text.allSatisfy(\.isNumber), let value = UInt16(text, radix: 8), value <= 0o777 else {
+            return nil
+        }
+        return value
+    }
+}
+
+extension ClusterSpec {
+    /// Returns the control plane or the pool with this name. Returns nil for the bastion, and for a pool that has left the spec.
+    public func group(_ pool: String) -> (any MachineGroupSpec)? {
+        pool == MachineRole.controlPlanePool ? controlPlane : pools.first { $0.name == pool }
+    }
+
+    /// Returns the image and volume size of a pool's machines, or nil if the cloud offers no choice.
+    public func template(of pool: String) -> MachineTemplate? {
+        guard let common = cloud.settings.make else { return nil }
+        let own = group(pool)
+        return MachineTemplate(image: own?.image.map { "\($0)" } ?? common.image, volumeSize: own?.volumeSize ?? common.volumeSize)
+    }
+}

@@ -1,0 +1,29 @@
+import ClusterModel
+
+/// The fields that `controlPlane` and each pool have in common.
+extension MachineGroupSpec {
+    static var groupFields: [SpecField<Self>] {
+        [
+            SpecField("image", \Self.image, .image, "On AWS: the image of these machines. Default: cloud.aws.image."),
+            SpecField(
+                "volumeSize", \Self.volumeSize, .integer(from: 8),
+                "On AWS: the size of these machines' root volumes, in GiB. Default: cloud.aws.volumeSize."),
+            SpecField("tags", \Self.tags, .labels, "On AWS: tags for these machines, in addition to cloud.aws.tags."),
+            SpecField("kubelet", \Self.kubelet, .object, "Fields of KubeletConfiguration, for example maxPods."),
+            SpecField(
+                "files", listOf: \Self.files, blank: FileSpec(path: "", content: ""), FileSpec.fields, name: \.path,
+                summary: { YAMLText.lineCount($0.content) }, example: "{path: /etc/motd, content: hello}", without: nil),
+            SpecField(
+                "setupScript", \Self.setupScript, .nonEmptyText,
+                "A script that runs as root before the node joins, and again when it or one of the files changes."),
+        ]
+    }
+}
+
+extension FileSpec {
+    fileprivate static let fields: [SpecField<FileSpec>] = [
+        SpecField("path", \.path, .text, required: "path: /etc/motd", "The file's absolute path on the machines."),
+        SpecField("mode", \.mode, .text, "The file's permissions, in octal. Default: \(defaultMode)."),
+        SpecField("content", \.content, .text, required: "content: TEXT, or '' for an empty file", "The file's text."),
+    ]
+}

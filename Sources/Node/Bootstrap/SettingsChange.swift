@@ -1,0 +1,89 @@
+public import ClusterModel
+import Foundation
+
+/// The difference between the settings that a machine last applied and the ones in the spec.
+public struct SettingsChange: Sendable {
+    /// The field of the `Reason` of a step that changes settings.
+    public static let reasonField = "settings"
+
+    private let old: [String: String]
+    private let new: [String: String]
+    private let wanted: NodeSettings
+    private let role: MachineRole
+    /// The names of the settings that differ, sorted.
+    private let names: [String]
+
+    /// Returns nil if nothing differs, or if the machine has never had a complete delivery.
+    public init?(on facts: HostFacts?, to wanted: NodeSettings, role: MachineRole) {
+        guard let facts, facts.specDigest != nil else { return nil }
+        let (old, new) = (facts.settings ?? [:], wanted.summary)
+        guard old != new else { return nil }
+        (self.old, self.new, self.wanted, self.role) = (old, new, wanted, role)
+        names = Set(old.keys).union(new.keys).filter { old[$0] != new[$0] }.sorted()
+    }
+
+    /// Whether the setup script or one of the files changed, which makes the script run again.
+    public var runsSetupScript: Bool {
+        wanted.setupScript != nil && names.contains { $0 == NodeSettings.scriptName || $0.hasPrefix(NodeSettings.filePrefix) }
+    }
+
+    /// The services that restart, in start order.
+    public var restarts: [NodeService] {
+        let all = (role == .controlPlane ? NodeService.controlPlane : []) + NodeService.node
+        let affected = Set(names.flatMap(services))
+        return all.filter(affected.contains)
+    }
+
+    private func services(affectedBy name: String) -> [NodeService] {
+        if name.hasPrefix(NodeSettings.filePrefix) {
+            return wanted.services(reading: String(name.dropFirst(NodeSettings.filePrefix.count)))
+        }
+        switch name.prefix(while: { $0 != "." }) {
+        case "featureGates": return [.apiserver, .controllerManager, .scheduler, .proxy, .kubelet]
+        case "kubelet": return [.kubelet]
+        case let other: return FlagComponent(rawValue: String(other)).map { [$0.service] } ?? []
+        }
+    }
+
+    /// Describes what changes and what restarts, for the plan. It never includes the text of a file or script.
+    public var reason: Reason {
+        let changes = names.map { name -> String in
+            guard let value = new[name] else { return "remove \(name)" }
+            let isDigest = name == NodeSettings.scriptName || name.hasPrefix(NodeSettings.filePrefix)
+            if isDigest { return "\(old[name] == nil ? "add" : "change") \(name)" }
+            return old[name].map { "change \(name) from \($0) to \(value)" } ?? "set \(name) to \(value)"
+        }
+        let effects = [
+            runsSetupScript ? "runs setupScript" : nil,
+            restarts.isEmpty ? "restarts nothing" : "restarts \(restarts.map(\.rawValue).joined(separator: ", "))",
+        ]
+        return Reason(Self.reasonField, new: ([changes.joined(separator: ", ")] + effects.compactMap { $0 }).joined(separator: "; "))
+    }
+}
+
+extension NodeSettings {
+    fileprivate static let scriptName = "setupScript"
+    fileprivate static let filePrefix = "file "
+
+    /// The settings by name, with digests in place of files and scripts. Machines report it as `HostFacts.settings`.
+    public var summary: [String: String] {
+        var summary: [String: String] = [:]
+        for (name, isOn) in featureGates { summary["featureGates.\(name)"] = "\(isOn)" }
+        for (component, flags) in flags {
+            for (name, value) in flags { summary["\(component.rawValue).flags.\(name)"] = value.isEmpty ? "''" : value }
+        }
+        for (name, value) in kubelet { summary["kubelet.\(name)"] = CanonicalJSON.text(value) }
+        for file in files { summary[Self.filePrefix + file.path] = Self.digest("\(file.permissions ?? 0) \(file.content)") }
+        summary[Self.scriptName] = setupScript.map(Self.digest)
+        return summary
+    }
+
+    private static func digest(_ text: String) -> String { String(CanonicalJSON.sha256(text).prefix(16)) }
+
+    /// Returns a summary in the form that a machine stores: Base64, which its scripts can pass on without escaping.
+    public static func encoded(summary: [String: String]) -> String { Data(CanonicalJSON.text(summary).utf8).base64EncodedString() }
+
+    static func summary(encoded text: String) -> [String: String]? {
+        Data(base64Encoded: text).flatMap { try? JSONDecoder().decode([String: String].self, from: $0) }
+    }
+}

@@ -1,0 +1,13 @@
+#!/bin/sh
+# Runs the spec's setup script, and prints the end of its output if it fails. Environment: SCRIPT, and LIMIT in seconds.
+log=/run/slipway/setup.log
+(umask 077 && mkdir -p "${log%/*}" && : >>"$log")
+if [ "$(head -c 2 "$SCRIPT")" = '#!' ]; then set -- "$SCRIPT"; else set -- bash -e "$SCRIPT"; fi
+cd / || exit
+umask 022
+echo "--- slipway: $(date -u)" >>"$log"
+# An interrupted run's script may still be running. The output goes to a file, so that a daemon can't hold the connection open.
+flock --close "$log" timeout --kill-after=10 "$LIMIT" "$@" </dev/null >>"$log" 2>&1
+status=$?
+[ $status = 0 ] || tac "$log" | sed '/^--- slipway: /Q' | head -n 15 | tac
+exit $status
