@@ -26,7 +26,7 @@ import Testing
             set -eu
             \(Self.functions)
             top=$(realpath "$(mktemp -d)") && trap 'rm -rf "$top"' EXIT
-            root=$top/root before=$top/before checksums=$top/checksums pending=$top/pending
+            root=$top/root before=$top/before checksums=$top/checksums pending=$top/pending originals=$top/originals
             PATHS="\(paths)" OTHER_NETWORK=\(otherNetwork ? "yes" : "")
             mkdir -p "$root" "$before/files" && cd "$root" && : >"$before/parents"
             write() { mkdir -p "${1%/*}" && echo "${2:-x}" >"$1"; }
@@ -82,6 +82,14 @@ import Testing
         let config = "/etc/containerd/config.toml"
         #expect(left.report == ["changed file \(config)", "changed file /opt/cni/bin/bridge", "new file \(config).before-slipway"])
         #expect(left.files == ["\(config).before-slipway:debian", "\(config):edit", "/opt/cni/bin/bridge:newer"])
+    }
+
+    @Test func filesFromTheSpecGiveWayToTheirOriginals() async throws {
+        let files = ["etc/motd", "etc/issue", "etc/app/new.conf", "etc/kubernetes/policy.yaml"]
+        let delivered = files.map { "keep_original \"$root/\($0)\"; deliver \($0) spec\n" }.joined()
+        let left = try await release(before: "write etc/motd debian; write etc/issue debian", node: delivered + "write etc/issue edit")
+        #expect(left.report == ["changed file /etc/issue", "new file /etc/issue.before-slipway"])
+        #expect(left.files == ["/etc/issue.before-slipway:debian", "/etc/issue:edit", "/etc/motd:debian"])
     }
 
     @Test func ownersFilesOnLinkedDiskAreKept() async throws {

@@ -72,6 +72,8 @@ public struct CollectReport: Sendable {
         if let manifests = state.desired.spec.manifests {
             state.desired.spec.manifests = try redactor.removeSecrets(from: manifests, publicNames: [state.name] + state.machines.keys)
         }
+        state.desired.spec.controlPlane.omitUserText()
+        for index in state.desired.spec.pools.indices { state.desired.spec.pools[index].omitUserText() }
         report.state = try redactor.redact(json: Self.json(state))
         do {
             report.spec = SpecEncoder.yaml(try redactor.redact(value: state.desired))

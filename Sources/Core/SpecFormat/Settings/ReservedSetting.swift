@@ -65,6 +65,8 @@ struct ReservedSetting {
             "oidc-ca-file oidc-client-id oidc-groups-* oidc-issuer-url oidc-username-*", "roles and kubeconfigs depend on it",
             instead: "set spec.access.oidc"),
         ReservedSetting("allow-privileged", "network and storage add-ons need privileged pods", instead: "use Pod Security admission"),
+        ReservedSetting(
+            "audit-log-path", "the API server can only write to its own log folder", allowing: ["/var/log/kubernetes/audit.log", "-"]),
         ReservedSetting("admission-control", "it would turn off NodeRestriction", instead: "set enable-admission-plugins"),
     ]
 

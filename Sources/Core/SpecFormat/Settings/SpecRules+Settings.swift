@@ -79,6 +79,13 @@ extension SpecRules {
             } else if let folder = folders.first(where: { !$0.isEmpty && all.contains($0) }) {
                 error(item.field("path"), "\(folder) is listed as a file, so it can't contain \(file.path)", "keep one of them")
             }
+            if file.content.contains("PRIVATE KEY-----") {
+                add(
+                    Finding(
+                        severity: .warning, path: item.field("content"),
+                        message: "the spec is stored unencrypted, and this is a private key",
+                        suggestion: "fetch it from a secret store in setupScript", hidesSource: true))
+            }
             if file.permissions == nil {
                 error(item.field("mode"), "\(TerminalText.quoted(file.mode ?? "")) is not a valid mode", "octal, for example 0600 or 0755")
             }
