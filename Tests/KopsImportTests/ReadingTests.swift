@@ -83,6 +83,17 @@ import Testing
         #expect(new.report.lost.first?.note.contains("Spotinst") == true)
     }
 
+    @Test func noticeFromTheTerminalIsNotAField() throws {
+        #expect(try Self.read("Using cluster from kubectl context: old.example.com\n\n" + Self.all).report == Self.read(Self.all).report)
+    }
+
+    @Test func noBreakSpaceAfterAKeyIsNamed() throws {
+        let error = refusal { try Self.read(Self.changed("spec:\n", "spec:\u{A0}\n")) }
+        #expect(error?.cause.hasPrefix("old.yaml:5:") == true && error?.hint?.contains("U+00A0") == true, "\(String(describing: error))")
+        let new = try Self.read(Self.changed("  subnets:", "  channel\u{A0}: stable\n  subnets:"))
+        #expect(new.report.lost.map { $0.note.contains("U+00A0") } == [true])
+    }
+
     private typealias Case = (text: String, code: SlipwayError.Code, cause: String)
 
     private static let stops: [Case] = [
@@ -101,6 +112,8 @@ import Testing
         (changed("us-east-1a", "${zone}"), .refused, "old.yaml:8: this is a template"),
         (changed("  subnets:", "%{ if a }\n  subnets:"), .refused, "old.yaml:6: this is a template"),
         ("script: echo ${HOME}\na: 1\nb: 2\nc: d: e\n", .invalidSpec, "old.yaml:4: not YAML"),
+        ("```yaml\n\(all)```\n", .invalidSpec, "old.yaml:1: this line is a Markdown code fence"),
+        (changed("  subnets:", "\tsubnets:"), .invalidSpec, "old.yaml:6: a tab cannot indent YAML"),
         (changed("us-east-1a", "us-east-1-bos-1a"), .refused, "the spec would be invalid"),
     ]
 

@@ -133,6 +133,7 @@ import Testing
     @Test(arguments: [
         ("\u{A0}controlPlane: {count: 1}", "column 3 holds U+00A0, no-break space"),
         ("controlPlane:\u{A0}{count: 1}", "column 16 holds U+00A0, no-break space"),
+        ("controlPlane:\u{A0}\n  count: 1", "column 16 holds U+00A0, no-break space"),
         ("controlPlane: {count: 1,\u{2003}instanceType: local.small}", "U+2003, em space"),
         ("pools: [{name: “nodes”}]", "U+201C, left double quotation mark"),
         ("pools: [{name: no\u{200B}des}]", "U+200B, zero width space"),

@@ -1,3 +1,4 @@
+import Addons
 import ClusterModel
 
 /// Verdicts for fields that don't contribute to the spec. The first matching row wins, and a field that matches none is lost.
@@ -21,7 +22,10 @@ enum FieldTable {
     }
 
     static func verdict(on field: KopsField, of kind: KopsObject.Kind) -> Verdict {
-        guard let row = rows(of: kind).first(where: { $0.fits(field) }) else { return unknown }
+        guard let row = rows(of: kind).first(where: { $0.fits(field) }) else {
+            guard let pasted = PastedCharacter(in: field.path.joined()) else { return unknown }
+            return .lost("the key holds \(pasted.title): type a plain character in its place")
+        }
         // An empty mapping doesn't count as empty, because kops uses it to enable features.
         let nothing: [JSONValue] = [.null, .string(""), .array([])]
         // Below a row's path an empty string is meaningful: it is a tag, a label, or a flag that overrides its default.

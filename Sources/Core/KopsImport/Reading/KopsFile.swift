@@ -24,11 +24,15 @@ public struct KopsFile: Sendable {
 
     /// Returns the file's objects, with arrays and lists flattened.
     func objects() throws -> [JSONValue] {
-        guard let text = TextFile.text(bytes) else { throw ImportError(.invalidSpec, "\(name) is not text", hint: "save it as UTF-8") }
+        guard var text = TextFile.text(bytes) else { throw ImportError(.invalidSpec, "\(name) is not text", hint: "save it as UTF-8") }
         if isPublicKey {
             let metadata = JSONValue.object(["name": .string(name)])
             let spec = JSONValue.object(["publicKey": .string(text)])
             return [.object(["apiVersion": "kops.k8s.io/v1alpha2", "kind": "SSHCredential", "metadata": metadata, "spec": spec])]
+        }
+        // kops prints this line to standard error, so it gets into text that is copied from a terminal.
+        if let notice = text.prefixMatch(of: /\s*(Using cluster from kubectl context: \S+)/)?.1 {
+            text.removeSubrange(notice.startIndex..<notice.endIndex)
         }
         let start = text.drop(while: \.isWhitespace)
         // kops prints this warning before a spec that includes all defaults.

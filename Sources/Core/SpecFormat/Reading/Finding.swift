@@ -1,3 +1,4 @@
+import Addons
 import ClusterModel
 
 /// A problem that a rule found, before its path is resolved to a location in a file.

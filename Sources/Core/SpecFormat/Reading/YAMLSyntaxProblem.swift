@@ -28,6 +28,9 @@ enum YAMLSyntaxProblem {
         if let place = mark, place.line > source.lines.count {
             mark = SourceMark(line: source.lines.count, column: (source.lines.last?.unicodeScalars.count ?? 0) + 1)
         }
+        if let line = mark?.line, let pasted = PastedCharacter.before(line: line, of: source.lines) {
+            mark = SourceMark(line: pasted.line, column: pasted.character.column)
+        }
         let locator = FindingLocator(file: file, lines: source.lines)
         return SpecDiagnostics([
             locator.diagnostic(for: Finding(path: .root, mark: mark, message: message, suggestion: suggestion(for: message)))

@@ -22,7 +22,7 @@ enum KubernetesText {
             return documents
         } catch {
             // Directives and cross-document aliases parse only with the whole text.
-            guard pieces.count > 1, let whole = try? read(text, from: 1) else { throw error }
+            guard pieces.count > 1, let whole = try? read(text, from: 1) else { throw error.explained(by: text) }
             return whole
         }
     }

@@ -35,6 +35,22 @@ public struct YAMLProblem: Error, Sendable, Equatable {
     }
 }
 
+extension YAMLProblem {
+    /// Names the cause of a syntax error in pasted text: a Markdown fence, a tab or a lookalike character.
+    func explained(by text: String) -> YAMLProblem {
+        let lines = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).map { String($0) }
+        guard message.hasPrefix("not YAML"), let line, lines.indices.contains(line - 1) else { return self }
+        let failed = lines[line - 1]
+        if failed.hasPrefix("```") { return YAMLProblem(message: "this line is a Markdown code fence", line: line, suggestion: "remove it") }
+        if failed.prefix(while: \.isWhitespace).contains("\t") {
+            return YAMLProblem(message: "a tab cannot indent YAML", line: line, suggestion: "use spaces")
+        }
+        let own = PastedCharacter(in: failed).map { (line: line, character: $0) }
+        guard let pasted = own ?? PastedCharacter.before(line: line, of: lines) else { return self }
+        return YAMLProblem(message: message, line: pasted.line, suggestion: pasted.character.advice)
+    }
+}
+
 extension YAMLProblem: CustomStringConvertible {
     public var description: String { message + (line.map { ", in line \($0)" } ?? "") }
 }

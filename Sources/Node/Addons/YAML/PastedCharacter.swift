@@ -1,11 +1,11 @@
 /// A Unicode lookalike of a YAML character. Web pages, chats and word processors put these into text that users copy.
-struct PastedCharacter {
+public struct PastedCharacter {
     let scalar: Unicode.Scalar
     /// The column in Unicode scalars, starting at 1.
-    let column: Int
+    public let column: Int
 
     /// Finds the first lookalike in a line, ignoring comments.
-    init?(in line: String) {
+    public init?(in line: String) {
         var previous: Unicode.Scalar = " "
         for (index, scalar) in line.unicodeScalars.enumerated() {
             if scalar == "#", previous == " " { return nil }
@@ -19,6 +19,15 @@ struct PastedCharacter {
         return nil
     }
 
+    /// Finds an invisible lookalike in the line before a syntax error. The parser takes that line for text, and fails only on the next one.
+    /// - Parameter line: The error's line, starting at 1, like the result's.
+    public static func before(line: Int, of lines: [String]) -> (line: Int, character: PastedCharacter)? {
+        guard let index = lines.prefix(max(line - 1, 0)).lastIndex(where: { !$0.allSatisfy(\.isWhitespace) }),
+            let found = PastedCharacter(in: lines[index]), [.spaceSeparator, .format].contains(found.scalar.properties.generalCategory)
+        else { return nil }
+        return (index + 1, found)
+    }
+
     private static func isLookalike(_ scalar: Unicode.Scalar) -> Bool {
         switch scalar.properties.generalCategory {
         case .spaceSeparator: scalar != " "
@@ -29,11 +38,14 @@ struct PastedCharacter {
         }
     }
 
-    /// A suggestion that names the character, its code point and its column.
-    var advice: String {
+    /// The character's code point and name.
+    public var title: String {
         let digits = String(scalar.value, radix: 16, uppercase: true)
         let code = "U+" + String(repeating: "0", count: max(0, 4 - digits.count)) + digits
         let name = scalar.properties.name.map { ", \($0.lowercased())" } ?? ""
-        return "column \(column) holds \(code)\(name): type a plain character in its place"
+        return code + name
     }
+
+    /// A suggestion that names the character and its column.
+    public var advice: String { "column \(column) holds \(title): type a plain character in its place" }
 }
