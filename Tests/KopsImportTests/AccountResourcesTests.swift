@@ -7,14 +7,14 @@ import Testing
     private static let key = "arn:aws:kms:eu-west-1:123456789012:key/0a1b"
     private static let inEurope = "subnets: [{name: a, zone: eu-west-1a, type: Public}]"
 
-    @Test func tagsAreImportedOnlyIfAllMachinesHadThem() throws {
+    @Test func clusterAndGroupsKeepTheirOwnTags() throws {
         let new = try Sample(
             cluster: "cloudLabels: {team: a, url: 'b?token=hunter2'}", master: "cloudLabels: {cost: c}",
             nodes: "cloudLabels: {cost: c, team: b, tier: web}"
         ).imported()
-        #expect(new.aws.tags == ["team": "a", "cost": "c"])
-        #expect(new.list(nodeRoles: "spec.cloudLabels.cost") == .changed)
-        #expect(new.report.lost.map(\.field) == ["spec.cloudLabels.url", "spec.cloudLabels.team", "spec.cloudLabels.tier"])
+        #expect(new.aws.tags == ["team": "a"] && new.spec.controlPlane.tags == ["cost": "c"])
+        #expect(new.spec.pools[0].tags == ["cost": "c", "team": "b", "tier": "web"])
+        #expect(new.report.lost.map(\.field) == ["spec.cloudLabels.url"])
         let printed = "\(new.report)"
         #expect(!printed.contains("hunter2"))
     }

@@ -9,9 +9,10 @@ import Testing
         #expect(new.report.lost.isEmpty)
         #expect(new.cluster.name == "old-example-com")
         #expect(new.aws.region == "us-east-1")
-        #expect(new.spec.controlPlane == ControlPlaneSpec(count: 1, zones: ["us-east-1a"], instanceType: "t3.medium"))
-        #expect(new.spec.pools == [PoolSpec(name: "nodes", zones: ["us-east-1a"], count: 3, instanceType: "m5.large")])
-        #expect(new.aws.volumeSize == 128)
+        var controlPlane = ControlPlaneSpec(count: 1, zones: ["us-east-1a"], instanceType: "t3.medium")
+        var pool = PoolSpec(name: "nodes", zones: ["us-east-1a"], count: 3, instanceType: "m5.large")
+        (controlPlane.volumeSize, pool.volumeSize) = (64, 128)
+        #expect(new.spec.controlPlane == controlPlane && new.spec.pools == [pool])
     }
 
     @Test(arguments: [("prod", "prod-new"), ("123.Example.com", "cluster-123-example-com")])
@@ -89,11 +90,12 @@ import Testing
     }
 
     @Test func oidcKeepsItsUsernameClaim() throws {
-        let flags = "oidcIssuerURL: 'https://id.example.com', oidcClientID: k8s, oidcGroupsPrefix: sso, oidcRequiredClaim: [a=b]"
+        let flags = "oidcIssuerURL: 'https://id.example.com', oidcClientID: k8s, oidcGroupsPrefix: sso, oidcRequiredClaim: [a=b, c=d]"
         let new = try Sample(cluster: "kubeAPIServer: {\(flags)}").imported()
         #expect(new.spec.access.oidc == OIDCSpec(issuer: "https://id.example.com", clientID: "k8s", usernameClaim: "sub"))
         #expect(new.list("spec.kubeAPIServer.oidcGroupsPrefix") == .changed)
-        #expect(new.list("spec.kubeAPIServer.oidcRequiredClaim[0]") == .lost)
+        #expect(new.spec.components?.apiServer?.flags == ["oidc-required-claim": "a=b"])
+        #expect(new.list("spec.kubeAPIServer.oidcRequiredClaim[1]") == .lost)
     }
 
     // MARK: The VPC
@@ -173,9 +175,8 @@ import Testing
     }
 
     private static let networks: [(String, ImportReport.Outcome, String)] = [
-        ("cni", .carried, "none"), ("calico", .carried, "none calico"), ("flannel", .carried, "none flannel"), ("kubenet", .changed, ""),
-        ("kopeio", .changed, ""), ("kindnet", .changed, ""), ("weave", .changed, ""), ("cilium", .lost, "none"),
-        ("amazonvpc", .lost, "none"),
+        ("cni", .changed, ""), ("calico", .carried, "none calico"), ("flannel", .carried, "none flannel"), ("kubenet", .changed, ""),
+        ("kopeio", .changed, ""), ("kindnet", .changed, ""), ("weave", .changed, ""), ("cilium", .changed, ""), ("amazonvpc", .lost, ""),
     ]
 
     @Test func eachNetworkPluginIsMapped() throws {
@@ -188,7 +189,60 @@ import Testing
         }
     }
 
+    @Test func networkWithSettingsIsListedItself() throws {
+        let new = try Sample(cluster: "networking: {cilium: {enableNodePort: true, version: v1.16.0, enableEncryption: true}}").imported()
+        #expect(new.spec.network.connectsPods)
+        #expect(new.note("spec.networking.cilium").contains("no CiliumNetworkPolicy"))
+        #expect(new.report.lost.map(\.field) == ["spec.networking.cilium.enableEncryption"])
+        #expect(try Sample(cluster: "networking: {amazonvpc: {imageName: a}}").imported().list("spec.networking.amazonvpc") == .lost)
+    }
+
+    @Test func ownNetworkIsKeptIfTheInputHasIt() throws {
+        let pod = "{spec: {containers: [{name: a, image: a}], volumes: [{name: a, hostPath: {path: /etc/cni/net.d}}]}}"
+        let network = "{apiVersion: apps/v1, kind: DaemonSet, metadata: {name: net, namespace: kube-system}, spec: {template: \(pod)}}"
+        let new = try Sample(cluster: "networking: {cni: {}}", more: [network]).imported()
+        #expect(!new.spec.network.connectsPods && new.list("spec.networking.cni") == .carried)
+    }
+
+    @Test func existingSubnetWithoutAZoneGetsTheOneInItsName() throws {
+        let machines = "{name: a, zone: us-east-1a, type: Private, cidr: 172.20.32.0/19, id: subnet-0000aaaa}"
+        let utility = "{name: utility-us-east-1a, type: Utility, cidr: 172.20.0.0/22, id: subnet-0000bbbb}"
+        let new = try Sample(cluster: "networkID: vpc-0000aaaa, subnets: [\(machines), \(utility)]").imported()
+        #expect(new.aws.publicSubnets == ["us-east-1a": "subnet-0000bbbb"])
+        #expect(new.list("spec.subnets[1].zone") == .changed)
+    }
+
     // MARK: Machines
+
+    @Test func chosenValuesAreListedAsChanged() throws {
+        let new = try Sample(cluster: "kubernetesVersion: null, sshAccess: []", more: [Sample.group("auto", "role: Node")]).imported()
+        let ofGroup = ["machineType": "t3.medium", "minSize": "2 machines", "rootVolumeSize": "128", "image": "Debian", "subnets": "zones"]
+        let ofCluster = [
+            "kubernetesVersion": "newest", "sshAccess": "172.21.0.0/16", "nonMasqueradeCIDR": "10.244.0.0/16", "networking": "own network",
+            "etcdClusters": "count is 1", "api.loadBalancer.type": "internetFacing",
+        ]
+        for (object, choices) in ["InstanceGroup/auto": ofGroup, "Cluster/old.example.com": ofCluster] {
+            for (key, value) in choices {
+                #expect(new.list("spec.\(key)", of: object) == .changed && new.note("spec.\(key)", of: object).contains(value), "\(key)")
+            }
+        }
+    }
+
+    @Test func releaseWithoutFixesIsNamed() throws {
+        let warning = "1.33 has had no fixes since 2026-06-28: set kubernetesVersion to 1.34"
+        #expect(try Sample(cluster: "kubernetesVersion: 1.30.1").imported().note("spec.kubernetesVersion").contains(warning))
+        #expect(try Sample(cluster: "kubernetesVersion: 1.33.1").imported().notes(warning))
+        #expect(try !Sample().imported().notes("no fixes"))
+    }
+
+    @Test func moreMetadataHopsAreLostWhereUsersPodsNeededThem() throws {
+        let hops = "instanceMetadata: {httpPutResponseHopLimit: 3}"
+        let field = "spec.instanceMetadata.httpPutResponseHopLimit"
+        let plain = try Sample(master: "\(hops), nodeLabels: {kops.k8s.io/instancegroup: master}", nodes: hops).imported()
+        #expect(plain.report.lost.map { "\($0.object) \($0.field)" } == ["InstanceGroup/nodes \(field)"])
+        let granted = try Sample(cluster: "additionalPolicies: {master: a}", master: hops).imported()
+        #expect(granted.list(field, of: "InstanceGroup/master") == .lost)
+    }
 
     @Test func controlPlaneUsesEtcdMemberCountAndLargestType() throws {
         let etcd = "etcdClusters: [{name: main, etcdMembers: [{instanceGroup: master}, {instanceGroup: b}, {instanceGroup: c}]}]"
@@ -252,14 +306,16 @@ import Testing
         #expect(new.report.lost.map(\.field) == lost)
     }
 
-    @Test func allMachinesShareOneImageAndVolumeSize() throws {
-        let same = try Sample(master: "image: ami-1, rootVolumeSize: 30", nodes: "image: ami-1, rootVolumeSize: 50").imported()
-        #expect(same.aws.image == AWSImage("ami-1"))
-        #expect(same.aws.volumeSize == 50)
-        let mixed = try Sample(master: "image: ubuntu/noble", nodes: "image: ami-1").imported()
-        #expect(mixed.aws.image == nil)
-        #expect(mixed.list("spec.image", of: "InstanceGroup/master") == .changed)
-        #expect(mixed.list(nodeRoles: "spec.image") == .lost)
+    @Test func eachGroupKeepsItsImageAndVolumeSize() throws {
+        let same = try Sample(master: "image: ami-1, rootVolumeSize: 50", nodes: "image: ami-1, rootVolumeSize: 50").imported()
+        #expect(same.aws.image == AWSImage("ami-1") && same.aws.volumeSize == 50)
+        #expect(same.spec.pools[0].image == nil && same.spec.pools[0].volumeSize == nil)
+        let large = Sample.group("db", "role: Node, rootVolumeSize: 2000, image: 123456789012/ubuntu-db")
+        let mixed = try Sample(master: "image: ubuntu/noble", nodes: "image: ami-1", more: [large]).imported()
+        #expect(mixed.aws.image == nil && mixed.spec.controlPlane.image == nil)
+        #expect(mixed.spec.pools.map(\.image) == [AWSImage("ami-1"), AWSImage("123456789012/ubuntu-db")])
+        #expect(mixed.spec.controlPlane.volumeSize == 64 && mixed.spec.pools.map(\.volumeSize) == [128, 2000])
+        #expect(mixed.report.lost.isEmpty)
     }
 
     @Test func customImageNameIsLost() throws {
@@ -329,12 +385,19 @@ import Testing
             "networkCIDR": ["172.16.0.0/12", "10.0.0.0/8", "172.20.0.0/25"], "networking": ["{calico: {mtu: 1}}", "{weave: {}}"],
             "api": ["{loadBalancer: {type: Internal}}", "{dns: {}}"], "rollingUpdate": ["{maxSurge: 0}", "{maxSurge: 9999}"],
             "etcdClusters": ["[{etcdMembers: [{name: a}, {name: b}]}]"], "containerd": ["{registryMirrors: {'*': ['http://m', m]}}"],
-            "future": ["{a: 1}"],
+            "future": ["{a: 1}"], "kubeAPIServer": ["{eventTTL: 2h, anonymousAuth: true, future: [a], runtimeConfig: {a/b: true}}"],
+            "kubeProxy": ["{conntrackMin: x, featureGates: {a: 1, Gate: true}}"], "masterKubelet": ["{maxPods: 999, evictionHard: a}"],
+            "fileAssets": ["[{name: a, content: b, roles: [Node]}, {path: /proc/a}, {path: /a/b, future: 1}]"],
+            "sysctlParameters": ["[a=1]"],
         ]
         let ofGroups: [String: [String]] = [
             "minSize": ["0", "-1", "400", "9999999999"], "maxSize": ["9"], "rootVolumeSize": ["1", "99999"], "image": ["ami-1", "ami-"],
             "taints": ["[':NoSchedule', 'a:NoExecute']"], "nodeLabels": ["{a: 1, 'b c': d, e: ''}"], "maxPrice": ["0.5"],
-            "rollingUpdate": ["{maxUnavailable: '10%'}"], "associatePublicIp": ["true", "false"],
+            "rollingUpdate": ["{maxUnavailable: '10%'}"], "associatePublicIp": ["true", "false"], "cloudLabels": ["{a: b, Name: c}"],
+            "kubelet": ["{maxPods: 50, kubeReserved: {cpu: 1}}", "{logging: 1, logLevel: 2, future: {a: b}}"],
+            "fileAssets": ["[{path: /a, content: b, mode: rw}]", "[{path: /a, content: '/w', isBase64: true}]", "[{path: /a}]"],
+            "hooks": ["[{manifest: a}, {name: 'a b', disabled: true}]"],
+            "additionalUserData": ["[{type: text/x-shellscript, content: '#!a'}]"],
         ]
         let subnets = random.pick(["channel: stable", shared, Sample.privateSubnets()])
         var sample = Sample(name: random.pick(["a", "9.k8s.local", String(repeating: "long.", count: 20) + "com"]))
@@ -347,6 +410,7 @@ import Testing
         }
         let new = try sample.imported()
         for entry in new.report.carried + new.report.changed + new.report.ignored { #expect(!entry.field.hasPrefix("spec.future")) }
+        #expect(new.spec.network.connectsPods || new.spec.manifests != nil)
     }
 
     /// Returns about half of the fields, some with a value of the wrong type.

@@ -18,7 +18,7 @@ import Testing
     private static let all = "\(cluster)\n---\n\n\(Sample.group("master", "role: Master"))\n---\n"
 
     private static func read(bytes: [UInt8]) throws -> ImportedCluster {
-        try ImportedCluster([KopsFile(name: "old.yaml", bytes: bytes)], source: "old.yaml")
+        try ImportedCluster([KopsFile(name: "old.yaml", bytes: bytes)], source: "old.yaml", now: Sample.today)
     }
 
     private static func read(_ text: String) throws -> ImportedCluster { try read(bytes: Array(text.utf8)) }
@@ -71,6 +71,7 @@ import Testing
         #expect(new.aws.vpcID == "vpc-0000aaaa")
         #expect(new.aws.volumeSize == 70)
         #expect(new.list("spec.api.access[0]") == .carried)
+        #expect(new.list("spec.networking.nonMasqueradeCIDR") == .changed)
     }
 
     private static func labelled(_ kind: String, _ labels: String) -> String {
@@ -114,6 +115,8 @@ import Testing
         ("script: echo ${HOME}\na: 1\nb: 2\nc: d: e\n", .invalidSpec, "old.yaml:4: not YAML"),
         ("```yaml\n\(all)```\n", .invalidSpec, "old.yaml:1: this line is a Markdown code fence"),
         (changed("  subnets:", "\tsubnets:"), .invalidSpec, "old.yaml:6: a tab cannot indent YAML"),
+        (changed("role: Master", "role: Master, subnets: [b]"), .refused, "InstanceGroup/master is in the subnet 'b', which is not among"),
+        (changed("role: Master", "role: Master, zones: [us-east-1b]"), .refused, "no subnet for InstanceGroup/master"),
         (changed("us-east-1a", "us-east-1-bos-1a"), .refused, "the spec would be invalid"),
     ]
 

@@ -13,6 +13,8 @@ struct Sample {
     /// Additional YAML documents.
     var more: [String] = []
     var name = "old.example.com"
+    /// 2026-08-01, when Kubernetes 1.34 is the oldest release with fixes.
+    static let today = Date(timeIntervalSince1970: 1_785_542_400)
 
     static let key = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIHjSgs3AXXuhGkI7XFYbauyIoKw07u+p5rJiR1+DjMmq me"
 
@@ -51,15 +53,11 @@ struct Sample {
     func imported(name: String? = nil, vpc: String? = nil, sourceLocation: SourceLocation = #_sourceLocation) throws -> ImportedCluster {
         let objects = try self.objects()
         let file = KopsFile(name: "old.json", bytes: Array(try JSONEncoder().encode(objects)))
-        let result = try ImportedCluster([file], source: "old.json", name: name, vpc: vpc)
+        let result = try ImportedCluster([file], source: "old.json", name: name, vpc: vpc, now: Self.today)
         var listed: [String] = []
         for outcome in ImportReport.Outcome.allCases { listed += result.report[outcome].map { "\($0.object) \($0.field)" } }
-        var fields = 0
-        for object in objects {
-            let isTakenApart = ["Cluster", "InstanceGroup", "SSHCredential"].contains(object["kind"]?.text ?? "")
-            fields += isTakenApart ? Self.leaves(object) : 1
-        }
-        #expect(listed.count == fields, "\(self)", sourceLocation: sourceLocation)
+        let missing = Set(objects.flatMap(Self.leaves)).subtracting(listed)
+        #expect(missing.isEmpty, "\(self)", sourceLocation: sourceLocation)
         #expect(Set(listed).count == listed.count, "\(self)", sourceLocation: sourceLocation)
         switch SpecDecoder.decode(result.yaml, file: "new.yaml") {
         case .success(let read): #expect(read.cluster == result.cluster, "\(self)", sourceLocation: sourceLocation)
@@ -71,10 +69,18 @@ struct Sample {
         return result
     }
 
-    private static func leaves(_ value: JSONValue) -> Int {
-        var count = 0
-        for child in Array(value.members.values) + value.elements { count += leaves(child) }
-        return max(count, 1)
+    /// Returns the report's name for each value in an object.
+    private static func leaves(_ object: JSONValue) -> [String] {
+        let kind = object["kind"]?.text ?? ""
+        let title = kind + (object["metadata"]?["name"]?.text.map { "/\($0)" } ?? "")
+        guard ["Cluster", "InstanceGroup", "SSHCredential"].contains(kind) else { return ["\(title) "] }
+        return object.members.flatMap { leaves($0.value, at: "\(title) \($0.key)") }
+    }
+
+    private static func leaves(_ value: JSONValue, at path: String) -> [String] {
+        var found = value.members.flatMap { leaves($0.value, at: path + ($0.key.contains(".") ? "[\($0.key)]" : ".\($0.key)")) }
+        found += value.elements.enumerated().flatMap { leaves($0.element, at: "\(path)[\($0.offset)]") }
+        return found.isEmpty ? [path] : found
     }
 }
 
@@ -88,6 +94,11 @@ extension ImportedCluster {
     }
 
     func list(nodeRoles field: String) -> ImportReport.Outcome? { list(field, of: "InstanceGroup/nodes") }
+
+    /// Returns the note on a field of the cluster or of another object, or an empty string if it isn't listed.
+    func note(_ field: String, of object: String = "Cluster/old.example.com") -> String {
+        ImportReport.Outcome.allCases.flatMap { report[$0] }.first { $0.field == field && $0.object == object }?.note ?? ""
+    }
 
     func notes(_ text: String) -> Bool { report.notes.contains { $0.contains(text) } }
 }

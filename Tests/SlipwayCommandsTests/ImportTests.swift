@@ -27,7 +27,7 @@ import Testing
             #expect(run.code == 0, "\(run.messages)")
             #expect(run.messages.contains("lost     spec.isolateMasters\n         -> the control plane can reach"))
             #expect(run.messages.contains("carried  master:spec.role\n"))
-            #expect(run.messages.hasSuffix("1 field carried, 4 changed, 1 lost, 5 ignored\n"))
+            #expect(run.messages.hasSuffix("1 field carried, 16 changed, 1 lost, 5 ignored\n"))
             expectFits(run.messages, 80)
             let checked = await shell.run("validate", "spec", "-f", "-", input: run.output)
             #expect(checked.code == 0, "\(checked.messages)")

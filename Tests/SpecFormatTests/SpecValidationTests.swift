@@ -47,6 +47,10 @@ import Testing
         #expect(try found { $0.spec.access.sshPublicKeys = ["ssh-rsa AAAA"] } == ["error spec.access.sshPublicKeys[0]"])
     }
 
+    @Test func clusterWithoutAPodNetworkGetsAWarning() throws {
+        #expect(try found { $0.spec.network.provider = .other } == ["warning spec.network.provider"])
+    }
+
     /// Two policy engines would filter the same packets.
     @Test(arguments: ["calico", "flannel"]) func onlyOneNetworkPolicyEngineIsAllowed(network: String) throws {
         let found = try found {

@@ -1,4 +1,5 @@
 public import ClusterModel
+public import Foundation
 import SpecFormat
 
 /// A spec converted from a kops cluster's files, with a report on each of their fields.
@@ -11,11 +12,12 @@ public struct ImportedCluster: Sendable {
     ///   - source: The input's name in messages.
     ///   - name: The new cluster's name, or nil to derive it from the old one.
     ///   - vpc: The ID of the old cluster's VPC, which isn't in the files if kops created it.
+    ///   - now: The date on which the release's support is judged. It doesn't affect the spec.
     /// - Throws: `.invalidSpec` if the input isn't a kops spec, `.refused` if it can't be converted, `.usage` for a bad name or VPC.
-    public init(_ files: [KopsFile], source: String, name: String? = nil, vpc: String? = nil) throws {
+    public init(_ files: [KopsFile], source: String, name: String? = nil, vpc: String? = nil, now: Date = Date()) throws {
         do {
             var conversion = Conversion(try KopsInput(files))
-            try conversion.run(name: name, vpc: vpc)
+            try conversion.run(name: name, vpc: vpc, now: now)
             cluster = conversion.cluster
             report = conversion.report
         } catch let stop as ImportError {

@@ -46,7 +46,7 @@ extension Conversion {
             }
         }
         guard ranges.isEmpty, prefixLists == nil else { return ranges }
-        notes.append("\(place) needs a range and has only the cluster's own, \(aws.vpcCIDR): add the one that you run Slipway from")
+        choose("\(place) has only the cluster's own range, \(aws.vpcCIDR): add the one that you run Slipway from", for: key)
         return [aws.vpcCIDR]
     }
 
@@ -77,8 +77,12 @@ extension Conversion {
         }
         cluster.spec.access.oidc = oidc
         for field in fields { ledger.record(field, .carried("access.oidc")) }
-        for key in ["oidcUsernamePrefix", "oidcGroupsPrefix"] {
-            ledger.record(server[key], server[key].text == "oidc:" ? .carried("access.oidc") : .changed("the prefix is oidc:"))
+        for (key, claim) in [("Username", oidc.usernameClaim), ("Groups", oidc.groupsClaim)] {
+            if server["oidc\(key)Claim"].text == nil {
+                choose("access.oidc.\(key.lowercased())Claim is \(claim)", for: "kubeAPIServer.oidc\(key)Claim")
+            }
+            let prefix = server["oidc\(key)Prefix"]
+            ledger.list(prefix, of: input.cluster, prefix.text == "oidc:" ? .carried("access.oidc") : .changed("the prefix is oidc:"))
         }
         ledger.record(server["oidcCAFile"], .lost("the file is not in the spec: put its text into access.oidc.certificateAuthority"))
         notes.append("users and groups of the issuer have the prefix oidc: here. Change role bindings that use another prefix")

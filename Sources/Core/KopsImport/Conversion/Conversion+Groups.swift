@@ -1,13 +1,13 @@
 import ClusterModel
 
-/// Converts instance groups: the control plane, the bastion, and settings shared by all machines.
+/// Converts instance groups: the control plane, the bastion, and instance types.
 extension Conversion {
     func groups(_ role: KopsObject.Role) -> [KopsObject] { input.all(.group).filter { $0.role == role } }
 
     /// The groups whose machines become nodes.
     var nodeGroups: [KopsObject] { groups(.controlPlane) + groups(.node) }
 
-    mutating func convertGroups() {
+    mutating func convertGroups() throws {
         for group in input.all(.group) where group.role == nil {
             ledger.lose(all: group.root, "there are no machines of this role: the control plane runs all of its components")
         }
@@ -15,15 +15,13 @@ extension Conversion {
             ledger.record(label, .lost("Spotinst does not manage the machines: set each pool's count, instanceType and spot"))
         }
         convertTopology()
-        convertControlPlane()
+        try convertControlPlane()
         cluster.spec.pools = []
-        for group in groups(.node) { convertPool(group) }
+        for group in groups(.node) { try convertPool(group) }
         convertBastion()
-        convertImage()
-        convertVolumeSize()
     }
 
-    private mutating func convertControlPlane() {
+    private mutating func convertControlPlane() throws {
         let groups = self.groups(.controlPlane)
         let etcd = old["etcdClusters"].children
         let main = etcd.first { $0["name"].text == "main" } ?? etcd.first
@@ -33,19 +31,35 @@ extension Conversion {
         let counted: Verdict =
             count == members ? .carried("controlPlane.count") : .changed("controlPlane.count is \(count): it is odd, and at most 7")
         for member in etcd.flatMap({ $0["etcdMembers"].children }) { ledger.record(member["instanceGroup"], counted) }
+        if listed == 0 { choose("controlPlane.count is \(count)", for: "etcdClusters") }
 
         let types = groups.compactMap { Self.instanceTypes(of: $0).first }
         let type = types.max { Self.size(of: $0) < Self.size(of: $1) } ?? Self.defaultType
         var zones: Set<String> = []
         for group in groups {
-            zones.formUnion(convertZones(of: group, to: "controlPlane.zones"))
+            zones.formUnion(try convertZones(of: group, to: "controlPlane.zones"))
             convertType(of: group, to: type, at: "controlPlane.instanceType")
             ledger.record(group.spec["role"], .carried("controlPlane"))
+            convertControlPlaneDefaults(of: group)
             for key in ["minSize", "maxSize"] where group.spec[key].number != nil { ledger.record(group.spec[key], counted) }
         }
         cluster.spec.controlPlane = ControlPlaneSpec(count: count, zones: zones.sorted(), instanceType: type)
         aws.region = zones.min().flatMap { AWSZone.region(of: $0) } ?? ""
         notes.append("kops copied etcd's backups to its state store. Here they stay on the machines, until you set backups.store")
+    }
+
+    /// Accounts for the two settings that `kops create cluster` used to write into every control plane group for its own use.
+    private mutating func convertControlPlaneDefaults(of group: KopsObject) {
+        for label in group.spec["nodeLabels"].children where label.key == "kops.k8s.io/instancegroup" {
+            ledger.record(label, .changed("the control plane is one group, whose nodes have the label slipway.dev/pool=control-plane"))
+        }
+        // More hops let kops' controllers use the machine's role. If the user added permissions to that role, other pods used it too.
+        let grants = ["additionalPolicies", "externalPolicies"].flatMap { old[$0].children }
+        let hasGrants = group.spec["iam.profile"].exists || grants.contains { KopsObject.Role($0.key) == .controlPlane }
+        let hops = group.spec["instanceMetadata.httpPutResponseHopLimit"]
+        if (hops.number ?? 0) > 1, !hasGrants {
+            ledger.record(hops, .changed("the controllers that use the control plane's role run on the host's network. Other pods cannot"))
+        }
     }
 
     private mutating func convertBastion() {
@@ -81,7 +95,9 @@ extension Conversion {
         let carried = Verdict.carried(place)
         let changed = Verdict.changed("\(place) is \(TerminalText.clean(type))")
         let given = Self.machineTypes(of: group)
-        if !others.isEmpty, !given.isEmpty, Set(given).isSubset(of: [type] + others) {
+        if Self.instanceTypes(of: group).isEmpty {
+            ledger.choose(changed.note, for: group.spec["machineType"], of: group)
+        } else if !others.isEmpty, !given.isEmpty, Set(given).isSubset(of: [type] + others) {
             ledger.record(group.spec["machineType"], given.first == type ? carried : changed)
         } else if given.count > 1 {
             ledger.record(group.spec["machineType"], .lost("\(changed.note): for other types, add pools"))
@@ -100,49 +116,5 @@ extension Conversion {
         if let place = small.firstIndex(of: name) { return place }
         guard let factor = UInt16(name.prefix(while: \.isNumber)) else { return name.hasPrefix("metal") ? Int.max : 0 }
         return small.count + Int(factor)
-    }
-
-    // MARK: Settings shared by all machines
-
-    private mutating func convertImage() {
-        let images = nodeGroups.map { $0.spec["image"] }
-        let names = Set(images.map { $0.text ?? "" })
-        if names.count == 1, let name = names.first, name.hasPrefix("ami-") { aws.image = AWSImage(name) }
-        let debian = "Debian \(AWSImage.debianRelease)"
-        for image in images {
-            guard let name = image.text else { continue }
-            if aws.image != nil {
-                ledger.record(image, .carried("aws.image: it needs apt, or all packages that Slipway installs"))
-            } else if Self.stockImages.contains(where: { name.hasPrefix($0) }) {
-                ledger.record(image, .changed("machines run \(debian): set aws.image to use another image"))
-            } else {
-                ledger.record(image, .lost("all machines run \(debian): aws.image can set one Debian or Ubuntu image for all of them"))
-            }
-        }
-        if aws.image == nil, AWSPartition(assumedFor: aws.region) != .standard {
-            notes.append("create finds no default image in China and GovCloud: set aws.image")
-        }
-    }
-
-    /// Prefixes of the official and kops' Debian and Ubuntu images. Any other image may contain something that users depend on.
-    private static let stockImages = [
-        "099720109477/", "136693071363/", "ubuntu/", "debian10/", "debian11/", "kope.io/", "ssm:/aws/service/canonical/",
-        "ssm:/aws/service/debian/",
-    ]
-
-    private mutating func convertVolumeSize() {
-        // Keep kops' defaults, which are far larger than Slipway's, because images and pods may rely on the space.
-        let sizes: [Int] = nodeGroups.map { group in
-            let given = group.spec["rootVolumeSize"].number ?? 0
-            if given > 0 { return given }
-            return group.role == .node ? 128 : 64
-        }
-        let size = min(max(sizes.max() ?? 0, 8), 16_384)
-        aws.volumeSize = size
-        for group in nodeGroups {
-            let field = group.spec["rootVolumeSize"]
-            guard let given = field.number else { continue }
-            ledger.record(field, given == size ? .carried("aws.volumeSize") : .changed("aws.volumeSize is \(size), for all machines"))
-        }
     }
 }

@@ -7,7 +7,7 @@ extension Conversion {
     /// The name of the `manifests` entry for the non-kops objects in the input.
     private static let objectsName = "from-kops"
 
-    mutating func add(_ manifest: ManifestSpec) {
+    private mutating func add(_ manifest: ManifestSpec) {
         let known = cluster.spec.manifests ?? []
         cluster.spec.manifests = known + [manifest]
     }
@@ -20,7 +20,7 @@ extension Conversion {
         }
         var texts: [String] = []
         var owners: [AddonRecord.Reference: String] = [:]
-        for object in input.all(.other) {
+        for object in input.all(.other) where object.value["kind"]?.text != Self.schedulerConfiguration {
             let isConfiguration = object.value["apiVersion"]?.text?.contains(".config.k8s.io/") == true
             guard object.version == nil, !isConfiguration, let text = Self.json(object.value) else {
                 ledger.lose(all: object.root, "this is for kops or one of Kubernetes' components: check whether you depend on it")

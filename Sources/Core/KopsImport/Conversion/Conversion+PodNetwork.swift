@@ -25,41 +25,54 @@ extension Conversion {
         for key in ["nonMasqueradeCIDR", "podCIDR", "serviceClusterIPRange"] where old[key].range != nil {
             ledger.record(old[key], .changed(note))
         }
+        if !ledger.hasVerdict(on: old["podCIDR"]), !ledger.hasVerdict(on: old["nonMasqueradeCIDR"]) {
+            choose(note, for: "nonMasqueradeCIDR")
+        }
     }
 
     private struct PodNetwork {
         /// The network's keys under kops' `networking`.
         let keys: [String]
-        var provider: PodNetworkProvider? = .other
+        /// The built-in manifests that install it, or nil if Slipway's own network takes its place.
         var manifests: String?
         let verdict: Verdict
     }
 
+    private static let ownNetwork = "Slipway's own network connects the pods, and enforces network policies"
+    private static let anotherNetwork = "set network.provider to none before create, and add it to manifests"
+
     private static let podNetworks: [PodNetwork] = [
-        PodNetwork(keys: ["cni", "external"], verdict: .carried("network.provider is none: add your network to manifests")),
+        PodNetwork(keys: ["cni", "external"], verdict: .changed("\(ownNetwork). To install your own, \(anotherNetwork)")),
         PodNetwork(keys: ["calico"], manifests: "calico", verdict: .carried("network.provider is none, with the manifests calico")),
         PodNetwork(keys: ["flannel"], manifests: "flannel", verdict: .carried("network.provider is none, with the manifests flannel")),
         PodNetwork(keys: ["canal"], manifests: "calico", verdict: .changed("Calico connects the pods and enforces network policies")),
+        PodNetwork(keys: ["kubenet", "kopeio", "kindnet", "weave", "kuberouter"], verdict: .changed(ownNetwork)),
         PodNetwork(
-            keys: ["kubenet", "kopeio", "kindnet", "weave", "kuberouter"], provider: nil,
-            verdict: .changed("Slipway's own network connects the pods, and enforces network policies")),
-        PodNetwork(keys: ["cilium"], verdict: .lost("network.provider is none: add Cilium's chart to manifests, or no node becomes ready")),
-        PodNetwork(
-            keys: ["amazonvpc"],
-            verdict: .lost("pods get no addresses of the VPC: add a network to manifests, or set network.provider to bridge")),
+            keys: ["cilium"],
+            verdict: .changed("\(ownNetwork), but has no CiliumNetworkPolicy or Hubble. To keep Cilium, \(anotherNetwork)")),
+        PodNetwork(keys: ["amazonvpc"], verdict: .lost("pods get no addresses of the VPC: \(ownNetwork)")),
     ]
 
     mutating func convertPodNetwork() {
         for network in Self.podNetworks {
             guard let chosen = network.keys.map({ old["networking.\($0)"] }).first(where: \.exists) else { continue }
-            cluster.spec.network.provider = network.provider
-            if let name = network.manifests { add(ManifestSpec(name: name)) }
-            ledger.record(chosen, network.verdict)
-            // If the provider has nested settings, no field represents the choice itself, so add a note.
-            if chosen.field == nil { notes.append("\(chosen.key): \(network.verdict.note)") }
+            if network.keys.contains("cni"), bringsPodNetwork {
+                cluster.spec.network.provider = .other
+                ledger.list(chosen, of: input.cluster, .carried("network.provider is none, with your network in manifests"))
+                return
+            }
+            if let name = network.manifests {
+                cluster.spec.network.provider = .other
+                cluster.spec.manifests = [ManifestSpec(name: name)] + (cluster.spec.manifests ?? [])
+            }
+            ledger.list(chosen, of: input.cluster, network.verdict)
             let backend = old["networking.flannel.backend"]
             if chosen.key == "flannel", backend.text == "vxlan" { ledger.record(backend, network.verdict) }
             return
         }
+        choose(Self.ownNetwork, for: "networking")
     }
+
+    /// Whether the imported objects install a CNI configuration, as every pod network does.
+    private var bringsPodNetwork: Bool { cluster.spec.manifests?.contains { $0.content.contains("/etc/cni/net.d") } ?? false }
 }

@@ -2,10 +2,10 @@ import ClusterModel
 
 /// Converts each node instance group to a pool.
 extension Conversion {
-    mutating func convertPool(_ group: KopsObject) {
+    mutating func convertPool(_ group: KopsObject) throws {
         let name = poolName(for: group)
         let type = Self.instanceTypes(of: group).first ?? Self.defaultType
-        let zones = convertZones(of: group, to: "pools[].zones")
+        let zones = try convertZones(of: group, to: "pools[].zones")
         let (count, maximum) = convertSize(of: group)
         var pool = PoolSpec(name: name, zones: zones, count: count, instanceType: type)
         if maximum != nil { (pool.minimum, pool.maximum) = (count, maximum) }
@@ -26,6 +26,7 @@ extension Conversion {
         let given: Int? = least.number.flatMap { number in Self.validationError(to: { Self.fit(number, into: &$0) }) == nil ? number : nil }
         // kops' default when `minSize` is missing.
         let count: Int = given ?? 2
+        if given == nil { ledger.choose("the pool starts with \(count) machines", for: least, of: group) }
         guard let maximum = most.number, maximum > count, isAutoscaled(group), hasRoom(for: maximum) else {
             if given != nil { ledger.record(least, .carried("pools[].count")) }
             if most.number == count {
@@ -168,6 +169,9 @@ extension Conversion {
         let verdict: Verdict = validationError.map { Verdict.lost($0) } ?? Verdict.carried("pools[].update")
         for fields in [surges, gaps] {
             if let field = fields.first { ledger.record(field, verdict) }
+        }
+        if validationError == nil, gaps.isEmpty, update.maxUnavailable != UpdateSpec().maxUnavailable {
+            ledger.choose("pools[].update.maxUnavailable is 1", for: group.spec["rollingUpdate.maxUnavailable"], of: group)
         }
         return validationError == nil ? update : UpdateSpec()
     }

@@ -3,9 +3,17 @@ import ClusterModel
 /// An item of kops' `subnets`.
 private struct Subnet {
     let fields: KopsValue
+    let zone: String?
+
+    /// - Parameter zones: The zones of all subnets. kops asks AWS for the zone of an existing subnet, so the files may lack it. Its
+    ///   name then usually ends with the zone, and `create` checks the guess before it builds anything.
+    init(fields: KopsValue, zones: [String]) {
+        self.fields = fields
+        let name = fields["id"].exists ? fields["name"].text ?? "" : ""
+        zone = fields["zone"].text ?? zones.first { name.hasSuffix($0) }
+    }
 
     var name: String? { fields["name"].text }
-    var zone: String? { fields["zone"].text }
     var range: IPv4CIDR? { fields["cidr"].range }
     var isPrivate: Bool { fields["type"].text == "Private" || fields["type"].text == "DualStack" }
     /// The ID of a pre-existing subnet, which kops didn't create and won't delete.
@@ -14,7 +22,11 @@ private struct Subnet {
 
 /// Chooses where the new machines go: in the old subnets, in new subnets of the old VPC, or in a new VPC.
 extension Conversion {
-    private var allSubnets: [Subnet] { old["subnets"].children.map { Subnet(fields: $0) } }
+    private var allSubnets: [Subnet] {
+        let items = old["subnets"].children
+        let zones = items.compactMap { $0["zone"].text }
+        return items.map { Subnet(fields: $0, zones: zones) }
+    }
 
     /// The old VPC's ranges that appear in the input.
     var oldRanges: [IPv4CIDR] { vpcRanges + allSubnets.compactMap(\.range) }
@@ -30,15 +42,31 @@ extension Conversion {
         return allSubnets.filter { $0.fields["type"].text != "Utility" && (zones.isEmpty || zones.contains($0.zone ?? "")) }
     }
 
-    mutating func convertZones(of group: KopsObject, to place: String) -> [String] {
+    mutating func convertZones(of group: KopsObject, to place: String) throws -> [String] {
         let own = subnets(of: group).filter { $0.zone != nil }
         for item in group.spec["subnets"].children {
-            guard let subnet = own.first(where: { $0.name == item.text }) else { continue }
+            guard let subnet = own.first(where: { $0.name == item.text }) else {
+                let flaw = allSubnets.contains { $0.name == item.text } ? "has no zone" : "is not among the cluster's subnets"
+                guard own.isEmpty else {
+                    ledger.record(item, .lost("this subnet \(flaw): add its zone to \(place)"))
+                    continue
+                }
+                throw ImportError(
+                    .refused, "\(group.title) is in the subnet \(TerminalText.quoted(item.text ?? "")), which \(flaw)",
+                    hint: "list it with its zone in the Cluster's subnets, or correct the group")
+            }
             let mixed = Verdict.lost("all machines are in private subnets, as some were: reach these through a load balancer")
             ledger.record(item, subnet.isPrivate == aws.isPrivate ? .carried(place) : mixed)
         }
         let zones = Set(own.compactMap(\.zone))
         for item in group.spec["zones"].children where zones.contains(item.text ?? "") { ledger.record(item, .carried(place)) }
+        guard !zones.isEmpty else {
+            throw ImportError(
+                .refused, "the cluster has no subnet for \(group.title)", hint: "list one with its zone in the Cluster's subnets")
+        }
+        if group.spec["subnets"].children.isEmpty, group.spec["zones"].children.isEmpty {
+            ledger.choose("\(place) has the zones of all subnets", for: group.spec["subnets"], of: group)
+        }
         return zones.sorted()
     }
 
@@ -65,7 +93,11 @@ extension Conversion {
         }
         let exposure = old["api.loadBalancer.type"]
         if exposure.text == "Internal" { aws.apiExposure = .internal }
-        if exposure.text == "Internal" || exposure.text == "Public" { ledger.record(exposure, .carried("aws.apiExposure")) }
+        if exposure.text == "Internal" || exposure.text == "Public" {
+            ledger.record(exposure, .carried("aws.apiExposure"))
+        } else if aws.apiExposure != .internal {
+            choose("aws.apiExposure is internetFacing, for the ranges in access.api", for: "api.loadBalancer.type")
+        }
     }
 
     mutating func convertVPC(given: String?) throws {
@@ -177,6 +209,7 @@ extension Conversion {
             let isKept = aws.vpcID != nil && field.range == range
             ledger.record(field, isKept ? .carried("aws.vpcCIDR") : .changed("aws.vpcCIDR is \(range)"))
         }
+        if old["networkCIDR"].range == nil { choose("aws.vpcCIDR is \(range)", for: "networkCIDR") }
         let shared: [String] = Array((aws.subnets ?? [:]).values) + Array((aws.publicSubnets ?? [:]).values)
         let own = Verdict.changed("the cluster gets its own subnets in \(range), in the zones of its machines")
         let unused = Verdict.changed("the cluster does not use this subnet: it takes at most one of each kind in a zone")
@@ -185,6 +218,9 @@ extension Conversion {
             let verdict: Verdict = isShared ? .carried("aws.subnets, aws.publicSubnets") : shared.isEmpty ? own : unused
             for key in ["name", "zone", "type", "cidr", "id", "egress", "publicIP"] where subnet.fields[key].text != nil {
                 ledger.record(subnet.fields[key], verdict)
+            }
+            if subnet.fields["zone"].text == nil, let zone = subnet.zone {
+                ledger.choose("the subnet is taken to be in \(TerminalText.clean(zone))", for: subnet.fields["zone"], of: input.cluster)
             }
             guard shared.isEmpty else { continue }
             if subnet.fields["id"].text != nil {

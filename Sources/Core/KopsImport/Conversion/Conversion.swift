@@ -1,4 +1,5 @@
 import ClusterModel
+import Foundation
 import SpecFormat
 
 /// Builds a spec from a kops cluster, and records each field that it uses. Each topic has its own file.
@@ -14,22 +15,27 @@ struct Conversion {
     /// The `spec` of the kops cluster.
     var old: KopsValue { input.cluster.spec }
 
-    mutating func run(name: String?, vpc: String?) throws {
+    mutating func run(name: String?, vpc: String?, now: Date) throws {
         try convertName(given: name)
-        convertVersion()
-        convertGroups()
+        convertVersion(now: now)
+        try convertGroups()
         try convertVPC(given: vpc)
         convertRanges()
-        convertPodNetwork()
         convertAccess()
         convertTags()
         convertAccountResources()
         convertTokenIssuer()
         convertManifests()
+        convertPodNetwork()
         convertRegistries()
+        convertMachineGroups()
+        convertFlags()
         cluster.spec.cloud.aws = aws
         try check()
     }
+
+    /// Lists a value that the import chose in place of a field of the cluster's `spec`.
+    mutating func choose(_ choice: String, for keys: String) { ledger.choose(choice, for: old[keys], of: input.cluster) }
 
     var report: ImportReport {
         let lists = ledger.entries(of: input.objects)
@@ -60,6 +66,16 @@ struct Conversion {
         return SpecValidation.diagnostics(for: trial).first { $0.severity == .error }.map(text)
     }
 
+    /// Like `validationError(to:)`, for settings whose validity depends on the release, the pod network or OIDC.
+    func settingError(to change: (inout Cluster) -> Void) -> String? {
+        Self.validationError { trial in
+            trial.spec.kubernetesVersion = cluster.spec.kubernetesVersion ?? SupportedVersions.example
+            trial.spec.network.provider = cluster.spec.network.provider
+            trial.spec.access.oidc = cluster.spec.access.oidc
+            change(&trial)
+        }
+    }
+
     private static func text(_ diagnostic: Diagnostic) -> String {
         diagnostic.suggestion.map { "\(diagnostic.message) (\($0))" } ?? diagnostic.message
     }
@@ -83,16 +99,17 @@ struct Conversion {
     /// The first minor release with volumes and load balancers on AWS.
     private static let oldestMinor = 33
 
-    private mutating func convertVersion() {
+    private mutating func convertVersion(now: Date) {
         let field = old["kubernetesVersion"]
         // kops also accepts release candidates and build URLs.
         guard let text = field.text, let match = text.firstMatch(of: /(?:^|v)1\.([0-9]+)/), let minor = Int(match.1) else {
-            notes.append("the spec has no Kubernetes version: create uses the newest")
+            choose("kubernetesVersion is left out, and create uses the newest", for: "kubernetesVersion")
             return
         }
         if minor >= Self.oldestMinor, let version = KubernetesVersion(text), SupportedVersions.release(of: version) != nil {
             cluster.spec.kubernetesVersion = version
             ledger.record(field, .carried("kubernetesVersion"))
+            if let warning = Self.endOfSupport(of: version, now: now) { notes.append(warning) }
             return
         }
         let wanted = max(minor, Self.oldestMinor)
@@ -101,6 +118,15 @@ struct Conversion {
         var caveat = ""
         if version.minor > minor { caveat = ": check your manifests for APIs that were removed since 1.\(minor)" }
         if version.minor < minor { caveat = ": this is a downgrade; to keep 1.\(minor), set it again with spec.allowUntestedVersion: true" }
+        if let warning = Self.endOfSupport(of: version, now: now) { caveat += ". \(warning)" }
         ledger.record(field, .changed("\(version), the nearest release that Slipway installs on AWS\(caveat)"))
+    }
+
+    /// Returns a warning if the release gets no more fixes.
+    private static func endOfSupport(of version: KubernetesVersion, now: Date) -> String? {
+        guard let release = SupportedVersions.release(of: version), !release.getsFixes(on: now) else { return nil }
+        let next = SupportedVersions.known.first { $0.getsFixes(on: now) }
+        let advice = next.map { "set kubernetesVersion to \($0.version) or later" } ?? "update Slipway for a newer release"
+        return "Kubernetes \(release.title) has had no fixes since \(release.supportedUntil): \(advice)"
     }
 }

@@ -28,14 +28,19 @@ enum FieldTable {
         }
         // An empty mapping doesn't count as empty, because kops uses it to enable features.
         let nothing: [JSONValue] = [.null, .string(""), .array([])]
-        // Below a row's path an empty string is meaningful: it is a tag, a label, or a flag that overrides its default.
-        let isExactMatch = row.places.contains { $0.matchesExactly(of: field.path) }
+        // An empty string is meaningful below a row's path, where it is a tag or a label, and as `resolvConf`, where it turns DNS off.
+        let isExactMatch = row.places.contains { $0.matchesExactly(of: field.path) } && field.path.last != "resolvConf"
         return isExactMatch && nothing.contains(field.value) ? empty : row.verdict
+    }
+
+    /// Returns whether the value sets something for a component or kubelet, for which there is no more specific row.
+    static func isSetting(_ value: KopsValue, of kind: KopsObject.Kind) -> Bool {
+        value.exists && value.fields.allSatisfy { field in rows(of: kind).first { $0.fits(field) }?.verdict.note == setting.note }
     }
 
     static func rows(of kind: KopsObject.Kind) -> [Row] {
         switch kind {
-        case .cluster: common + cluster
+        case .cluster: common + components + cluster
         case .group: common + group
         case .sshKey, .other: common
         }
@@ -45,12 +50,24 @@ enum FieldTable {
     static let scaling = Verdict.lost(
         "Slipway installs no autoscaler: run cluster-autoscaler beside slipway serve, for the pools that have min and max")
     private static let unread = Verdict.lost("the value cannot be used: check what the spec has in its place")
-    private static let flags = Verdict.lost("Kubernetes components use Slipway's settings: check whether you depend on this one")
+    private static let setting = Verdict.lost("the value cannot be used: if you need it, set it in components or in a group's kubelet")
+    static let snapshots = Verdict.changed(
+        "snapshots of etcd are taken hourly and stay on the machines: set backups.store and backups.keep")
+    private static let same = Verdict.carried("Slipway sets the same value")
     private static let policies = Verdict.lost(
         "machines have Slipway's IAM roles: list managed policies for them in aws.nodePolicies and aws.controlPlanePolicies")
     private static let own = Verdict.ignored("it only concerns kops")
-    private static let empty = Verdict.ignored("it is empty")
+    static let empty = Verdict.ignored("it is empty")
     private static let off = Verdict.ignored("it is switched off")
+
+    /// Returns the paths of a section's fields, whose names are separated by spaces.
+    private static func below(_ section: String, _ names: String) -> [FieldPattern] {
+        names.split(separator: " ").map { FieldPattern(stringLiteral: "\(section).\($0)") }
+    }
+
+    private static let kubelets: [FieldPattern] = ["spec.kubelet", "spec.masterKubelet"]
+
+    private static func kubelet(_ names: String) -> [FieldPattern] { below("spec.kubelet", names) + below("spec.masterKubelet", names) }
 
     private static let common: [Row] = [
         Row(
@@ -60,28 +77,69 @@ enum FieldTable {
                 "metadata.uid", "metadata.annotations",
             ]),
         Row(own, [FieldPattern(keys: ["metadata", "labels", KopsInput.ownerLabel])]),
-        Row(empty, when: .object([:]), ["metadata.labels", "spec.kubelet", "spec.containerd", "spec.rollingUpdate", "spec.cloudLabels"]),
+        Row(empty, when: .object([:]), ["metadata.labels", "spec.containerd", "spec.rollingUpdate", "spec.cloudLabels"] + kubelets),
         Row(.lost("labels on kops objects are not imported: check whether any of your tools reads this one"), ["metadata.labels"]),
+        Row(.carried("kubelets refuse anonymous requests"), when: .bool(false), kubelet("anonymousAuth")),
+        Row(.carried("kubelets check access with the API server"), when: .bool(true), kubelet("authenticationTokenWebhook")),
+        Row(.carried("kubelets check access with the API server"), when: .string("Webhook"), kubelet("authorizationMode")),
+        Row(same, when: .bool(true), kubelet("rotateCertificates registerNode enableDebuggingHandlers")),
+        Row(same, when: .int(0), kubelet("readOnlyPort")),
+        Row(same, when: .string("cluster.local"), kubelet("clusterDomain")),
+        Row(same, when: .string("pods"), kubelet("enforceNodeAllocatable")),
+        Row(.changed("kubelet uses the cgroup driver of the machine's containerd"), kubelet("cgroupDriver")),
+        Row(.changed("pods use the add-on dns, in the new Service range"), kubelet("clusterDNS")),
+        Row(.lost("set it in the pool's labels or taints"), kubelet("nodeLabels taints")),
         Row(
-            .carried("kubelets refuse anonymous requests"), when: .bool(false),
-            ["spec.kubelet.anonymousAuth", "spec.masterKubelet.anonymousAuth"]),
-        Row(.carried("kubelets check access with the API server"), when: .bool(true), ["spec.kubelet.authenticationTokenWebhook"]),
-        Row(.carried("kubelets check access with the API server"), when: .string("Webhook"), ["spec.kubelet.authorizationMode"]),
-        Row(flags, ["spec.kubelet"]),
+            .lost("it depends on the files and cgroups of kops' machines: if the new ones have them, set it in a group's kubelet"),
+            kubelet("resolvConf enforceNodeAllocatable kubeReservedCgroup systemReservedCgroup kubeletCgroups systemCgroups")),
+        Row(setting, kubelets),
         Row(
-            .lost("custom files, units and packages are not installed: put them in your own image, or use a DaemonSet"),
+            .lost("it is not imported: if the machines need it, use a group's files and setupScript"),
             ["spec.fileAssets", "spec.hooks", "spec.packages", "spec.additionalUserData", "spec.sysctlParameters", "spec.ntp"]),
         Row(unread, ["spec.cloudLabels"]),
         Row(.lost("pools have no warm instances: give them a count with room to spare"), ["spec.warmPool"]),
         Row(
-            .lost("containerd is installed and configured by Slipway: of its settings, only registries can be chosen"),
+            .lost("containerd is installed and configured by Slipway: only registries and components.containerd.version can be chosen"),
             ["spec.containerd"]),
         Row(
             .lost("pools[].update has only maxSurge, maxUnavailable and drainTimeout, and the control plane is updated one node at a time"),
             ["spec.rollingUpdate"]),
         Row(
-            .changed("Slipway does not manage updates of the operating system: slipway rolling-update with --all takes the newest image"),
+            .changed("Slipway updates the operating system only when asked: run slipway patch cluster regularly"),
             ["spec.updatePolicy"]),
+    ]
+
+    private static let componentSections = ["kubeAPIServer", "kubeControllerManager", "kubeScheduler", "kubeProxy"].map { "spec.\($0)" }
+
+    /// Settings of components that don't become flags.
+    private static let components: [Row] = [
+        Row(same, when: .bool(false), ["spec.kubeAPIServer.anonymousAuth"]),
+        Row(same, when: .int(0), ["spec.kubeAPIServer.insecurePort"]),
+        Row(same, when: .string("Node,RBAC"), ["spec.kubeAPIServer.authorizationMode"]),
+        Row(same, when: .string("0.0.0.0"), ["spec.kubeAPIServer.bindAddress"]),
+        Row(same, when: .string("etcd3"), ["spec.kubeAPIServer.storageBackend"]),
+        Row(same, when: .string("iptables"), ["spec.kubeProxy.proxyMode"]),
+        Row(
+            same, when: .bool(true),
+            below("spec.kubeAPIServer", "allowPrivileged disableBasicAuth") + [
+                "spec.kubeControllerManager.useServiceAccountCredentials", "spec.kubeControllerManager.leaderElection.leaderElect",
+                "spec.kubeScheduler.leaderElection.leaderElect",
+            ]),
+        // kops leaves these flags out for 0, which would otherwise mean "no limit".
+        Row(empty, when: .int(0), below("spec.kubeAPIServer", "maxRequestsInflight maxMutatingRequestsInflight deleteCollectionWorkers")),
+        Row(.carried("kube-proxy runs on every node"), when: .bool(true), ["spec.kubeProxy.enabled"]),
+        Row(.changed("kube-proxy runs on every node, and serves Services and node ports"), when: .bool(false), ["spec.kubeProxy.enabled"]),
+        Row(.changed("the API server can only write its audit log to /var/log/kubernetes/audit.log"), ["spec.kubeAPIServer.auditLogPath"]),
+        Row(
+            .changed("the components are systemd services, with a share of the machine reserved for them and no limits"),
+            componentSections.flatMap { below($0, "cpuRequest cpuLimit memoryRequest memoryLimit") }),
+        Row(.lost("the components are programs from assets.source, not images"), componentSections.flatMap { below($0, "image") }),
+        Row(
+            .lost("the API server needs Slipway's settings for EventRateLimit: add them to your file, and set the flag yourself"),
+            ["spec.kubeAPIServer.admissionControlConfigFile"]),
+        Row(
+            .lost("the new cluster has its own issuer: see aws.issuerStore"),
+            below("spec.kubeAPIServer", "serviceAccountJWKSURI additionalServiceAccountIssuers")),
     ]
 
     private static let cluster: [Row] = [
@@ -112,7 +170,7 @@ enum FieldTable {
             [
                 "spec.iam", "spec.api", "spec.api.loadBalancer", "spec.authorization", "spec.networking", "spec.topology",
                 "spec.topology.dns", "spec.topology.bastion", "spec.cloudConfig", "spec.cloudControllerManager", "spec.kubeAPIServer",
-                "spec.kubeControllerManager", "spec.kubeScheduler", "spec.kubeProxy", "spec.kubeDNS", "spec.masterKubelet",
+                "spec.kubeControllerManager", "spec.kubeScheduler", "spec.kubeProxy", "spec.kubeDNS",
                 "spec.externalPolicies", "spec.docker", "spec.target", "spec.target.terraform", "spec.configStore", "spec.gossipConfig",
                 "spec.gossipConfig.secondary", "spec.dnsControllerGossipConfig", "spec.dnsControllerGossipConfig.secondary",
             ]),
@@ -131,7 +189,6 @@ enum FieldTable {
         Row(.carried("the API authorizes by RBAC"), when: .object([:]), ["spec.authorization.rbac"]),
         Row(.carried("the runtime is containerd"), when: .string("containerd"), ["spec.containerRuntime"]),
         Row(.carried("the API is behind a network load balancer"), when: .string("Network"), ["spec.api.loadBalancer.class"]),
-        Row(.carried("kube-proxy runs on every node"), when: .bool(true), ["spec.kubeProxy.enabled"]),
         Row(.carried("the Service domain is cluster.local"), when: .string("cluster.local"), ["spec.clusterDNSDomain"]),
         Row(.carried("the add-on dns, which create installs"), when: .string("CoreDNS"), ["spec.kubeDNS.provider"]),
         Row(.carried("the add-on metrics, which create installs"), when: .bool(true), ["spec.metricsServer.enabled"]),
@@ -164,31 +221,54 @@ enum FieldTable {
                 "spec.etcdClusters.*.etcdMembers.*.volumeIOPS", "spec.etcdClusters.*.etcdMembers.*.volumeThroughput",
             ]),
         Row(
-            .changed("snapshots of etcd are taken hourly and stay on the machines: set backups.store and backups.keep"),
+            snapshots,
             [
                 "spec.etcdClusters.*.backups", "spec.etcdClusters.*.manager.backupInterval",
                 "spec.etcdClusters.*.manager.backupRetentionDays",
             ]),
+        Row(
+            .changed("slipway-spot-notice drains spot machines that AWS reclaims. Nothing drains a node before scheduled maintenance"),
+            when: .bool(true), ["spec.nodeTerminationHandler.enabled"]),
+        Row(
+            .carried("slipway-spot-notice, on each spot machine"), when: .bool(true),
+            below("spec.nodeTerminationHandler", "enableSpotInterruptionDraining excludeFromLoadBalancers")),
+        Row(
+            off, when: .bool(false),
+            below(
+                "spec.nodeTerminationHandler",
+                "enableScheduledEventDraining enableRebalanceMonitoring enableRebalanceDraining enableOutOfServiceTaint prometheusEnable")),
+        Row(
+            .ignored("it configures the handler, which slipway-spot-notice replaces"),
+            below(
+                "spec.nodeTerminationHandler",
+                "enableSQSTerminationDraining deleteSQSMsgIfNodeNotFound managedASGTag cpuRequest memoryRequest memoryLimit version")),
+        Row(
+            .changed("Slipway's add-ons use the control plane's role, from the host's network"), when: .bool(true),
+            ["spec.iam.useServiceAccountExternalPermissions"]),
+        Row(
+            .changed("kube-proxy runs on every node, and serves Services and node ports"), when: .bool(true),
+            ["spec.networking.cilium.enableNodePort"]),
+        Row(
+            .ignored("it configures Cilium's own pods, which are not installed"),
+            below(
+                "spec.networking.cilium",
+                "version registry cpuRequest memoryRequest debug agentPodAnnotations operatorPodAnnotations etcdManaged")),
         // Features that Slipway lacks.
         Row(.lost("the runtime is containerd, without Docker's settings: check whether you depend on this one"), ["spec.docker"]),
         Row(.lost("the control plane can reach the pods: check whether you depend on its isolation"), ["spec.isolateMasters"]),
         Row(
-            .lost("claims are not checked, so every user of the issuer can log in: bind roles only to named users and groups"),
-            ["spec.kubeAPIServer.oidcRequiredClaim"]),
-        Row(
             .lost("with aws.issuerStore, slipway export trust-policy prints what a role and its pods need: set both up yourself"),
             [
-                "spec.iam.serviceAccountExternalPermissions", "spec.iam.useServiceAccountExternalPermissions",
-                "spec.serviceAccountIssuerDiscovery", "spec.podIdentityWebhook",
+                "spec.iam.serviceAccountExternalPermissions", "spec.serviceAccountIssuerDiscovery", "spec.podIdentityWebhook",
             ]),
         Row(policies, ["spec.additionalPolicies", "spec.iam.legacy"]),
         Row(.lost("only the roles of the control plane and of nodes take policies: check whether you need it"), ["spec.externalPolicies"]),
         Row(scaling, ["spec.clusterAutoscaler", "spec.karpenter"]),
         Row(
-            .lost("nothing drains nodes that AWS reclaims: run the handler yourself, on the host's network"),
+            .lost("slipway-spot-notice only drains on a spot interruption: for more, run the handler yourself, on the host's network"),
             ["spec.nodeTerminationHandler"]),
         Row(
-            .lost("it needs AWS permissions: install it with credentials in a Secret. Services of type LoadBalancer work without it"),
+            .lost("add it to manifests, with a role through aws.issuerStore. Services of type LoadBalancer work without it"),
             ["spec.awsLoadBalancerController", "spec.externalDns"]),
         Row(.lost("it is not installed: add its objects to manifests"), ["spec.nodeProblemDetector", "spec.kubeDNS.nodeLocalDNS"]),
         Row(.lost("a kops channel cannot be applied: add the files that it lists to manifests"), ["spec.addons"]),
@@ -214,21 +294,21 @@ enum FieldTable {
         Row(.lost("the API always authorizes by RBAC: write roles for what your pods do"), ["spec.authorization.alwaysAllow"]),
         Row(.lost("users log in with certificates or OIDC: list them in access.people, or set access.oidc"), ["spec.authentication"]),
         Row(.lost("EC2 key pairs are not used: add the public key to access.sshPublicKeys"), ["spec.sshKeyName"]),
-        Row(.lost("node ports are not opened to any range: use a Service of type LoadBalancer"), ["spec.nodePortAccess"]),
+        Row(
+            .lost("node ports are not opened: use a Service of type LoadBalancer, or a group in aws.nodeSecurityGroups"),
+            ["spec.nodePortAccess"]),
         Row(.lost("machines and pods have only IPv4: clients must use that"), ["spec.subnets.*.ipv6CIDR"]),
         Row(.lost("custom routes are not created: add them to the new route tables"), ["spec.subnets.*.additionalRoutes"]),
         Row(.lost("machines use no proxy: set mirrors in registries and assets.source"), ["spec.egressProxy", "spec.assets"]),
         Row(.lost("the Service domain is cluster.local: change names that use another one"), ["spec.clusterDNSDomain"]),
-        Row(.lost("etcd has no settings: check whether you need them"), ["spec.etcdClusters.*.manager.env"]),
+        Row(.lost("there is no etcd-manager: for etcd itself, set components.etcd.flags"), ["spec.etcdClusters.*.manager.env"]),
         Row(
             .lost("etcd is on the root volumes, and has no key of its own: aws.volumeKey names one for all volumes"),
             ["spec.etcdClusters.*.etcdMembers.*.kmsKeyId", "spec.etcdClusters.*.etcdMembers.*.kmsKeyID"]),
         Row(
-            flags,
-            [
-                "spec.kubeAPIServer", "spec.kubeControllerManager", "spec.kubeScheduler", "spec.kubeProxy", "spec.masterKubelet",
-                "spec.cloudControllerManager", "spec.cloudConfig",
-            ]),
+            .lost("the add-on load-balancer has no settings: check whether you depend on this one"),
+            ["spec.cloudControllerManager", "spec.cloudConfig"]),
+        Row(setting, componentSections.map { FieldPattern(stringLiteral: $0) }),
         Row(
             unread,
             [
@@ -244,6 +324,7 @@ enum FieldTable {
         Row(own, when: .string("CloudGroup"), ["spec.manager"]),
         Row(empty, when: .object([:]), ["spec.nodeLabels", "spec.instanceMetadata"]),
         Row(off, when: .bool(false), ["spec.autoscale", "spec.detailedInstanceMonitoring", "spec.instanceProtection"]),
+        Row(off, when: .string("0"), ["spec.maxInstanceLifetime"]),
         Row(.carried("root volumes are encrypted"), when: .bool(true), ["spec.rootVolumeEncryption"]),
         Row(.carried("root volumes are of type gp3"), when: .string("gp3"), ["spec.rootVolumeType"]),
         Row(.carried("the metadata service needs a token"), when: .string("required"), ["spec.instanceMetadata.httpTokens"]),
@@ -256,12 +337,14 @@ enum FieldTable {
         Row(
             .lost("root volumes have gp3's base performance: use claims for data that needs more"),
             ["spec.rootVolumeIops", "spec.rootVolumeThroughput"]),
-        Row(.lost("machines have only a root volume: raise aws.volumeSize, or use claims"), ["spec.volumes", "spec.volumeMounts"]),
-        Row(.lost("pods cannot reach the metadata service: give them credentials in a Secret"), ["spec.instanceMetadata"]),
+        Row(.lost("machines have only a root volume: raise volumeSize, or use claims"), ["spec.volumes", "spec.volumeMounts"]),
+        Row(
+            .lost("pods cannot reach the metadata service: give them roles of their own through aws.issuerStore"), ["spec.instanceMetadata"]
+        ),
         Row(policies, ["spec.iam"]),
         Row(scaling, ["spec.autoscale", "spec.autoscalePriority", "spec.manager"]),
         Row(
-            .lost("machines are in Slipway's security groups, and only nodes can have extra ones: see aws.nodeSecurityGroups"),
+            .lost("machines are in Slipway's security groups: add others in aws.nodeSecurityGroups or aws.controlPlaneSecurityGroups"),
             ["spec.additionalSecurityGroups", "spec.securityGroupOverride"]),
         Row(
             .lost("machines are not registered with external load balancers: use a Service of type LoadBalancer"),
@@ -275,9 +358,8 @@ enum FieldTable {
                 "spec.suspendProcesses", "spec.instanceProtection", "spec.maxInstanceLifetime", "spec.capacityRebalance", "spec.cpuCredits",
                 "spec.detailedInstanceMonitoring", "spec.tenancy", "spec.spotDurationInMinutes", "spec.instanceInterruptionBehavior",
             ]),
-        Row(
-            .lost("only pools have labels, taints and spot instances: run what needs them in a pool"),
-            ["spec.nodeLabels", "spec.taints", "spec.maxPrice"]),
+        Row(.lost("only pools have labels and spot instances: run what needs them in a pool"), ["spec.nodeLabels", "spec.maxPrice"]),
+        Row(.lost("add-ons might not tolerate it: if they do, list it in controlPlane.taints, beside the default"), ["spec.taints"]),
         Row(
             unread,
             [

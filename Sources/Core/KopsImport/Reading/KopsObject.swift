@@ -12,6 +12,15 @@ struct KopsObject {
 
     enum Role {
         case controlPlane, node, bastion
+
+        init?(_ name: String) {
+            switch name.lowercased() {
+            case "master", "controlplane", "control-plane": self = .controlPlane
+            case "node": self = .node
+            case "bastion": self = .bastion
+            default: return nil
+            }
+        }
     }
 
     let value: JSONValue
@@ -48,14 +57,10 @@ struct KopsObject {
     var spec: KopsValue { root["spec"] }
 
     /// An instance group's role; nil if Slipway doesn't support it.
-    var role: Role? {
-        switch spec["role"].text?.lowercased() ?? "" {
-        case "master", "controlplane", "control-plane": .controlPlane
-        case "node": .node
-        case "bastion": .bastion
-        default: nil
-        }
-    }
+    var role: Role? { Role(spec["role"].text ?? "") }
+
+    /// Returns a path as this object's API version would write it.
+    func written(_ path: [String]) -> String { Self.text(of: version == "v1alpha3" ? MovedFields.inV1alpha3(path) : path) }
 
     private struct Leaf {
         let path: [String]

@@ -39,6 +39,8 @@ struct KopsValue {
     }
 
     var exists: Bool { fields.contains { $0.value != .null } }
+    /// Whether the value is null, or an empty string, list or mapping.
+    var isBlank: Bool { field.map { [.null, .string(""), .array([]), .object([:])].contains($0.value) } ?? false }
     var key: String { path.last ?? "" }
     /// The field at exactly this path.
     var field: KopsField? { fields.first { $0.path.count == path.count } }
@@ -46,8 +48,14 @@ struct KopsValue {
     var flag: Bool? { field?.value.flag }
 
     /// The value as a string, including unquoted numbers and Booleans. Nil if it is empty or not a scalar.
-    var text: String? {
-        switch field?.value ?? JSONValue.null {
+    var text: String? { field?.value.scalarText }
+
+    var range: IPv4CIDR? { text.flatMap { IPv4CIDR($0) } }
+}
+
+extension JSONValue {
+    var scalarText: String? {
+        switch self {
         case .string(let text): return text.isEmpty ? nil : text
         case .int(let number): return "\(number)"
         case .double(let number): return "\(number)"
@@ -55,8 +63,6 @@ struct KopsValue {
         case .null, .array, .object: return nil
         }
     }
-
-    var range: IPv4CIDR? { text.flatMap { IPv4CIDR($0) } }
 }
 
 /// A field path such as `spec.subnets.*.cidr`, where `*` matches any key or item.

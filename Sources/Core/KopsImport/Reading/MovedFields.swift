@@ -47,10 +47,14 @@ enum MovedFields {
         ("rootVolume.type", "rootVolumeType"),
     ]
 
-    static func inV1alpha2(_ path: [String]) -> [String] {
+    static func inV1alpha2(_ path: [String]) -> [String] { moved(path, by: moves.map { ($0.new, $0.old) }) }
+
+    static func inV1alpha3(_ path: [String]) -> [String] { moved(path, by: moves.map { ($0.old, $0.new) }) }
+
+    private static func moved(_ path: [String], by moves: [(from: FieldPattern, to: FieldPattern)]) -> [String] {
         let below = Array(path.dropFirst())
-        guard path.first == "spec", let move = moves.first(where: { $0.new.covers(below) }) else { return path }
-        let rest = Array(below.dropFirst(move.new.keys.count))
-        return ["spec"] + move.old.keys + rest
+        guard path.first == "spec", let move = moves.first(where: { $0.from.covers(below) }) else { return path }
+        let rest = Array(below.dropFirst(move.from.keys.count))
+        return ["spec"] + move.to.keys + rest
     }
 }

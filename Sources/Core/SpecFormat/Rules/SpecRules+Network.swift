@@ -9,6 +9,11 @@ extension SpecRules {
     mutating func checkNetwork() {
         let network = spec.network
         checkPodRange()
+        if !network.connectsPods, spec.manifests?.isEmpty ?? true {
+            warning(
+                FieldPath.network.field("provider"), "no node becomes ready until you install a pod network",
+                "add one to manifests, or leave provider out to use Slipway's")
+        }
         if !Self.servicePrefixes.contains(network.serviceCIDR.prefix) {
             let isSmall = network.serviceCIDR.prefix > Self.servicePrefixes.upperBound
             error(

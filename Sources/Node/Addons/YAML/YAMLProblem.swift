@@ -41,7 +41,9 @@ extension YAMLProblem {
         let lines = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).map { String($0) }
         guard message.hasPrefix("not YAML"), let line, lines.indices.contains(line - 1) else { return self }
         let failed = lines[line - 1]
-        if failed.hasPrefix("```") { return YAMLProblem(message: "this line is a Markdown code fence", line: line, suggestion: "remove it") }
+        if failed.hasPrefix("```") {
+            return YAMLProblem(message: "this line is a Markdown code fence", line: line, suggestion: "remove it")
+        }
         if failed.prefix(while: \.isWhitespace).contains("\t") {
             return YAMLProblem(message: "a tab cannot indent YAML", line: line, suggestion: "use spaces")
         }
