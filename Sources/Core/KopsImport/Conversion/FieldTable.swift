@@ -135,9 +135,6 @@ enum FieldTable {
             componentSections.flatMap { below($0, "cpuRequest cpuLimit memoryRequest memoryLimit") }),
         Row(.lost("the components are programs from assets.source, not images"), componentSections.flatMap { below($0, "image") }),
         Row(
-            .lost("the API server needs Slipway's settings for EventRateLimit: add them to your file, and set the flag yourself"),
-            ["spec.kubeAPIServer.admissionControlConfigFile"]),
-        Row(
             .lost("the new cluster has its own issuer: see aws.issuerStore"),
             below("spec.kubeAPIServer", "serviceAccountJWKSURI additionalServiceAccountIssuers")),
     ]
