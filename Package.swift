@@ -171,7 +171,7 @@ let package = Package(
         tests(
             "StateStore", ["AWSAPI", "AWSRequests", "HostFiles", "SpecFormat", crypto, subprocess, systemPackage], exclude: ["Fixtures"]),
         tests("AWSRequests", ["AWSAPI"], exclude: ["Golden"]),
-        tests("AWSAPI", [crypto], exclude: ["SignatureVectors.json"]),
+        tests("AWSAPI", [crypto, subprocess, systemPackage], exclude: ["SignatureVectors.json"]),
         tests("KubernetesAPI", [nioCore, nioPosix, nioHTTP1, nioSSL]),
         tests("UnaryRPC", []),
         tests("Assets", [crypto]),

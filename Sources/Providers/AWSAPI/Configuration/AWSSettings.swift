@@ -15,16 +15,17 @@ public struct AWSSettings: Sendable {
     /// Reads `environment` and the shared files that it points to.
     /// - Throws: `.usage` if the selected profile is in neither file.
     public init(_ environment: [String: String] = ProcessInfo.processInfo.environment) throws {
-        let named = environment["AWS_PROFILE"].flatMap { $0.isEmpty ? nil : $0 }
+        let variable = ["AWS_PROFILE", "AWS_DEFAULT_PROFILE"].first { environment[$0]?.isEmpty == false }
+        let named = variable.flatMap { environment[$0] }
         let shared = try SharedConfig.load(environment)
         self.environment = environment
         self.shared = shared
         profileName = named ?? "default"
         isProfileNamed = named != nil
-        if let named, shared.profiles[named] == nil {
+        if let variable, let named, shared.profiles[named] == nil {
             let known = shared.profiles.keys.sorted().joined(separator: ", ")
             throw SlipwayError(
-                .usage, doing: "reading AWS' settings", cause: "$AWS_PROFILE names '\(named)', which is in neither shared file",
+                .usage, doing: "reading AWS' settings", cause: "$\(variable) names '\(named)', which is in neither shared file",
                 hint: known.isEmpty ? "there are no profiles at all" : "there are: \(known)")
         }
         profile = shared.profiles[profileName] ?? [:]

@@ -49,18 +49,22 @@ struct SharedConfig: Sendable, Equatable {
         var section: Section?
         // The service that the following indented lines belong to.
         var service: String?
+        // The indentation of the section's last top-level setting.
+        var level: Int?
         for line in text.split(whereSeparator: \.isNewline) {
             guard let first = line.first(where: { !$0.isWhitespace }), first != "#", first != ";" else { continue }
             if first == "[" {
                 section = Self.section(line, isConfig: isConfig)
-                service = nil
+                (service, level) = (nil, nil)
                 continue
             }
             guard let section, let equals = line.firstIndex(of: "=") else { continue }
             let name = line[..<equals].trimmingCharacters(in: .whitespaces).lowercased()
             let value = Self.value(line[line.index(after: equals)...])
-            // Indented lines are nested settings. Only those in `services` sections are needed.
-            let isIndented = line.first?.isWhitespace == true
+            // Lines that are indented further are nested settings. Only those in `services` sections are needed.
+            let indentation = line.prefix(while: \.isWhitespace).count
+            let isIndented = indentation > level ?? indentation
+            if !isIndented { level = indentation }
             switch section {
             case .profile(let profile):
                 if !isIndented { profiles[profile, default: [:]][name] = value }
