@@ -137,9 +137,13 @@ public struct MachineDriver: Driver {
             try await login.hosts.run(script, on: endpoint, timeout: .seconds(20))
         }
         guard let result else {
+            let spec = state.desired.spec
+            let firewall =
+                "does access.ssh (\(spec.access.ssh.map(\.description).joined(separator: ", "))) have the address that you connect from, "
+                + "and is VPC Block Public Access off? if so, "
             throw SlipwayError(
                 .unreachable, doing: "logging in", cause: "no login at \(endpoint.address) within \(timeout)",
-                hint: "is the machine running? slipway get machines \(state.name)",
+                hint: "\(spec.cloud.provider == .aws ? firewall : "")is the machine running? slipway get machines \(state.name)",
                 log: await watch?.consoleLog(machine, of: state.identity) ?? [])
         }
         return result

@@ -86,8 +86,9 @@ extension AWSCloud {
             instanceMarketOptions: request.market.map(EC2.InstanceMarketOptionsRequest.init), instanceType: request.instanceType,
             // No key pair: its key would also grant root access, and wouldn't change when the keys from the user data are rotated.
             maxCount: 1,
+            // An account can turn tags in the metadata on by default, and EC2 then refuses tag keys with a slash.
             metadataOptions: EC2.InstanceMetadataOptionsRequest(
-                httpEndpoint: "enabled", httpPutResponseHopLimit: 1, httpTokens: "required"),
+                httpEndpoint: "enabled", httpPutResponseHopLimit: 1, httpTokens: "required", instanceMetadataTags: "disabled"),
             minCount: 1,
             networkInterfaces: [
                 EC2.InstanceNetworkInterfaceSpecification(

@@ -18,4 +18,15 @@ extension AWSCloud {
                     + "--filters Name=free-tier-eligible,Values=true --query 'InstanceTypes[].InstanceType'")
         }
     }
+
+    /// Runs `work`, which creates a load balancer, and explains the refusal that many new accounts get.
+    func explainingLoadBalancerBlock<Value>(_ work: () async throws -> Value) async throws -> Value {
+        do {
+            return try await work()
+        } catch let error as AWSError where error.code == "OperationNotPermitted" {
+            throw SlipwayError(
+                .failed, doing: "creating the API's load balancer", cause: "AWS doesn't allow this account to create one yet: \(error)",
+                hint: "ask AWS Support to enable load balancers for the account, then run the same command again")
+        }
+    }
 }

@@ -122,6 +122,7 @@ extension AWSCloud {
                 + ", \(gateways) and \(gibibytes) GiB of volumes"
         ]
         warnings += Self.bill(spec.spec, desired, gibibytes: gibibytes) + spotWarnings(spec.spec)
+        warnings += Self.accessWarnings(spec.spec, desired)
         warnings += await volumeKeyWarnings(spec.spec)
         warnings += await quotaWarnings(spec)
         return warnings

@@ -56,7 +56,9 @@ extension AWSCloud {
         ]
         let needs = vCPUs.needed.merging(ofNetwork) { $1 }
         let uses = vCPUs.used.merging([
-            .addresses: try await addresses.filter { !isOwn($0.tags) }.count, .networks: try await vpcs.count - ownVPCs.count,
+            // Addresses that load balancers and other services manage are listed too, but don't count toward the quota.
+            .addresses: try await addresses.count { !isOwn($0.tags) && $0.serviceManaged == nil },
+            .networks: try await vpcs.count - ownVPCs.count,
             .loadBalancers: try await loadBalancers.filter { $0.type == "network" && !ownVPCs.contains($0.vpcId ?? "") }.count,
         ]) { $1 }
         return try await withThrowingTaskGroup(of: String?.self) { tasks in

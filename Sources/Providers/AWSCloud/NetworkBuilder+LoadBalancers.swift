@@ -37,7 +37,9 @@ extension NetworkBuilder {
         try await desired.loadBalancers.concurrentForEach { loadBalancer in
             let own = subnets[desired.use(by: loadBalancer)] ?? [:]
             let zones = desired.controlPlaneZones.compactMap { own[$0] }
-            try await self.loadBalancer(loadBalancer, subnets: zones, target: targets[loadBalancer.suffix])
+            try await self.cloud.explainingLoadBalancerBlock {
+                try await self.loadBalancer(loadBalancer, subnets: zones, target: targets[loadBalancer.suffix])
+            }
         }
     }
 

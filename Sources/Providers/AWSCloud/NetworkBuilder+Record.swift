@@ -48,7 +48,7 @@ extension NetworkBuilder {
         return made
     }
 
-    /// Enables DNS hostnames. Private zones require them, and a newly created VPC has them disabled.
+    /// Enables DNS hostnames. Private zones require them, and the VPCs of earlier releases have them disabled.
     private func enableHostnames(_ vpc: String?) async throws {
         let known = try await aws.send(EC2.DescribeVpcAttributeRequest(attribute: "enableDnsHostnames", vpcId: vpc))
         guard known.enableDnsHostnames?.value != true else { return }

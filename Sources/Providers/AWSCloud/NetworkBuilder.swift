@@ -23,6 +23,10 @@ struct NetworkBuilder: Sendable {
         try await changeOwnGroups()
         async let profiles: Void = profiles()
         let vpc = try await vpc()
+        // Private zones and interface endpoints need hostnames. The groups come later, so a resumed create repeats this.
+        if desired.sharedVPC == nil, found.groups.isEmpty {
+            _ = try await aws.send(EC2.ModifyVpcAttributeRequest(enableDnsHostnames: EC2.AttributeBooleanValue(value: true), vpcId: vpc))
+        }
         async let gateway = desired.sharesSubnets ? "" : gateway(vpc)
         async let subnets = subnets(vpc)
         async let groups: Void = groups(vpc)

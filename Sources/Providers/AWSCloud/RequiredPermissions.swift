@@ -31,7 +31,6 @@ struct RequiredPermissions: Sendable {
         let sharedTable = Resource.existing(service: "ec2", path: "route-table/rtb-0123456789abcdef0")
         let zone = Resource.existing(service: "route53", path: "hostedzone/Z0123456789ABCDEF")
         let (ownsVPC, ownsSubnets, hasNAT) = (desired.sharedVPC == nil, !desired.sharesSubnets, !desired.natZones.isEmpty)
-        let namesHosts = ownsVPC && desired.dnsName != nil && desired.exposure == .internal
 
         need("CreateSecurityGroup", "AuthorizeSecurityGroupIngress", "CreateTags", on: .ec2("security-group", "sg"))
         need("RunInstances", "ModifyInstanceAttribute", on: .ec2("instance", "i"))
@@ -48,7 +47,7 @@ struct RequiredPermissions: Sendable {
         need("AllocateAddress", on: .ec2("elastic-ip", "eipalloc"), if: hasNAT)
         need("CreateNatGateway", on: .ec2("natgateway", "nat"), if: hasNAT)
         need("ChangeResourceRecordSets", on: zone, if: desired.dnsName != nil)
-        need("ModifyVpcAttribute", on: .ec2("vpc", "vpc"), if: namesHosts)
+        need("ModifyVpcAttribute", on: .ec2("vpc", "vpc"), if: ownsVPC)
         need("PutRolePolicy", on: role, if: !desired.permitted.isEmpty)
         for kind in MachineRole.nodeRoles {
             let its = Resource.new(service: "iam", path: "role\(desired.rolePath ?? "/")\(names.profile(kind))")

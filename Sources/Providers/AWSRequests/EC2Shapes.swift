@@ -8,7 +8,7 @@ public import AWSAPI
 public import struct Foundation.Date
 
 extension EC2 {
-    /// A part of answers. 8 of its 16 members.
+    /// A part of answers. 9 of its 16 members.
     public struct Address: Equatable, AWSDecodableShape {
         public var allocationId: String?
         public var associationId: String?
@@ -16,6 +16,7 @@ extension EC2 {
         public var networkInterfaceId: String?
         public var privateIpAddress: String?
         public var publicIp: String?
+        public var serviceManaged: String?
         public var subnetId: String?
         public var tags: [Tag]
 
@@ -26,6 +27,7 @@ extension EC2 {
             networkInterfaceId: String? = nil,
             privateIpAddress: String? = nil,
             publicIp: String? = nil,
+            serviceManaged: String? = nil,
             subnetId: String? = nil,
             tags: [Tag] = []
         ) {
@@ -35,6 +37,7 @@ extension EC2 {
             self.networkInterfaceId = networkInterfaceId
             self.privateIpAddress = privateIpAddress
             self.publicIp = publicIp
+            self.serviceManaged = serviceManaged
             self.subnetId = subnetId
             self.tags = tags
         }
@@ -46,6 +49,7 @@ extension EC2 {
             networkInterfaceId = node.read("networkInterfaceId")
             privateIpAddress = node.read("privateIpAddress")
             publicIp = node.read("publicIp")
+            serviceManaged = node.read("serviceManaged")
             subnetId = node.read("subnetId")
             tags = node.list("tagSet", item: "item")
         }

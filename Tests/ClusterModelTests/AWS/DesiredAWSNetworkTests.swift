@@ -32,7 +32,8 @@ struct DesiredAWSNetworkTests {
             rules.map(\.part).sorted() == [
                 "rule control-plane: all to 0.0.0.0/0", "rule control-plane: icmp 3/4 from 0.0.0.0/0",
                 "rule control-plane: icmp from control-plane", "rule control-plane: tcp 10250 from 10.244.0.0/16",
-                "rule control-plane: tcp 10250 from control-plane", "rule control-plane: tcp 22 from 198.51.100.0/24",
+                "rule control-plane: tcp 10250 from control-plane", "rule control-plane: tcp 10250 from nodes",
+                "rule control-plane: tcp 22 from 198.51.100.0/24",
                 "rule control-plane: tcp 2379 from control-plane", "rule control-plane: tcp 2380 from control-plane",
                 "rule control-plane: tcp 6443 from 10.244.0.0/16", "rule control-plane: tcp 6443 from 172.20.0.0/16",
                 "rule control-plane: tcp 6443 from 203.0.113.7/32", "rule nodes: all from 10.244.0.0/16",

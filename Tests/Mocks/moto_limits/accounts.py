@@ -5,7 +5,7 @@ from moto.ec2.models.instance_types import INSTANCE_TYPES
 from moto.ec2.models.instances import StateReason
 
 from . import policy
-from .call import Refusal
+from .call import Call, Refusal
 from .switches import after, before, value
 
 
@@ -84,3 +84,32 @@ def outage(call):
     zone, ids = value(call, "outage"), call.params.get("InstanceIds")
     if zone and (not ids or any(i.id in ids and i._placement.zone == zone for i in call.ec2.all_instances())):
         raise Refusal("InternalError", "An internal error has occurred", 500)
+
+
+@before("RunInstances")
+def tags_in_metadata(call: Call) -> None:
+    """`metadata-tags`: the account's default puts tags into the instance metadata, where a key can't have a slash or a space.
+    https://docs.aws.amazon.com/AWSEC2/latest/UserGuide/Using_Tags.html#tag-restrictions"""
+    default = "enabled" if value(call, "metadata-tags") else "disabled"
+    if call.params.get("MetadataOptions", {}).get("InstanceMetadataTags", default) != "enabled":
+        return
+    for key in (tag["Key"] for spec in call.params.get("TagSpecifications", []) for tag in spec["Tags"]):
+        if "/" in key or " " in key:
+            raise call.invalid(f"'{key}' is not a valid tag key.")
+
+
+@before("elasticloadbalancing:CreateLoadBalancer")
+def no_load_balancers(call: Call) -> None:
+    """`no-load-balancers`: a new account that AWS Support hasn't enabled them for."""
+    if value(call, "no-load-balancers"):
+        raise Refusal("OperationNotPermitted", "This AWS account currently does not support creating load balancers.")
+
+
+@before("DescribeAddresses")
+def managed_addresses(call: Call) -> dict[str, object] | None:
+    """`managed-addresses`: application load balancers hold so many addresses. They are listed, and don't count toward the quota."""
+    count = int(value(call, "managed-addresses") or 0)
+    if not count or call.params.get("Filters") or call.params.get("AllocationIds"):
+        return None
+    managed = [{"AllocationId": f"eipalloc-{n:017x}", "PublicIp": f"198.51.100.{n + 1}", "ServiceManaged": "alb"} for n in range(count)]
+    return {"Addresses": [*call.ec2.addresses, *managed]}

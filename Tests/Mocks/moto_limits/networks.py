@@ -4,7 +4,7 @@ from moto.ec2.models.vpcs import VPC
 from moto.elb.models import elb_backends
 from moto.elbv2.models import elbv2_backends
 
-from .call import Refusal
+from .call import Call, Refusal
 from .switches import after, before, counts_down
 
 
@@ -99,3 +99,11 @@ def new_attachment(call):
     if call.params.get("GatewayId") and counts_down(call, "new-attachment"):
         raise call.invalid(f"route table {call.params['RouteTableId']} and network gateway {call.params['GatewayId']} belong to "
                            "different networks")
+
+
+@before("CreateRoute")
+@before("ReplaceRoute")
+def new_instance(call: Call) -> None:
+    """`new-instance`: route tables don't know for so many requests that the instance is running."""
+    if call.params.get("InstanceId") and counts_down(call, "new-instance"):
+        raise Refusal("IncorrectInstanceState", f"The instance '{call.params['InstanceId']}' is not in a valid state for this operation.")

@@ -66,8 +66,9 @@ public enum TerraformNetwork {
         }
         return """
             resource "aws_vpc" "cluster" {
-              cidr_block = "\(network.vpcCIDR)"
-              tags       = { Name = "\(name)" }
+              cidr_block           = "\(network.vpcCIDR)"
+              enable_dns_hostnames = true
+              tags                 = { Name = "\(name)" }
             }
 
             resource "aws_internet_gateway" "cluster" {

@@ -146,11 +146,13 @@ struct AWSSnapshotManifests {
         driver: \(AWSStorageManifests.driver)
         deletionPolicy: Delete
         ---
-        # Who makes volumes of snapshots reads them.
+        # The provisioner reads a snapshot, and protects it with a finalizer while it creates a volume from it.
         apiVersion: rbac.authorization.k8s.io/v1
         kind: ClusterRole
         metadata: {name: "slipway:\(Self.name):reader"}
-        rules: [{apiGroups: [snapshot.storage.k8s.io], resources: [volumesnapshots, volumesnapshotcontents], verbs: [get, list]}]
+        rules:
+          - {apiGroups: [snapshot.storage.k8s.io], resources: [volumesnapshotcontents], verbs: [get, list]}
+          - {apiGroups: [snapshot.storage.k8s.io], resources: [volumesnapshots], verbs: [get, list, watch, update]}
         ---
         apiVersion: rbac.authorization.k8s.io/v1
         kind: ClusterRoleBinding

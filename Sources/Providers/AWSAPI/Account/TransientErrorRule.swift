@@ -104,6 +104,9 @@ struct TransientErrorRule: Sendable, Equatable {
             ["DeleteInternetGateway", "DetachInternetGateway", "AttachInternetGateway", "CreateRoute", "ReplaceRoute", "DeleteRoute"],
             ["IncorrectState", "Gateway.NotAttached"], for: .seconds(60), "the resource is changing state"),
         TransientErrorRule(
+            "EC2", ["CreateRoute", "ReplaceRoute"], ["IncorrectInstanceState"], for: .seconds(60),
+            "route tables take a moment to learn that an instance is running"),
+        TransientErrorRule(
             "EC2", ["StartInstances", "StopInstances", "TerminateInstances", "ModifyInstanceAttribute"],
             ["IncorrectInstanceState", "IncorrectState"], for: .seconds(300), "the instance is changing state"),
         TransientErrorRule(

@@ -100,6 +100,8 @@ public struct SecurityRule: Sendable, Hashable {
             allow(.controlPlane, "tcp", NodePorts.etcdPeer, from: .group(.controlPlane), "members of etcd"),
             allow(.controlPlane, "tcp", NodePorts.kubelet, from: .group(.controlPlane), "kubelets"),
             allow(.controlPlane, "tcp", NodePorts.kubelet, from: pods, "metrics of kubelets"),
+            // A pod's packet to a node's address is masqueraded, so it arrives from the pod's worker.
+            allow(.controlPlane, "tcp", NodePorts.kubelet, from: .group(.worker), "metrics of kubelets, through workers"),
             allow(.controlPlane, "icmp", from: .group(.controlPlane), "reachability of pod ranges"),
             allow(.worker, "-1", from: .group(.controlPlane), "kubelets, webhooks and proxied pods"),
             allow(.worker, "-1", from: .group(.worker), "services by node port, and nodes among themselves"),

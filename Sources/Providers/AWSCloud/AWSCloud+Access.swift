@@ -1,0 +1,24 @@
+import ClusterModel
+
+extension AWSCloud {
+    /// Private, shared, link-local, loopback and documentation ranges. No connection from the internet comes from one of them.
+    private static let unroutable = [
+        "10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "169.254.0.0/16", "127.0.0.0/8", "192.0.2.0/24",
+        "198.51.100.0/24", "203.0.113.0/24",
+    ].compactMap { IPv4CIDR($0) }
+
+    /// Warns if SSH or the API is reached over the internet, and `access` allows no address that can come from there.
+    static func accessWarnings(_ spec: ClusterSpec, _ desired: DesiredAWSNetwork) -> [String] {
+        let entrances = [
+            ("access.ssh", spec.access.ssh, spec.cloud.aws?.sshPrefixLists, !desired.isPrivate || spec.hasBastion),
+            ("access.api", spec.access.api, spec.cloud.aws?.apiPrefixLists, desired.exposure != .internal),
+        ]
+        return entrances.compactMap { field, ranges, lists, isPublic in
+            guard isPublic, (lists ?? []).isEmpty, ranges.allSatisfy({ range in unroutable.contains { $0.contains(range) } }) else {
+                return nil
+            }
+            return "\(field) has only \(ranges.map(\.description).joined(separator: ", ")), which can't connect over the internet: "
+                + "use your public address (curl https://checkip.amazonaws.com)"
+        }
+    }
+}
