@@ -10,7 +10,7 @@ public struct ApplyPlan: Sendable {
 
     /// Creates a plan as `slipway plan` does, and returns it as a plan file.
     public func plan(_ name: String, spec: Cluster? = nil, drain: DrainOverrides = DrainOverrides()) async throws -> PlanFile {
-        _ = try await context.recoveredState(of: name)
+        _ = try await context.recoveredState(of: name, spec: spec)
         return try await context.locked(name, "plan") { session in
             let state = try await session.known()
             let wanted = try await context.identifyingMovedHosts(in: (spec ?? state.desired).resolved(as: state.desired), state: state)

@@ -17,6 +17,13 @@ public struct CreateCluster: Sendable {
         return try await create(wanted, yes: yes, preview: preview)
     }
 
+    /// Returns whether the store lacks the cluster, or has only the spec of a preview. A recovery is for a cluster that exists.
+    public func isNeeded(for name: String) async throws -> Bool {
+        guard context.recovery == nil else { return false }
+        guard let state = try await context.store.readState(name) else { return true }
+        return try await context.isOnlyPreviewed(state)
+    }
+
     private func create(_ wanted: Cluster, yes: Bool, preview: @Sendable (Plan) -> Void) async throws -> OperationResult {
         let result: OperationResult? = try await context.locked(wanted.name, "create") { session in
             let (stored, previewed) = (await session.state?.desired, try await context.isOnlyPreviewed(await session.state))
@@ -127,7 +134,7 @@ public struct CreateCluster: Sendable {
                 throw SlipwayError(
                     .unreachable, doing: "choosing the Kubernetes release", cause: error.cause,
                     hint:
-                        "this host has a mirror of Kubernetes \(version): slipway create cluster \(cluster.name) --assets \(folder.shellWord)",
+                        "this host has a mirror of Kubernetes \(version): \(command: "slipway create cluster \(cluster.name) --assets \(folder)")",
                     retry: error.retry)
             }
             context.say("the official releases are unreachable: using Kubernetes \(version) from \(folder)")

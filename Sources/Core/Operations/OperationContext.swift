@@ -64,7 +64,7 @@ public struct OperationContext: Sendable {
         SlipwayError(
             .refused, at: Address(.state, cluster), doing: "taking the lock",
             cause: "its state is being moved to \(destination), and that move did not finish",
-            hint: "finish it with: slipway state move \(cluster) --to \(destination.shellWord)")
+            hint: "finish it with: \(command: "slipway state move \(cluster) --to \(destination)")")
     }
 
     /// Tells the user to back up a newly created key, which exists nowhere else yet.
@@ -87,6 +87,7 @@ public struct OperationContext: Sendable {
             throw SlipwayError(
                 .notFound, at: Address(.cluster, name), doing: "reading the state", cause: "\(store.location) has no such cluster",
                 hint: (known.isEmpty ? "the store has none at all (is --state right?)" : "the store has: \(known.joined(separator: ", "))")
+                    + (spec == nil ? "" : "; to create it: slipway create cluster -f FILE, or add --create to plan or update")
                     + "; if its state was lost: slipway update cluster \(name) --recover")
         }
         return state

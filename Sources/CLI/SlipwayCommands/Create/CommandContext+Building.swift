@@ -7,13 +7,16 @@ import StateStore
 extension CommandContext {
     /// A variant of `with` for commands that may be the first to build a cluster, such as `update` after a previewed `create`. Such a run
     /// exports the kubeconfig like `create`; otherwise kubectl would silently keep using the previous cluster.
+    /// - Parameter mayCreate: whether `work` creates the cluster if the store doesn't have it.
     static func building(
-        _ name: String, _ options: StoreOptions, run: RunOptions, interactive: Bool = false, _ work: (OperationContext) async throws -> Void
+        _ name: String, _ options: StoreOptions, run: RunOptions, mayCreate: Bool = false, interactive: Bool = false,
+        _ work: (OperationContext) async throws -> Void
     ) async throws {
         try await with(options, run: run, interactive: interactive) { context in
-            guard run.yes, let state = try? await context.store.readState(name),
-                state.machines.values.allSatisfy({ $0.isNew == true || !$0.isNode })
-            else { return try await work(context) }
+            guard run.yes else { return try await work(context) }
+            let state = try? await context.store.readState(name)
+            let isFirstBuild = state?.machines.values.allSatisfy { $0.isNew == true || !$0.isNode } ?? mayCreate
+            guard isFirstBuild else { return try await work(context) }
             try await exportingKubeconfig(of: name, ttl: AdminCertificate.defaultLifetime, context: context, work)
         }
     }

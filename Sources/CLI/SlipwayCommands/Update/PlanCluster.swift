@@ -32,6 +32,8 @@ struct PlanClusterCommand: AsyncParsableCommand {
 
     @Argument(help: "The cluster's name. Optional with -f.", completion: NameCompletion.clusters) var name: String?
     @Option(name: .shortAndLong, help: ArgumentHelp("Plan for this spec.", valueName: "file"), completion: .file()) var file: String?
+    @Flag(help: "If the store doesn't have the cluster of -f, store its spec and plan its creation.") var create = false
+    @Flag(help: "With --create, let the file open the API or SSH to everyone.") var openToWorld = false
     @Flag(help: "Print the plan as a Graphviz graph.") var graph = false
     @Option(help: ArgumentHelp("Write the plan to this file, for slipway apply.", valueName: "file"), completion: .file()) var out: String?
     @Option(help: ArgumentHelp("terraform: write the network's configuration to --out.", valueName: "program")) var target: PlanTarget?
@@ -43,10 +45,11 @@ struct PlanClusterCommand: AsyncParsableCommand {
 
     mutating func validate() throws {
         if graph, output != .table { throw ValidationError("-o can't be used with --graph") }
+        if create, file == nil { throw ValidationError("--create needs a spec: specify it with -f") }
         guard target != nil else { return }
         if out == nil { throw ValidationError("--target needs an output folder: specify it with --out") }
-        if graph || output != .table || detailedExitCode {
-            throw ValidationError("--target can't be used with --graph, -o or --detailed-exit-code")
+        if graph || create || output != .table || detailedExitCode {
+            throw ValidationError("--target can't be used with --graph, --create, -o or --detailed-exit-code")
         }
     }
 
@@ -58,15 +61,20 @@ struct PlanClusterCommand: AsyncParsableCommand {
             return try TerraformFolder(path: out).write(text, cluster: name, console: console)
         }
         let preview = Preview(console: console, output: output, detailedExitCode: detailedExitCode, isVerbose: verbose)
-        let next =
-            out.map { "slipway apply \($0.shellWord) --yes" }
-            ?? "slipway update cluster \(name)\(file.map { " -f \($0.shellWord)" } ?? "") --yes"
+        let source = file.map { ["-f", $0] } ?? []
+        let next: ShellCommand =
+            if let out { "slipway apply \(out) --yes" } else { "slipway update cluster \(name) \(words: source) --yes" }
         try await CommandContext.with(store) { context in
+            if create, let spec, try await CreateCluster(context).isNeeded(for: name) {
+                try OpenToWorld.check(spec, allowed: openToWorld)
+                _ = try await CreateCluster(context)(spec, yes: false) { _ in }
+                console.say("cluster \(name) is new: stored its spec")
+            }
             await StoredSpec.printChanges(by: spec, context: context, console: console)
             let created = try await ApplyPlan(context).plan(name, spec: spec, drain: drain.overrides)
             if graph { console.print(PlanGraph.dot(created.plan)) } else { preview.show(created.plan) }
             if let out { try write(created, to: out, console: console) }
-            try preview.finish(OperationResult(plan: created.plan, report: nil), next: next)
+            try preview.finish(OperationResult(plan: created.plan, report: nil), next: next.description)
         }
     }
 

@@ -26,17 +26,26 @@ struct UpdateClusterCommand: AsyncParsableCommand {
     @Argument(help: "The cluster's name. Optional with -f.", completion: NameCompletion.clusters) var name: String?
     @Option(name: .shortAndLong, help: ArgumentHelp("A new spec, stored with --yes.", valueName: "file"), completion: .file()) var file:
         String?
+    @Flag(help: "Create the cluster of -f if the store doesn't have it.") var create = false
     @Flag(help: "Let the file open the API or SSH to everyone.") var openToWorld = false
     @OptionGroup var drain: DrainLimits
     @Flag(name: .long, help: .interactive) var interactive = false
     @OptionGroup var run: RunOptions
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
+    func validate() throws {
+        if create, file == nil { throw ValidationError("--create needs a spec: specify it with -f") }
+    }
+
     func run() async throws {
         let console = Console.current
         let (name, spec) = try await SpecFile.target(name: self.name, file: file, console: console)
         let preview = Preview(console: console, options: run)
-        try await CommandContext.building(name, store, run: run, interactive: interactive) { context in
+        try await CommandContext.building(name, store, run: run, mayCreate: create, interactive: interactive) { context in
+            if create, let spec, try await CreateCluster(context).isNeeded(for: name) {
+                try OpenToWorld.check(spec, allowed: openToWorld)
+                return try preview.finish(try await CreateCluster(context)(spec, yes: run.yes) { preview.show($0) })
+            }
             await StoredSpec.printChanges(by: spec, context: context, console: console)
             let result = try await UpdateCluster(context)(
                 name, spec: spec, opensToWorld: openToWorld, yes: run.yes, drain: drain.overrides
