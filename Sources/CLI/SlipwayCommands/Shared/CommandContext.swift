@@ -20,7 +20,15 @@ enum CommandContext {
             run?.output == .table && options.logLevel == .info && !interactive
             ? LiveDisplay(console, page: commandEnvironment.terminal) : nil
         defer { live?.stop() }
-        let show: @Sendable (RunEvent) -> Void = { event in if live?.show(event) != true { lines.show(event) } }
+        let reminder = WaitReminder()
+        // The live tree has its own clock, and a reminder would bury a prompt.
+        let reminding =
+            run != nil && live == nil && !interactive ? reminder.start(every: commandEnvironment.reminderInterval) { lines.show($0) } : nil
+        defer { reminding?.cancel() }
+        let show: @Sendable (RunEvent) -> Void = { event in
+            reminder.record(event)
+            if live?.show(event) != true { lines.show(event) }
+        }
         let speak: @Sendable (String) -> Void = { text in if let live { live.say(text) } else { console.say(text) } }
         let interrupt = Interrupt()
         let signals = commandEnvironment.handlesSignals ? Signals(interrupt, outlivesTerminal: run?.yes ?? false, say: speak) : nil

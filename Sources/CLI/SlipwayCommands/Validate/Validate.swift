@@ -35,11 +35,23 @@ struct ValidateClusterCommand: AsyncParsableCommand {
     func run() async throws {
         let console = Console.current
         let (name, spec) = try await SpecFile.target(name: self.name, file: file, console: console)
+        let reminder = WaitReminder()
+        let reminding =
+            wait != nil && console.messages.height == nil
+            ? reminder.start(every: CommandEnvironment.current.reminderInterval) { console.say($0.message) } : nil
+        defer { reminding?.cancel() }
         let report = try await CommandContext.with(store) { context in
             try await ValidateCluster(context, isDeep: deep, isStrict: strict).waiting(
                 name, spec: spec, timeout: wait?.duration ?? .zero, count: count, interval: interval.duration,
-                passed: { console.say("healthy in round \($0) of \(count)") },
-                changed: { console.say("not healthy yet: \(ReportText.firstProblem($0))") })
+                passed: { round in
+                    console.say("healthy in round \(round) of \(count)")
+                    reminder.record(waitingFor: "round \(round + 1) of \(count)")
+                },
+                changed: { report in
+                    let problem = ReportText.firstProblem(report)
+                    console.say("not healthy yet: \(problem)")
+                    reminder.record(waitingFor: problem)
+                })
         }
         console.print(try Render.text("ValidationReport", report, as: output) { ReportText.text(report, page: console.output) })
         if !report.isHealthy { throw SilentExit.no }
