@@ -26,6 +26,13 @@ struct UserDataTests {
         #expect(data.text.utf8.count < 8192)
     }
 
+    @Test func `User data has only as many keys as EC2 accepts`() {
+        var data = Self.data()
+        data.authorizedKeys += (1...200).map { "ssh-ed25519 \(String(repeating: "A", count: 68)) user\($0)@example.com" }
+        #expect((16_200...16_384).contains(data.text.utf8.count))
+        #expect(data.text.contains("it''s mine") && data.text.contains("user1@") && data.text.contains("runcmd:"))
+    }
+
     /// The machine is later checked with exactly the same script, so there is only one list of tools and one way to check them.
     @Test(arguments: MachineRole.nodeRoles) func `User data contains the tools check verbatim`(_ role: MachineRole) throws {
         let data = Self.data(role)

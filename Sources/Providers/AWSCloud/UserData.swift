@@ -10,8 +10,21 @@ struct UserData: Sendable {
     /// See `MachineRequest.toolsCheck`.
     var toolsCheck: String?
 
-    /// The user data in cloud-config format.
+    /// EC2's limit for user data.
+    private static let maximumBytes = 16 << 10
+
+    /// The user data in cloud-config format, with as many of the authorized keys as fit. Slipway's own come first, and the machine gets all
+    /// of them with its files.
     var text: String {
+        var room = Self.maximumBytes - text(keyLines: []).utf8.count
+        let keyLines = authorizedKeys.map { "      - \(Self.quoted($0))" }.prefix { line in
+            room -= line.utf8.count + 1
+            return room >= 0
+        }
+        return text(keyLines: Array(keyLines))
+    }
+
+    private func text(keyLines: [String]) -> String {
         var lines = [
             "#cloud-config",
             "hostname: \(machine)",
@@ -26,7 +39,7 @@ struct UserData: Sendable {
         lines += hostKey.revealText().split(separator: "\n").map { "    \($0)" }
         // Root has no password anyway, and sshd rejects all logins to a locked account.
         lines += ["users:", "  - name: root", "    lock_passwd: false", "    ssh_authorized_keys:"]
-        lines += authorizedKeys.map { "      - \(Self.quoted($0))" }
+        lines += keyLines
         lines += toolsCheck.map(Self.nodeLines) ?? Self.bastionLines
         return lines.joined(separator: "\n") + "\n"
     }
