@@ -45,7 +45,7 @@ import Testing
 
     private static func title(_ page: ManPage) -> String { page.path.dropFirst().joined(separator: " ") }
 
-    private static func row(_ option: ManPage.Option) -> String {
+    private static func row(_ option: HelpDump.Argument) -> String {
         let value = option.kind == "flag" ? "" : option.valueName.map { "<\($0)>" } ?? ""
         let form = [option.flags.joined(separator: ", "), value].filter { !$0.isEmpty }.joined(separator: " ")
         return "| `\(form.replacing("|", with: "\\|"))` | \(cell(option.abstract ?? "")) |"

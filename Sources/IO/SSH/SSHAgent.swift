@@ -14,7 +14,7 @@ final class SSHAgent {
         case signature = 14
     }
 
-    /// The same limit as in OpenSSH.
+    /// The largest reply that is accepted from an agent, in bytes. OpenSSH has the same limit.
     private static let replyLimit = 256 << 10
 
     private let descriptor: Int32

@@ -21,9 +21,7 @@ struct FloatingAddress {
 
     /// A script that installs or updates the unit. The unit runs only while the API server does.
     var script: String {
-        func put(_ path: String, _ mode: String, _ text: String) -> String {
-            "put \(path) \(mode) \((text.hasSuffix("\n") ? String(text.dropLast()) : text).shellQuoted)"
-        }
+        let put = PeerTable.putCommand
         return """
             MISSING=\(RequiredTools.check([RequiredTools.Missing(program: "keepalived", package: "keepalived")]).shellQuoted)
             \(HostTemplates.packageFunctions)

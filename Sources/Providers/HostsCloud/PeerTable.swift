@@ -73,7 +73,7 @@ struct PeerTable: Sendable {
         let lasting = (hasTunnel ? ["slipway-pod-tunnel.timer"] : []) + (hasProxy ? ["slipway-api-proxy.socket"] : [])
         // A missing digest means that an earlier run was interrupted, and systemd may not have loaded the units.
         var lines = ["lock_ours", "[ -e \"$kept/digest\" ] || changed=\(NodePaths.units)", "rm -f \"$kept/digest\""]
-        lines += files.map { "put \($0.path) \($0.mode) \(($0.text.hasSuffix("\n") ? String($0.text.dropLast()) : $0.text).shellQuoted)" }
+        lines += files.map { Self.putCommand($0.path, $0.mode, $0.text) }
         lines.append("case $changed in *\(NodePaths.units)*) systemctl daemon-reload ;; esac")
         if !lasting.isEmpty { lines.append("systemctl enable --quiet --no-reload --now \(lasting.shellWords)") }
         if hasTunnel {
@@ -86,5 +86,12 @@ struct PeerTable: Sendable {
         }
         lines.append("put \"$kept/digest\" 644 \(digest(for: member))")
         return lines.joined(separator: "\n")
+    }
+}
+
+extension PeerTable {
+    /// Returns the line of a host script that writes a file. The script's `put` adds the final newline.
+    static func putCommand(_ path: String, _ mode: String, _ text: String) -> String {
+        "put \(path) \(mode) \((text.hasSuffix("\n") ? String(text.dropLast()) : text).shellQuoted)"
     }
 }

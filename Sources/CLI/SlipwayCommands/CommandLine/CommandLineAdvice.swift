@@ -4,7 +4,7 @@ import SpecFormat
 
 /// Explains a command line that doesn't parse, if it has a typo or a kops command whose equivalent is different.
 enum CommandLineAdvice {
-    /// What to do instead of a command, by its first words.
+    /// Advice for commands that Slipway doesn't have. An entry applies if one of its `words` follows the command `after`.
     private static let commands: [(words: Set<String>, after: String, advice: String)] = [
         (["all"], "get", "the spec includes the pools: slipway get spec NAME"),
         (
@@ -24,7 +24,7 @@ enum CommandLineAdvice {
         (["destroy"], "", "slipway delete cluster NAME"),
     ]
 
-    /// What to do instead of an option, by the command that it is given to.
+    /// Advice for options that Slipway doesn't have, keyed by the command that was given the option.
     private static let options: [String: [(options: Set<String>, advice: String)]] = [
         "rolling-update cluster": [
             (["--force"], "to roll machines that are up to date, use --all"),

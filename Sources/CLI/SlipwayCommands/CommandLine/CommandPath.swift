@@ -1,32 +1,8 @@
 import ArgumentParser
-import Foundation
 
 /// The subcommand that the first words of a command line select.
 struct CommandPath {
-    /// An option, flag or positional argument in ArgumentParser's help dump.
-    struct Argument: Decodable {
-        struct Name: Decodable {
-            var kind: String
-            var name: String
-            var word: String { kind == "short" ? "-\(name)" : "--\(name)" }
-        }
-
-        var kind: String
-        var names: [Name]?
-        var isRepeating: Bool
-        var valueName: String?
-        /// Whether the option's value is a comma-separated list.
-        var takesList: Bool { valueName?.contains(",") == true }
-    }
-
-    private struct Dump: Decodable { var command: Command }
-    private struct Command: Decodable {
-        var commandName: String
-        var subcommands: [Command]?
-        var arguments: [Argument]?
-    }
-
-    private static let dump: Dump? = try? JSONDecoder().decode(Dump.self, from: Data(Slipway._dumpHelp().utf8))
+    private static let dump = try? HelpDump.root()
 
     /// The words that name the subcommand, such as `get` and `machines`.
     private(set) var words: [String] = []
@@ -47,11 +23,11 @@ struct CommandPath {
     var subcommands: [String] { command.configuration.subcommands.map { $0._commandName } }
 
     /// The subcommand's arguments. The first use is slow, because it describes all commands.
-    var arguments: [Argument] {
-        words.reduce(Self.dump?.command) { command, word in command?.subcommands?.first { $0.commandName == word } }?.arguments ?? []
+    var arguments: [HelpDump.Argument] {
+        words.reduce(Self.dump) { command, word in command?.subcommand(word) }?.arguments ?? []
     }
 
-    func accepts(_ option: String) -> Bool { arguments.contains { $0.names?.contains { $0.word == option } == true } }
+    func accepts(_ option: String) -> Bool { arguments.contains { $0.flags.contains(option) } }
 
     /// Whether the first positional argument is a cluster's name.
     var takesClusterName: Bool { arguments.first { $0.kind == "positional" }?.valueName == "name" }

@@ -12,7 +12,7 @@ enum DefaultCluster {
     private static let readingVerbs: Set<String> = ["get", "validate", "plan", "rehearse", "report", "status"]
 
     /// Returns the name in the variable, or for a command that only reads, that of the store's only cluster.
-    /// - Throws: `.usage` if neither applies.
+    /// - Throws: `.usage` if neither applies, or `.notFound` for the status of an empty store.
     static func name(for path: CommandPath) async throws -> String {
         let environment = CommandEnvironment.current
         if let name = environment.variable(variable) { return name }
@@ -21,7 +21,12 @@ enum DefaultCluster {
             let store = try StoreAccess(commandLine: path.rest).store()
             let names = try await store.clusters()
             if names.count == 1 { return names[0] }
-            cause += ", and \(store.location) has " + (names.isEmpty ? "none" : "\(names.count): \(names.joined(separator: ", "))")
+            if names.isEmpty, path.words == ["status"] {
+                throw SlipwayError(
+                    .notFound, doing: "choosing a cluster", cause: "\(store.location) has no clusters",
+                    hint: "choose another store with --state, or create a cluster: slipway create cluster NAME")
+            }
+            cause += ", and \(store.location) has " + (names.isEmpty ? "none" : "\(names.count) clusters: \(names.joined(separator: ", "))")
         }
         if environment.variable("KOPS_CLUSTER_NAME") != nil { cause += "; Slipway doesn't read $KOPS_CLUSTER_NAME" }
         let file = path.accepts("--file") ? ", give a spec file with -f," : ""

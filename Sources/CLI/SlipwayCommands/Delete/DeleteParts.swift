@@ -23,9 +23,10 @@ struct DeletePoolCommand: AsyncParsableCommand {
     func run() async throws {
         let preview = Preview(console: Console.current, options: run)
         try await CommandContext.building(name, store, run: run) { context in
-            let stored = try await Inspect(context).spec(name)
+            let state = try await Inspect(context).state(name, serial: nil)
+            let stored = state.desired
             // After an interrupted run, only the machines are left of the pool.
-            let workers = try await context.store.readState(name)?.machines.values.filter { $0.role == .worker } ?? []
+            let workers = state.machines.values.filter { $0.role == .worker }
             let pools = Set(stored.spec.pools.map(\.name) + workers.map(\.pool))
             guard pools.contains(pool) else {
                 throw SlipwayError(

@@ -32,42 +32,18 @@ struct ManPage {
     /// The command path, for example `slipway`, `create`, `cluster`.
     let path: [String]
     let command: any ParsableCommand.Type
-    let options: [Option]
-
-    /// An argument in ArgumentParser's help dump.
-    struct Option: Decodable {
-        struct Name: Decodable {
-            var kind: String
-            var name: String
-        }
-        var kind: String
-        var names: [Name]?
-        var valueName: String?
-        var abstract: String?
-        var shouldDisplay: Bool?
-
-        /// The names as a user types them, such as `-f` and `--file`.
-        var flags: [String] { (names ?? []).map { $0.kind == "short" ? "-\($0.name)" : "--\($0.name)" } }
-    }
-
-    private struct Tool: Decodable { var command: Node }
-    private struct Node: Decodable {
-        var commandName: String
-        var subcommands: [Node]?
-        var arguments: [Option]?
-    }
+    let options: [HelpDump.Argument]
 
     static func all() throws -> [ManPage] {
-        let tool = try JSONDecoder().decode(Tool.self, from: Data(Slipway._dumpHelp().utf8))
         var pages: [ManPage] = []
-        func walk(_ command: any ParsableCommand.Type, _ node: Node?, _ path: [String]) {
+        func walk(_ command: any ParsableCommand.Type, _ node: HelpDump?, _ path: [String]) {
             let path = path + [command._commandName]
             pages.append(ManPage(path: path, command: command, options: (node?.arguments ?? []).filter { $0.shouldDisplay != false }))
             for child in command.configuration.subcommands where child.configuration.shouldDisplay {
-                walk(child, node?.subcommands?.first { $0.commandName == child._commandName }, path)
+                walk(child, node?.subcommand(child._commandName), path)
             }
         }
-        walk(Slipway.self, tool.command, [])
+        walk(Slipway.self, try HelpDump.root(), [])
         return pages
     }
 
@@ -99,7 +75,7 @@ struct ManPage {
         return lines.joined(separator: "\n") + "\n"
     }
 
-    private static func heading(_ option: Option) -> String {
+    private static func heading(_ option: HelpDump.Argument) -> String {
         let names = option.flags
         let value = option.valueName.map { " <\($0)>" } ?? ""
         switch option.kind {

@@ -29,12 +29,11 @@ struct StatusCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
+        guard let cluster = name else { throw MissingClusterName() }
         let commandEnvironment = CommandEnvironment.current
         let console = commandEnvironment.console
         try await CommandContext.with(store) { context in
             let read = ReadStatus(context)
-            let cluster =
-                if let name = name ?? commandEnvironment.variable(DefaultCluster.variable) { name } else { try await read.onlyCluster() }
             if watch {
                 var screen = StatusWatch(console: console, output: output, terminal: commandEnvironment.terminal)
                 return try await read.watch(cluster, every: interval?.duration ?? .seconds(5)) { try screen.show($0) }

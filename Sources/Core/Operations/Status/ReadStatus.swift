@@ -45,23 +45,6 @@ public struct ReadStatus: Sendable {
         }
     }
 
-    /// Returns the name of the store's only cluster.
-    /// - Throws: `.notFound` if it has none, and `.usage` if it has several.
-    public func onlyCluster() async throws -> String {
-        let names = try await context.store.clusters()
-        guard let first = names.first else {
-            throw SlipwayError(
-                .notFound, doing: "choosing a cluster", cause: "\(context.store.location) has no clusters",
-                hint: "choose another store with --state, or create a cluster: slipway create cluster NAME")
-        }
-        guard names.count == 1 else {
-            throw SlipwayError(
-                .usage, doing: "choosing a cluster", cause: "the store has \(names.count) clusters: \(names.joined(separator: ", "))",
-                hint: "name one: slipway status \(first)")
-        }
-        return first
-    }
-
     private func stored(_ state: ClusterState) async -> ClusterStatus {
         let keeper = await KeeperFiles(state.name, in: context.store).status(uid: nil)
         return ClusterStatus(
