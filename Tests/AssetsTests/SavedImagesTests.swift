@@ -36,6 +36,11 @@ import Testing
         }
     }
 
+    @Test func endlessDeviceIsRefusedBeforeItIsCopied() async throws {
+        let error = await failure { try await SavedImages.with(["/dev/zero"], path: "\(folder.path)/bin:/usr/bin:/bin") { _ in } }
+        #expect(error?.code == .usage && error?.cause == "the file is not a docker save archive")
+    }
+
     @Test func namesAreReadFromTheArchive() async throws { try await expectArchive("web.tar") }
 
     /// Nodes can only import an uncompressed tar.

@@ -25,7 +25,7 @@ struct EnterpriseRulesTests {
         let group = errors(labels: ["kops.k8s.io/instancegroup": "nodes"]) { _ in }
         let other = errors(labels: ["kops.k8s.io/cluster": "demo"]) { _ in }
         #expect(group.isEmpty)
-        #expect(other == ["the label 'kops.k8s.io/cluster' is set by Kubernetes or Slipway"])
+        #expect(other == ["the label 'kops.k8s.io/cluster' has a prefix that is reserved for Kubernetes or Slipway"])
     }
 
     @Test func tagsMustBeValidAndNotReserved() {

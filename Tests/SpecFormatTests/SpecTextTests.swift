@@ -77,7 +77,7 @@ import Testing
     @Test func boundsShadowedAliases() {
         var text = "a: &a [x, x]\n"
         for _ in 0..<30 { text += "a: &a [*a, *a]\n" }
-        #expect(Specs.findings(text).map(\.message) == ["aliases expand the text to more than 16 MiB"])
+        #expect(Specs.findings(text).map(\.message) == ["aliases expand the text to more than 16 MiB or 1000 levels"])
     }
 
     /// A manifest may embed source code that contains `&` and `*`.

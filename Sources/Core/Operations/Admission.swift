@@ -33,7 +33,7 @@ struct Admission {
         if notes.movedFrom == owner, let moved = notes.movedAt, abs(context.run.now().timeIntervalSince(moved)) < Self.tagDelay { return }
         throw SlipwayError(
             .refused, at: Address(.state, state.name), doing: Self.doing, cause: "the cluster belongs to another store: \(owner)",
-            hint: "use that store: --state \(owner.shellWord); only if it no longer exists, take the cluster over: "
+            hint: "use that store: \(command: "--state \(owner)"); only if it no longer exists, take the cluster over: "
                 + "slipway update cluster \(state.name) --recover --yes")
     }
 

@@ -46,7 +46,7 @@ public struct MoveState: Sendable {
                 guard await target.state == nil else {
                     throw SlipwayError(
                         .refused, at: Address(.state, name), doing: "undoing the move", cause: "\(location) has the cluster already",
-                        hint: "finish it with: slipway state move \(name) --to \(location.shellWord)")
+                        hint: "finish it with: \(command: "slipway state move \(name) --to \(location)")")
                 }
                 for (kept, other) in [(context.store.backups, there.store.backups), (context.store.images, there.store.images)] {
                     let copied = Set(try await kept.list(name))
@@ -156,7 +156,7 @@ public struct MoveState: Sendable {
         if let other = state.movingTo, other != destination.location {
             throw problem(
                 .refused, "a move to \(other) was started and did not finish",
-                "finish it first: slipway state move \(state.name) --to \(other); then move it on from there")
+                "finish it first: \(command: "slipway state move \(state.name) --to \(other)"); then move it on from there")
         }
         guard let there = await target.state else { return }
         guard there.lineage == state.lineage else {

@@ -21,14 +21,23 @@ public final class Descriptor: Sendable {
 
     deinit { close(number) }
 
-    /// Reads from the current offset to the end of the file, up to `limit` bytes.
-    public func readAll(limit: Int = .max) throws(SystemError) -> [UInt8] {
+    /// Reads `limit` bytes from the current offset, or fewer at the end of the file.
+    public func read(upTo limit: Int) throws(SystemError) -> [UInt8] {
         var bytes: [UInt8] = []
         var piece = [UInt8](repeating: 0, count: min(limit, 1 << 16))
         while bytes.count < limit {
-            let count = try read(&piece)
-            if count == 0 { break }
-            bytes += piece.prefix(min(count, limit - bytes.count))
+            // Bytes beyond the limit must stay in a pipe, for the next read.
+            piece.removeLast(max(0, piece.count - (limit - bytes.count)))
+            do throws(SystemError) {
+                let count = try read(&piece)
+                if count == 0 { break }
+                bytes += piece.prefix(count)
+            } catch {
+                // An inherited descriptor, such as standard input, may be non-blocking.
+                guard error.number == EAGAIN else { throw error }
+                var wanted = pollfd(fd: number, events: Int16(POLLIN), revents: 0)
+                poll(&wanted, 1, -1)
+            }
         }
         return bytes
     }

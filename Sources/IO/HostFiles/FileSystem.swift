@@ -45,7 +45,9 @@ public struct FileSystem: Sendable {
         }
     }
 
-    public func readAll(_ file: Descriptor) throws -> [UInt8] { try explained("reading") { () throws(SystemError) in try file.readAll() } }
+    public func readAll(_ file: Descriptor) throws -> [UInt8] {
+        try explained("reading") { () throws(SystemError) in try file.readAll(limit: .stored) }
+    }
 
     /// Returns the file's content, or nil if it doesn't exist.
     public func read(_ path: String) throws -> [UInt8]? { try open(path, O_RDONLY).map(readAll) }

@@ -1,19 +1,16 @@
 import ClusterModel
 
-/// Reads settings and credentials, which are small. The limit keeps a wrong path, such as a disk image or a device, from filling the memory.
+/// Reads settings and credentials, which are small.
 public enum SmallFile {
-    public static let maximumBytes = 1 << 20
-
     /// Returns the rest of an open file. Blocks.
-    /// - Throws: `.usage` if it is larger than the limit.
+    /// - Throws: `.usage` if it is larger than `ReadLimit.small`.
     public static func bytes(of file: Descriptor) throws -> [UInt8] {
-        let bytes = try file.readAll(limit: maximumBytes + 1)
-        guard bytes.count <= maximumBytes else {
-            throw SlipwayError(
-                .usage, doing: "reading \(file.path)", cause: "the file has more than \(maximumBytes >> 20) MiB",
-                hint: "check that the path names the right file")
+        do throws(SystemError) {
+            return try file.readAll(limit: .small)
+        } catch {
+            guard error.exceededLimit != nil else { throw error }
+            throw SlipwayError(.usage, doing: "reading \(file.path)", cause: error.reason, hint: "check that the path names the right file")
         }
-        return bytes
     }
 
     /// Returns a file's text. Blocks.

@@ -5,6 +5,8 @@ import Glibc
 public struct SystemError: Error, CustomStringConvertible {
     public let path: String
     public let number: Int32
+    /// The limit that a file exceeded when it was read.
+    public private(set) var exceededLimit: ReadLimit?
 
     /// Uses the calling thread's current `errno`.
     public init(_ path: String) { self.init(path, errno) }
@@ -14,10 +16,15 @@ public struct SystemError: Error, CustomStringConvertible {
         self.number = number
     }
 
+    init(_ path: String, exceeding limit: ReadLimit) {
+        self.init(path, EFBIG)
+        exceededLimit = limit
+    }
+
     public var isMissing: Bool { number == ENOENT || number == ENOTDIR }
 
-    /// The strerror(3) text.
-    public var reason: String { SystemErrorText.text(errno: number) }
+    /// The strerror(3) text, or the limit that was exceeded.
+    public var reason: String { exceededLimit?.excess ?? SystemErrorText.text(errno: number) }
 
     public var description: String { "\(path): \(reason)" }
 

@@ -83,6 +83,15 @@ public enum Manifests {
             problem.line = object.line
             problems.append(problem)
         }
+        // A lookalike of a space hides a key, which shows only as a missing field.
+        if let index = problems.firstIndex(where: { $0.suggestion == nil }), let start = problems[index].line {
+            let end = objects.first { $0.line > start }?.line ?? .max
+            let lines = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).prefix(end - 1).dropFirst(start - 1)
+            if let found = PastedCharacter.afterKey(in: lines) {
+                problems[index].line = start + found.line - 1
+                problems[index].suggestion = found.character.advice
+            }
+        }
         return problems
     }
 

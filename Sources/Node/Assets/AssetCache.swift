@@ -53,7 +53,7 @@ public struct AssetCache: Sendable {
 
     /// Builds the pod sandbox image, which contains only the pause binary.
     func pauseImage(named name: String, binary: AssetFile, _ architecture: Architecture) async throws -> AssetFile {
-        let bytes = try await BlockingWork.run { try Descriptor(reading: binary.path).readAll(limit: binary.size) }
+        let bytes = try await BlockingWork.run { try Descriptor(reading: binary.path).read(upTo: binary.size) }
         return try await archive(
             of: ImageArchive(
                 name: name, architecture: architecture, entrypoint: ["/pause"],

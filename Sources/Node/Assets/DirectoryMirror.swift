@@ -98,7 +98,7 @@ public final class DirectoryMirror: ClosableAssetSource {
 
     private func read(_ file: String, doing: String, hint: String = DirectoryMirror.layout) async throws -> String {
         try await wrappingErrors(doing, hint: hint) {
-            String(decoding: try Descriptor(reading: file).readAll(limit: ChecksumText.limit), as: UTF8.self)
+            String(decoding: try Descriptor(reading: file).read(upTo: ChecksumText.limit), as: UTF8.self)
         }
     }
 

@@ -26,7 +26,7 @@ public enum MirrorFolder {
         try await BlockingWork.run {
             try write(MirrorVersions(companions, images: tags).json(), to: "\(folder)/\(MirrorVersions.path(for: version))")
             func newest(in file: String) -> KubernetesVersion? {
-                (try? String(contentsOfFile: "\(folder)/\(file)", encoding: .utf8)).flatMap { NewestFile.version($0) }
+                (try? SmallFile.text(at: "\(folder)/\(file)")).flatMap { NewestFile.version($0) }
             }
             // An older mirror names its release only in the file for all minors, which may be overwritten now.
             for release in [newest(in: NewestFile.overall), version].compactMap(\.self) {
@@ -43,7 +43,7 @@ public enum MirrorFolder {
         let pinnable: [Upstream] = [.etcd, .containerd, .runc, .cniPlugins]
         return "add it to the mirror, on a host that reaches the official releases: "
             + "slipway get assets --assets official --arch \(architecture.rawValue) "
-            + "--kubernetes-version VERSION\(flag) --mirror \(folder)"
+            + "--kubernetes-version VERSION\(flag) \(command: "--mirror \(folder)")"
             + (pinnable.contains(upstream) ? "; for a version that spec.components pins, add --component NAME=VERSION" : "")
     }
 
@@ -55,7 +55,7 @@ public enum MirrorFolder {
             let path = "\(folder)/\(name)"
             // The `complete` marker is written last, so a mirror without it is unfinished.
             guard FileManager.default.fileExists(atPath: "\(path)/complete"),
-                let text = try? String(contentsOfFile: "\(path)/\(NewestFile.overall)", encoding: .utf8),
+                let text = try? SmallFile.text(at: "\(path)/\(NewestFile.overall)"),
                 let version = NewestFile.version(text)
             else { return nil }
             return (version, path)
@@ -79,7 +79,7 @@ public enum MirrorFolder {
                     try SystemError.check(path) { rename(staged, path) }
                 }
                 // One checksum file may list several files.
-                let others = ((try? String(contentsOfFile: checksums, encoding: .utf8)) ?? "").split(separator: "\n")
+                let others = ((try? SmallFile.text(at: checksums)) ?? "").split(separator: "\n")
                     .filter { !$0.hasSuffix("  \(file.name)") }
                 try write((others + ["\(asset.sha256)  \(file.name)"]).joined(separator: "\n") + "\n", to: checksums)
             }

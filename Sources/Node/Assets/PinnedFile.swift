@@ -17,10 +17,10 @@ public enum PinnedFile {
         guard let end, let digest = SHA256Text.parse(String(address[end.upperBound...])) else {
             throw SlipwayError(
                 .usage, doing: doing, cause: "the URL needs a digest, because the file behind it could change",
-                hint: "review the file, then use \(url)\(mark)DIGEST; to get the digest: curl -fsSL \(url) | sha256sum")
+                hint: "review the file, then use \(url)\(mark)DIGEST; to get the digest: \(command: "curl -fsSL \(url)") | sha256sum")
         }
         let cache = AssetCache(root: AssetCache.defaultRoot(environment: environment))
-        let kept = try? await BlockingWork.run { try Descriptor(reading: cache.download(digest)).readAll(limit: limit) }
+        let kept = try? await BlockingWork.run { try Descriptor(reading: cache.download(digest)).read(upTo: limit) }
         if let kept, SHA256Text.of(kept) == digest { return kept }
         let requests = Requests(context: context, proxies: try ProxySettings(environment))
         let result: Result<[UInt8], any Error>

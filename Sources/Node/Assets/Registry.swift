@@ -117,7 +117,7 @@ struct Registry {
         let file = try await downloads.file(
             sum, at: downloads.cache.imagePart(sum), from: url, by: "the image's manifest", headers: Requests.headers(accept, token: token),
             largest: Self.limit)
-        return try await BlockingWork.run { try Descriptor(reading: file.path).readAll() }
+        return try await BlockingWork.run { try Descriptor(reading: file.path).readAll(limit: .document) }
     }
 
     private func hex(_ digest: String) -> String { String(digest.dropFirst("sha256:".count)) }

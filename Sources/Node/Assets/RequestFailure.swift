@@ -1,6 +1,7 @@
 import AsyncHTTPClient
 import ClusterModel
 import HostFiles
+import NIOPosix
 
 /// The cause of a failed request, without the context of the operation.
 struct RequestFailure: Error {
@@ -36,6 +37,8 @@ struct RequestFailure: Error {
         case let failure as RequestFailure: return failure
         case is SystemError, is SlipwayError, is CancellationError: throw error
         case let error as HTTPClientError: return RequestFailure(url, error.shortDescription, .transient)
+        case let error as NIOConnectionError where error.connectionErrors.isEmpty:
+            return RequestFailure(url, "the name \(error.host) cannot be resolved", .transient)
         default: return RequestFailure(url, "\(error)", .transient)
         }
     }

@@ -57,7 +57,24 @@ public struct SavedImages: Sendable {
             } catch let error as SystemError {
                 throw refusal(name, error.reason, "check the file's permissions, or specify another archive")
             }
-            return kind == .file ? file : try await filtered(file, by: "cat", [], name)
+            return kind == .file ? file : try await copy(file, name)
+        }
+
+        /// Copies a pipe or a device, after checking that it begins like an archive. Otherwise a wrong one would fill the disk.
+        private func copy(_ source: Descriptor, _ name: String) async throws -> Descriptor {
+            let header = try await BlockingWork.run { try source.read(upTo: 512) }
+            let isTar = header.dropFirst(257).starts(with: "ustar".utf8)
+            guard isTar || Self.packers.contains(where: { header.starts(with: $0.beginning) }) else { throw notAnArchive(name) }
+            let target = try Descriptor.temporary()
+            var next = header
+            while !next.isEmpty {
+                try Task.checkCancellation()
+                next = try await BlockingWork.run { [next] in
+                    try target.write(next)
+                    return try source.read(upTo: 1 << 20)
+                }
+            }
+            return target
         }
 
         /// The compression formats to undo. Nodes import only plain tar, although the local tar would accept these too.
@@ -68,7 +85,7 @@ public struct SavedImages: Sendable {
 
         private func read(_ found: Descriptor, as name: String) async throws -> SavedImages {
             var archive = found
-            let beginning = try found.reopened().readAll(limit: 8)
+            let beginning = try found.reopened().read(upTo: 8)
             if let packer = Self.packers.first(where: { beginning.starts(with: $0.beginning) }) {
                 archive = try await filtered(found.reopened(), by: packer.program, ["--decompress", "--stdout"], name)
             }
@@ -79,12 +96,8 @@ public struct SavedImages: Sendable {
                 into: manifest)
             guard outcome == .done,
                 let entries = try? JSONDecoder().decode(
-                    [Entry].self, from: Data(manifest.reopened().readAll(limit: 1 << 20)))
-            else {
-                throw refusal(
-                    name, "the file is not a docker save archive",
-                    "docker save --output web.tar web:1, or podman save --format docker-archive")
-            }
+                    [Entry].self, from: Data(manifest.reopened().readAll(limit: .small)))
+            else { throw notAnArchive(name) }
             let images = entries.flatMap { $0.RepoTags ?? [] }.compactMap { ContainerImage($0) }
             guard !images.isEmpty else { throw refusal(name, "no image in it has a name", "save it by its name and tag, not by its id") }
             let (digest, size) = try await BlockingWork.run { [archive] in try SHA256Text.ofFile(archive.openPath) }
@@ -122,6 +135,11 @@ public struct SavedImages: Sendable {
                 cause:
                     "'\(name)' is neither a file nor an image that can be saved here: \(lastError ?? "this host has neither docker nor podman")",
                 hint: "specify an archive created by docker save or podman save")
+        }
+
+        private func notAnArchive(_ name: String) -> SlipwayError {
+            refusal(
+                name, "the file is not a docker save archive", "docker save --output web.tar web:1, or podman save --format docker-archive")
         }
 
         private func refusal(_ name: String, _ cause: String, _ hint: String) -> SlipwayError {

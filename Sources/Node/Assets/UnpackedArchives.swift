@@ -32,7 +32,7 @@ public final class UnpackedArchives: Sendable {
     /// Returns the digests of an archive's files, or nil if it hasn't been unpacked or a file has changed.
     private func intact(_ folder: String) async throws -> [String: String]? {
         try await BlockingWork.run {
-            guard let list = try? Data(contentsOf: URL(fileURLWithPath: "\(folder)/\(Self.list)")),
+            guard let list = try? Data(Descriptor(reading: "\(folder)/\(Self.list)").readAll(limit: .small)),
                 let digests = try? JSONDecoder().decode([String: String].self, from: list),
                 digests.allSatisfy({ (try? SHA256Text.ofFile("\(folder)/\($0.key)").digest) == $0.value })
             else { return nil }

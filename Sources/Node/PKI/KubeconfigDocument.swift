@@ -1,3 +1,4 @@
+import Addons
 import Yams
 
 /// A kubeconfig as a tree of YAML nodes, checked to have the shape that an edit relies on.
@@ -15,6 +16,7 @@ struct KubeconfigDocument {
     /// Parses a kubeconfig. Text without a YAML document counts as an empty one.
     /// - Throws: `KubeconfigProblem`.
     init(_ text: String) throws {
+        if (try? AliasBudget.excess(text)) != nil { throw KubeconfigProblem.tooLarge }
         let node: Node?
         do {
             node = try compose(yaml: text)
@@ -30,6 +32,10 @@ struct KubeconfigDocument {
             throw KubeconfigProblem(cause: "the file is not a kubeconfig: not a mapping", line: node.mark?.line)
         }
         root = mapping
+        // Lines such as those of a log also parse as a mapping.
+        guard mapping.isEmpty || Self.empty.keys.contains(where: { key in key.string.flatMap { mapping[$0] } != nil }) else {
+            throw KubeconfigProblem(cause: "the file is not a kubeconfig: it has none of a kubeconfig's keys", line: node.mark?.line)
+        }
         try check("kind", is: "Config")
         try check("apiVersion", is: "v1")
         for section in Section.allCases { try check(section) }
@@ -87,11 +93,14 @@ struct KubeconfigDocument {
 }
 
 extension KubeconfigProblem {
+    static var tooLarge: KubeconfigProblem { KubeconfigProblem(cause: "the file is too large or too deeply nested") }
+
     /// Converts a Yams error, omitting the text that it quotes.
     init(_ error: any Error) {
         switch error as? YamlError {
         case .scanner(_, let problem, let mark, _), .parser(_, let problem, let mark, _), .composer(_, let problem, let mark, _):
-            self.init(cause: "the file is not YAML: \(problem)", line: mark.line)
+            let known = YAMLProblem(error)
+            self.init(cause: known.isSyntaxError ? "the file is not YAML: \(problem)" : known.message, line: mark.line)
         case .duplicatedKeysInMapping(_, let context):
             self.init(cause: "the file is not YAML: the same key appears twice in a mapping", line: context.mark.line)
         default:

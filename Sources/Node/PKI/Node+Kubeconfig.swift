@@ -27,7 +27,7 @@ extension Node {
         var seen = 0
         while let (node, depth) = pending.popLast() {
             seen += 1
-            guard seen <= 200_000, depth <= 50 else { throw KubeconfigProblem(cause: "the file is too large or too deeply nested") }
+            guard seen <= 200_000, depth <= 50 else { throw KubeconfigProblem.tooLarge }
             switch node {
             case .mapping(let mapping): for (key, value) in mapping { pending += [(key, depth + 1), (value, depth + 1)] }
             case .sequence(let sequence): for element in sequence { pending.append((element, depth + 1)) }

@@ -30,7 +30,7 @@ extension AWSCloud {
         guard let state, !Self.usableKeyStates.contains(state) else { return }
         throw SlipwayError(
             .refused, at: Address(.cluster, cluster), doing: "checking the key of volumes", cause: "the key \(arn) is \(state)",
-            hint: "volumeKey must name a key that is enabled: aws kms describe-key --key-id \(arn)")
+            hint: "volumeKey must name a key that is enabled: \(command: "aws kms describe-key --key-id \(arn)")")
     }
 
     func volumeKeyWarnings(_ spec: ClusterSpec) async -> [String] {

@@ -2,6 +2,7 @@ import ClusterModel
 import Crypto
 import Foundation
 import Glibc
+import HostFiles
 
 extension LocalCloud {
     /// Identifies this host by its name and machine-id. The ID is confidential, so only part of its digest is included.
@@ -9,7 +10,7 @@ extension LocalCloud {
         var name = [CChar](repeating: 0, count: 256)
         guard gethostname(&name, name.count - 1) == 0 else { return nil }
         let host = "host " + String(decoding: name.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
-        guard let id = FileManager.default.contents(atPath: "/etc/machine-id"), !id.isEmpty else { return host }
+        guard let id = try? Descriptor(reading: "/etc/machine-id").readAll(limit: .small), !id.isEmpty else { return host }
         return "\(host) (\(SHA256.hash(data: Data("slipway ".utf8) + id).hexadecimal.prefix(8)))"
     }
 }

@@ -59,7 +59,7 @@ public final class SimulatorFile: Sendable {
     private func load(_ stamp: FileStatus?) throws -> Simulator.Contents {
         guard stamp != nil else { return Simulator.Contents() }
         do {
-            let lines = try Data(contentsOf: URL(fileURLWithPath: path)).split(separator: Self.newline)
+            let lines = try Data(Descriptor(reading: path).readAll(limit: .stored)).split(separator: Self.newline)
             let document = try JSONDecoder().decode(Document.self, from: lines.first ?? Data())
             guard document.formatVersion == Self.formatVersion else {
                 throw failure("reading it", "its format is \(document.formatVersion), not \(Self.formatVersion)")

@@ -60,11 +60,11 @@ struct KubeconfigFile: Sendable {
                 guard try await KubeconfigFile(path: path).remove(cluster) else { continue }
                 console.say("removed cluster \(cluster.name) from \(path)")
             } catch let error as SlipwayError {
+                let context = (try? KubeconfigFile(path: path).context(of: cluster)) ?? cluster.name
                 failure = SlipwayError(
                     error.code, at: Address(.kubeconfig, cluster.name), doing: "removing the cluster from your kubeconfig",
                     cause: "cluster \(cluster.name) is deleted, but \(path) still names it: \(error.cause)",
-                    hint: "remove its context manually: kubectl --kubeconfig \(path.shellWord) config delete-context "
-                        + ((try? KubeconfigFile(path: path).context(of: cluster)) ?? cluster.name).shellWord)
+                    hint: "remove its context manually: \(command: "kubectl --kubeconfig \(path) config delete-context \(context)")")
             }
         }
         if let failure { throw failure }

@@ -61,7 +61,7 @@ struct Console: Sendable {
 
     func say(_ diagnostics: SpecDiagnostics) {
         guard json != nil else { return say(diagnostics.render(width: messages.width, color: messages.color)) }
-        for diagnostic in diagnostics.diagnostics { say(diagnostic) }
+        for diagnostic in diagnostics.shown { say(diagnostic) }
     }
 
     func say(_ diagnostic: Diagnostic) {

@@ -1,3 +1,4 @@
+import ClusterModel
 import KopsImport
 
 /// Formats an import report. Entries that need attention come last, so that they stay visible in a terminal.

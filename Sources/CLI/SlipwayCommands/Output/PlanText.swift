@@ -40,7 +40,7 @@ struct PlanText {
 
     func warnings(_ texts: [String]) -> [String] {
         texts.map {
-            page.styled("warning: ", .yellow) + wrap($0.withUnbreakableCommands, width: page.textWidth, indent: 9, start: 9).withPlainSpaces
+            page.styled("warning: ", .yellow) + wrap($0, width: page.textWidth, indent: 9, start: 9)
         }
     }
 

@@ -37,3 +37,8 @@ struct RehearsalText {
 
     static func seconds(_ seconds: Double) -> String { String(format: "%.1f s", seconds) }
 }
+
+extension String {
+    fileprivate var withNonBreakingSpaces: String { replacing(" ", with: "\u{A0}") }
+    fileprivate var withPlainSpaces: String { replacing("\u{A0}", with: " ") }
+}

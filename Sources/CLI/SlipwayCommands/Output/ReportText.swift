@@ -1,3 +1,4 @@
+import ClusterModel
 import Planning
 
 /// Formats a validation report as a table of conditions, followed by each problem and its remedy.
@@ -17,7 +18,7 @@ enum ReportText {
             // Consecutive problems with the same remedy share it.
             isInGroup = next?.remedy == problem.remedy
             guard !isInGroup else { return }
-            text += "  " + wrap(problem.remedy.withUnbreakableCommands, width: page.textWidth, indent: 2, start: 2).withPlainSpaces + "\n"
+            text += "  " + wrap(problem.remedy, width: page.textWidth, indent: 2, start: 2) + "\n"
         }
         let problems = report.distinctProblems
         for (index, problem) in problems.enumerated() { add(problem, next: problems.dropFirst(index + 1).first) }

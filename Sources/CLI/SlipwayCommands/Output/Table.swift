@@ -1,3 +1,5 @@
+import ClusterModel
+
 /// A text table in kubectl's style, with upper-case headings and three spaces between columns.
 struct Table {
     let headings: [String]

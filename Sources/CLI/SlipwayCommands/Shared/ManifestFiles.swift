@@ -1,6 +1,7 @@
 import Assets
 import ClusterModel
 import Foundation
+import HostFiles
 import SpecFormat
 import Subprocess
 
@@ -13,7 +14,7 @@ struct ManifestFiles: Sendable {
     var warn: @Sendable (Diagnostic) -> Void = { _ in }
 
     /// The maximum size of a download or a program's output. A spec's total limit may be lower.
-    private static let limit = 16 << 20
+    private static let limit = ReadLimit.spec.bytes
 
     /// Reads a file, a folder's YAML and JSON files (like `kubectl apply -f`), or the output of a kustomization or a chart.
     /// - Parameter release: The Kubernetes version, which charts use to choose API versions.
@@ -73,7 +74,7 @@ struct ManifestFiles: Sendable {
 
     private func file(_ file: String, of path: String) throws -> NamedText {
         do {
-            return try text(UserFile.read(file), of: path)
+            return try text(UserFile.read(file, limit: .spec), of: path)
         } catch let problem as UserFile.Problem {
             throw refusal(path, problem.readMessage)
         }

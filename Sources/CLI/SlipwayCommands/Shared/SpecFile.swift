@@ -15,7 +15,10 @@ enum SpecFile {
     static func read(_ path: String, name: String? = nil, folder: String? = nil, console: Console) async throws -> Cluster {
         let bytes: [UInt8]
         do {
-            bytes = try path == "-" ? CommandEnvironment.current.input() : UserFile.read(path)
+            bytes = try path == "-" ? CommandEnvironment.current.input() : UserFile.read(path, limit: .spec)
+        } catch let problem as UserFile.Problem where problem.exceededLimit != nil {
+            throw SlipwayError(
+                .invalidSpec, doing: "reading the spec \(path)", cause: ReadLimit.spec.excess, hint: "check that -f names the right file")
         } catch let problem as UserFile.Problem {
             throw SlipwayError(
                 .notFound, doing: "reading the spec \(path)", cause: problem.readMessage,
@@ -27,7 +30,7 @@ enum SpecFile {
         guard !KopsFile(name: file, bytes: bytes).looksLikeKops else {
             throw SlipwayError(
                 .invalidSpec, doing: "reading the spec \(file)", cause: "this is a kops file, not a Slipway spec",
-                hint: "convert it to a spec: slipway import kops \(path.shellWord)")
+                hint: "convert it to a spec: \(command: "slipway import kops \(path)")")
         }
         return try check(await decode(bytes, file: file, name: name, folder: folder ?? beside), console: console)
     }
@@ -36,6 +39,7 @@ enum SpecFile {
     /// - Parameters:
     ///   - file: The spec's name in messages.
     ///   - folder: The base for relative paths.
+    /// - Throws: `.unreachable` if the spec's only errors are failed downloads, because the spec itself may be valid.
     static func decode(
         _ bytes: [UInt8], file: String, name: String?, folder: String = FileManager.default.currentDirectoryPath
     ) async throws -> Result<ValidatedSpec, SpecDiagnostics> {
@@ -44,10 +48,22 @@ enum SpecFile {
         let manifests = ManifestFiles(folder: folder, environment: CommandEnvironment.current.environment, warn: { console.say($0) })
         let localUser = Operator(CommandEnvironment.current)
         return try await BlockingWork.run {
-            SpecDecoder.decode(
+            var failedDownloads: [SlipwayError] = []
+            let result = SpecDecoder.decode(
                 bytes, file: file, expectedName: name, assetsSource: assets,
-                files: { path, release in try BlockingWork.wait { try await manifests.read(path, for: release) } },
+                files: { path, release in
+                    do {
+                        return try BlockingWork.wait { try await manifests.read(path, for: release) }
+                    } catch let error as SlipwayError where error.code == .unreachable {
+                        failedDownloads.append(error)
+                        throw error
+                    }
+                },
                 resolveHost: { name in try BlockingWork.wait { try await localUser.address(of: name) } })
+            if case .failure(let found) = result, let first = failedDownloads.first, found.errors.count <= failedDownloads.count {
+                throw first
+            }
+            return result
         }
     }
 

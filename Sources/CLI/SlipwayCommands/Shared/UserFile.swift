@@ -1,24 +1,23 @@
 import ClusterModel
 import Foundation
 import Glibc
+import HostFiles
 
 /// Reads and writes paths specified by the user, including pipes and devices. All methods block.
 enum UserFile {
-    /// The read limit, which is larger than any valid input file.
-    static let maximumBytes = 64 << 20
-
     /// The errno of a failed read or write.
     struct Problem: LocalizedError, CustomStringConvertible {
         let number: Int32
+        var exceededLimit: ReadLimit?
 
         var isMissing: Bool { number == ENOENT || number == ENOTDIR }
-        var description: String { SystemErrorText.text(errno: number) }
+        var description: String { exceededLimit?.excess ?? SystemErrorText.text(errno: number) }
         var errorDescription: String? { description }
 
         /// The message for a failed read.
         var readMessage: String {
             if isMissing { return "there is no such file" }
-            return number == EFBIG ? "the file has more than \(maximumBytes >> 20) MiB" : "the file cannot be read: \(description)"
+            return exceededLimit?.excess ?? "the file cannot be read: \(description)"
         }
 
         /// The message for a failed write.
@@ -29,20 +28,12 @@ enum UserFile {
     }
 
     /// Reads a whole file or pipe, such as a shell's `<(...)`.
-    static func read(_ path: String) throws(Problem) -> [UInt8] {
-        let file = try open(path, O_RDONLY)
-        defer { close(file) }
-        var bytes: [UInt8] = []
-        var chunk = [UInt8](repeating: 0, count: 1 << 16)
-        while true {
-            let count = Glibc.read(file, &chunk, chunk.count)
-            if count == 0 { return bytes }
-            if count > 0 {
-                bytes += chunk.prefix(count)
-                guard bytes.count <= maximumBytes else { throw Problem(number: EFBIG) }
-            } else {
-                try wait(for: POLLIN, of: file)
-            }
+    static func read(_ path: String, limit: ReadLimit = .document) throws(Problem) -> [UInt8] {
+        let file = Descriptor(taking: try open(path, O_RDONLY), path)
+        do throws(SystemError) {
+            return try file.readAll(limit: limit)
+        } catch {
+            throw Problem(number: error.number, exceededLimit: error.exceededLimit)
         }
     }
 
@@ -89,7 +80,7 @@ enum UserFile {
         }
     }
 
-    /// Handles a failed read or write: returns once it can be retried, or throws.
+    /// Handles a failed write: returns once it can be retried, or throws.
     static func wait(for event: Int32, of file: Int32) throws(Problem) {
         if errno == EINTR { return }
         guard errno == EAGAIN else { throw Problem(number: errno) }

@@ -29,7 +29,7 @@ struct StateMove: AsyncParsableCommand {
                 return
             }
             let key = try await MoveState(context, to: destination)(name)
-            console.say("moved cluster \(name) to \(destination.location); from now on: --state \(destination.location.shellWord)")
+            console.say("moved cluster \(name) to \(destination.location); from now on: \(command: "--state \(destination.location)")")
             if let key { console.say("its secrets are encrypted with the key \(key.id) of \(key.path)") }
         }
     }

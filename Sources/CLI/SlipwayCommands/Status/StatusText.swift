@@ -136,7 +136,7 @@ struct StatusText {
     }
 
     private func paragraph(_ text: String, indent: Int) -> [String] {
-        let wrapped = wrap(text.withUnbreakableCommands, width: page.textWidth, indent: indent, start: indent).withPlainSpaces
+        let wrapped = wrap(text, width: page.textWidth, indent: indent, start: indent)
         return (String(repeating: " ", count: indent) + wrapped).components(separatedBy: "\n")
     }
 }

@@ -85,7 +85,7 @@ private struct EditedFile {
     }
 
     /// Whether the contents differ from the original. An unreadable file counts as changed.
-    var isChanged: Bool { FileManager.default.contents(atPath: path) != Data(original.utf8) }
+    var isChanged: Bool { (try? UserFile.read(path)) != Array(original.utf8) }
 
     func open(environment: [String: String]) throws {
         let named = ["VISUAL", "EDITOR"].compactMap { environment[$0] }.first { !$0.isEmpty } ?? "vi"

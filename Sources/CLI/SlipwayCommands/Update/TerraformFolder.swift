@@ -30,7 +30,7 @@ struct TerraformFolder {
                 .failed, doing: "writing the network to \(file)",
                 cause: (error as? UserFile.Problem)?.writeMessage ?? SystemErrorText.of(error), hint: "choose another folder with --out")
         }
-        let terraform = "terraform -chdir=\(path.shellWord)"
+        let terraform: ShellCommand = "terraform -chdir=\(path)"
         console.say(
             """
             wrote the network to \(file); to create it, and the cluster in it:

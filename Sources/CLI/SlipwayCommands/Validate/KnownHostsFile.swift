@@ -14,7 +14,7 @@ enum KnownHostsFile {
                 try UserFile.write(bytes + keys.flatMap { "\($0.name) \($0.key)\n".utf8 }, to: path)
             } catch {
                 throw SlipwayError(
-                    .failed, doing: "adding host keys to \(path)", cause: SystemErrorText.text(errno: error.number),
+                    .failed, doing: "adding host keys to \(path)", cause: error.description,
                     hint: "make the file writable, or put each host's `hostKey` into the spec")
             }
         }

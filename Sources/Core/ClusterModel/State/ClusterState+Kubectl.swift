@@ -1,4 +1,4 @@
 extension ClusterState {
     /// The start of a kubectl command in a hint. It selects the context, because the current one may belong to another cluster.
-    public var kubectl: String { "kubectl --context \(name)" }
+    public var kubectl: ShellCommand { "kubectl --context \(name)" }
 }

@@ -2,6 +2,7 @@ public import ClusterModel
 import Crypto
 import Drivers
 import Foundation
+import HostFiles
 import PKI
 import Planning
 import StateStore
@@ -114,7 +115,7 @@ public struct RestoreCluster: Sendable {
                     "backup \(record.id) belongs to an earlier cluster of this name (\(record.cluster.uid)), and "
                     + (all.isEmpty ? "this one has none" : "not to this one")
                 error.hint =
-                    "restore it beside this one: slipway restore cluster \(state.name)-old --from \(state.name) --backup \(record.id)"
+                    "restore it beside this one: \(command: "slipway restore cluster \(state.name)-old --from \(state.name) --backup \(record.id)")"
             }
             throw error
         }
@@ -184,10 +185,10 @@ public struct RestoreCluster: Sendable {
     }
 
     private static func file(_ path: String) throws -> LocatedBackup {
-        var isFolder: ObjCBool = false
-        if FileManager.default.fileExists(atPath: path, isDirectory: &isFolder), isFolder.boolValue {
+        // A snapshot is read twice, which a pipe doesn't allow, and a device may never end.
+        if let status = FileSystem().status(path, followsLinks: true), status.kind != .file {
             throw SlipwayError(
-                .usage, doing: "looking for the backup", cause: "'\(path)' is a folder",
+                .usage, doing: "looking for the backup", cause: "'\(path)' is \(status.isFolder ? "a folder" : "not a regular file")",
                 hint: "--backup takes the id of a backup, or a file created by etcdctl snapshot save")
         }
         guard let handle = FileHandle(forReadingAtPath: path) else {

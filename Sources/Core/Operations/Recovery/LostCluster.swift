@@ -56,6 +56,7 @@ struct LostCluster {
             .notFound, at: Address(.cluster, name), doing: doing, cause: "neither the store nor the cloud's tags know it",
             hint: others.isEmpty
                 ? "the cluster was deleted already, or --state names another store"
-                : "a cluster of that name belongs to another store: --state \(others.sorted().joined(separator: " or "))")
+                : "a cluster of that name belongs to another store: "
+                    + others.sorted().map { "\(command: "--state \($0)")" }.joined(separator: " or "))
     }
 }

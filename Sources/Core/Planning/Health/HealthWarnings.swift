@@ -46,7 +46,7 @@ public struct HealthWarnings: Sendable {
         var work: [(cause: String, command: String)] = []
         if state.deleting { work.append(("a delete didn't finish", "delete cluster \(name) --yes")) }
         if let store = state.movingTo {
-            work.append(("a move of the state didn't finish", "state move \(name) --to \(store.shellWord)"))
+            work.append(("a move of the state didn't finish", "state move \(name) \(command: "--to \(store)")"))
         }
         if state.restoring != nil { work.append(("a restore didn't finish", "restore cluster \(name) --yes")) }
         if history.isRotating {
@@ -106,7 +106,8 @@ public struct HealthWarnings: Sendable {
             return warning(
                 "budget",
                 "the PodDisruptionBudget \(budget.namespace)/\(budget.name) allows no eviction, so the next rolling update will stop at \(node)",
-                "add a replica or relax the budget: \(state.kubectl) describe pdb --namespace \(budget.namespace) \(budget.name.shellWord)")
+                "add a replica or relax the budget: \(command: "\(state.kubectl) describe pdb --namespace \(budget.namespace) \(budget.name)")"
+            )
         }
     }
 

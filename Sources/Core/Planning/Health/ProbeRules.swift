@@ -125,8 +125,8 @@ public struct ProbeRules: Sendable {
             Problem(
                 Address(.cluster, state.name),
                 "the webhook \(webhook.name) refuses all requests: its Service \(webhook.namespace)/\(webhook.service) has no ready pod",
-                "check its pods: \(state.kubectl) get pods --namespace \(webhook.namespace.shellWord); "
-                    + "if it was uninstalled: \(state.kubectl) delete \(webhook.configuration.shellWord)")
+                "check its pods: \(command: "\(state.kubectl) get pods --namespace \(webhook.namespace)"); "
+                    + "if it was uninstalled: \(command: "\(state.kubectl) delete \(webhook.configuration)")")
         }
         if let outage = admissionOutage, !api.deadWebhooks.contains(where: { outage.cause.contains("\"\($0.name)\"") }) {
             problems.append(outage)
@@ -139,8 +139,8 @@ public struct ProbeRules: Sendable {
                 Problem(
                     Address(.cluster, state.name),
                     "the aggregated API \(name) is unavailable, so no namespace can be deleted: \(available["message"]?.text ?? "")",
-                    "check its pods: \(state.kubectl) get pods --namespace \(namespace.shellWord); "
-                        + "if it was uninstalled: \(state.kubectl) delete apiservice \(name.shellWord)"))
+                    "check its pods: \(command: "\(state.kubectl) get pods --namespace \(namespace)"); "
+                        + "if it was uninstalled: \(command: "\(state.kubectl) delete apiservice \(name)")"))
         }
         return problems
     }

@@ -20,7 +20,7 @@ extension Diagnostic {
         if let line, let column, let sourceLine {
             let excerpt = Excerpt(of: sourceLine, column: column, width: max(20, width - gutter.count))
             let number = String(line)
-            lines.append("\(String(repeating: " ", count: max(0, 5 - number.count)))\(number) | \(excerpt.text)".trimmingTrailingSpaces)
+            lines.append(trimmingEnd("\(String(repeating: " ", count: max(0, 5 - number.count)))\(number) | \(excerpt.text)"))
             var caret = gutter + String(repeating: " ", count: excerpt.caret) + paint.green("^")
             if let text = suggestion, gutter.count + excerpt.caret + 2 + TerminalText.width(text) <= width {
                 caret += " " + paint.green(text)
@@ -29,8 +29,8 @@ extension Diagnostic {
             lines.append(caret)
         }
         if let suggestion {
-            lines += TerminalText.wrapped(suggestion, width: max(20, width - gutter.count)).enumerated().map {
-                ($0.offset == 0 ? "      = " : "        ") + paint.green($0.element)
+            lines += wrap(suggestion, width: max(20, width - gutter.count)).split(separator: "\n").enumerated().map {
+                ($0.offset == 0 ? "      = " : "        ") + paint.green(String($0.element))
             }
         }
         return lines.joined(separator: "\n")
@@ -41,11 +41,15 @@ extension SpecDiagnostics {
     /// A file that isn't a spec at all has an error on every line.
     private static let shownLimit = 50
 
+    /// The diagnostics to print. Errors come first in a truncated list, because they are why the file is refused.
+    public var shown: [Diagnostic] {
+        diagnostics.count <= Self.shownLimit ? diagnostics : Array((errors + warnings).prefix(Self.shownLimit))
+    }
+
     /// Formats the diagnostics, followed by their counts. There is no trailing newline.
     public func render(width: Int = 80, color: Bool = false) -> String {
         let counts = [(errors.count, "error"), (warnings.count, "warning")].filter { $0.0 > 0 }.map { TerminalText.counted($0.0, $0.1) }
-        // Errors come first in a truncated list, because they are why the file is refused.
-        let shown = diagnostics.count <= Self.shownLimit ? diagnostics : Array((errors + warnings).prefix(Self.shownLimit))
+        let shown = shown
         let total = counts.joined(separator: ", ") + (shown.count < diagnostics.count ? "; only the first \(shown.count) are shown" : "")
         return (shown.map { $0.render(width: width, color: color) } + [total]).joined(separator: "\n")
     }
@@ -97,12 +101,4 @@ private struct Paint {
     func green(_ text: String) -> String { wrap(text, "32") }
 
     private func wrap(_ text: String, _ code: String) -> String { enabled ? "\u{1B}[\(code)m\(text)\u{1B}[0m" : text }
-}
-
-extension String {
-    fileprivate var trimmingTrailingSpaces: String {
-        var copy = self[...]
-        while copy.last == " " { copy.removeLast() }
-        return String(copy)
-    }
 }

@@ -50,7 +50,7 @@ public struct SpecDiagnostics: Error, Sendable, Equatable {
 }
 
 extension SpecDiagnostics {
-    /// Converts the diagnostics to an `.invalidSpec` error, whose log contains all of them.
+    /// Converts the diagnostics to an `.invalidSpec` error, whose log shows them.
     /// - Parameter doing: the operation, for example "reading demo.yaml".
     public func slipwayError(doing: String) -> SlipwayError {
         let errors = errors
@@ -62,7 +62,7 @@ extension SpecDiagnostics {
         }
         return SlipwayError(
             .invalidSpec, doing: doing, cause: cause, hint: errors.count == 1 ? errors[0].suggestion : nil,
-            log: diagnostics.flatMap { $0.render().split(separator: "\n", omittingEmptySubsequences: false).map(String.init) })
+            log: shown.flatMap { $0.render().split(separator: "\n", omittingEmptySubsequences: false).map(String.init) })
     }
 }
 

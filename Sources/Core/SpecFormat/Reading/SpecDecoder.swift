@@ -77,11 +77,19 @@ public enum SpecDecoder {
 }
 
 extension SpecReader {
+    /// A file with this many keys and no known one is another kind of file, such as a log, and not a spec with typos.
+    private static let foreignKeyCount = FieldNames.document.count + 1
+
     /// Reads a draft. Returns nil if the document isn't a cluster at all, because further errors would only be noise.
     mutating func cluster(_ node: Node) -> ClusterDraft? {
         let document = root(node)
         guard node.mapping != nil else {
             report(.root, "a spec is a mapping that begins with 'apiVersion: \(Cluster.apiVersion)'")
+            return nil
+        }
+        let keys = node.mapping?.keys.compactMap(\.string) ?? []
+        guard keys.count < Self.foreignKeyCount || keys.contains(where: FieldNames.document.contains) else {
+            report(.root, "this file is not a spec", suggestion: "a spec begins with 'apiVersion: \(Cluster.apiVersion)'")
             return nil
         }
         guard let fields = mapping(document, known: FieldNames.document), isCluster(fields, in: document) else { return nil }

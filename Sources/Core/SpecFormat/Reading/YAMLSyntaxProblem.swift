@@ -11,9 +11,10 @@ enum YAMLSyntaxProblem {
         var mark: SourceMark?
         switch error {
         case .scanner(let context, let problem, _, _), .parser(let context, let problem, _, _), .composer(let context, let problem, _, _):
-            message = "not YAML: \(problem)"
+            let known = YAMLProblem(error)
+            message = known.message
             mark = place(of: error)
-            if let context {
+            if let context, known.isSyntaxError {
                 message += ", \(context.text)"
                 // For an unterminated value the parser runs to the end of the file, so report where the value began.
                 if problem.contains("unexpected end of stream") {
@@ -57,7 +58,7 @@ enum YAMLSyntaxProblem {
             ("unexpected end of stream", "close the quotes"),
             ("undefined alias", "a value that begins with '*' needs quotes"),
             ("alphabetic or numeric character", "a value that begins with '*' or '&' needs quotes"),
-            ("Maximum nesting", "a spec needs no more than six levels"),
+            ("levels deep", "a spec needs no more than six levels"),
         ]
         return table.first { message.contains($0.0) }?.1
     }

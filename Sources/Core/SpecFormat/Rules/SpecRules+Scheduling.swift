@@ -9,7 +9,7 @@ extension SpecRules {
             error(place, KubernetesName.valueProblem(value, what: "a label's value"))
             if KubernetesName.isReservedLabel(key) {
                 let problem = SpecTextProblem(
-                    "the label \(TerminalText.quoted(key)) is set by Kubernetes or Slipway",
+                    "the label \(TerminalText.quoted(key)) has a prefix that is reserved for Kubernetes or Slipway",
                     "a prefix of your own, for example example.com/")
                 error(place, problem, isAboutKey: true)
             }
@@ -25,7 +25,7 @@ extension SpecRules {
             if let value = taint.value { error(place.field("value"), KubernetesName.valueProblem(value, what: "a taint's value")) }
             if KubernetesName.isReservedTaint(taint.key), !(isForControlPlane && taint.isStandardForControlPlane) {
                 error(
-                    keyPath, "the taint \(TerminalText.quoted(taint.key)) is set by Kubernetes or Slipway",
+                    keyPath, "the taint \(TerminalText.quoted(taint.key)) has a prefix that is reserved for Kubernetes or Slipway",
                     "a prefix of your own, for example example.com/")
             }
             if !seen.insert("\(taint.key):\(taint.effect.rawValue)").inserted {

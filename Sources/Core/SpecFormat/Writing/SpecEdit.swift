@@ -7,9 +7,7 @@ public enum SpecEdit {
     /// Returns the spec's YAML with the assignments applied in order. The result isn't validated.
     /// - Throws: `.usage` for a malformed assignment, or a path that doesn't exist.
     public static func apply(_ assignments: [String], to cluster: Cluster) throws -> String {
-        guard var root = try Yams.compose(yaml: SpecEncoder.yaml(cluster), .basic) else {
-            throw SlipwayError(.bug, doing: "reading the stored spec", cause: "the spec is empty")
-        }
+        var root = try nodes(of: cluster)
         for assignment in assignments {
             let (path, value) = try split(assignment)
             var steps = try components(path)
@@ -23,14 +21,19 @@ public enum SpecEdit {
     public static func setting(pool name: String, fields: [(key: String, value: String)], in cluster: Cluster) throws -> String {
         var others = cluster
         others.spec.pools.removeAll { $0.name == name }
-        guard let root = try Yams.compose(yaml: SpecEncoder.yaml(others), .basic) else {
-            throw SlipwayError(.bug, doing: "reading the stored spec", cause: "the spec is empty")
-        }
+        let root = try nodes(of: others)
         var pool = Node.Mapping([(Node("name"), Node(name, Yams.Tag(.str), .doubleQuoted))])
         for (key, value) in fields { pool[Node(key)] = try split("\(key)=\(value)").value }
         var pools = Array(root["spec"]?["pools"]?.sequence ?? [])
         pools.insert(.mapping(pool), at: cluster.spec.pools.firstIndex { $0.name == name } ?? pools.endIndex)
         return try Yams.serialize(node: setting(root, ["spec", "pools"], to: .sequence(Node.Sequence(pools)), place: ""), sortKeys: false)
+    }
+
+    private static func nodes(of cluster: Cluster) throws -> Node {
+        guard let root = try Yams.compose(yaml: SpecEncoder.yaml(cluster), .basic) else {
+            throw SlipwayError(.bug, doing: "reading the stored spec", cause: "the spec is empty")
+        }
+        return root
     }
 
     private static func refuse(_ cause: String, _ hint: String) -> SlipwayError {
@@ -55,13 +58,11 @@ public enum SpecEdit {
             let value = try Yams.compose(yaml: text, .basic) ?? Node("", Yams.Tag(.null), .plain)
             return (String(assignment[..<place]), value)
         } catch {
+            if case let problem = YAMLProblem(error), !problem.isSyntaxError { throw refuse(problem.message, "correct the value") }
             throw refuse(
-                "the value of '\(assignment[..<place])' is not YAML", "put quotes around a text: \(doubleQuoted(text).shellQuoted)")
+                "the value of '\(assignment[..<place])' is not YAML", "put quotes around a text: \(YAMLText.doubleQuoted(text).shellQuoted)"
+            )
         }
-    }
-
-    private static func doubleQuoted(_ text: String) -> String {
-        "\"\(text.unicodeScalars.map { YAMLText.escape($0) ?? String($0) }.joined())\""
     }
 
     /// No field of a spec is nested nearly this deep.

@@ -22,7 +22,7 @@ enum YAMLText {
         return Resolver.default.resolveTag(of: Node(text)) == .str
     }
 
-    private static func doubleQuoted(_ text: String) -> String { "\"\(escaped(text))\"" }
+    static func doubleQuoted(_ text: String) -> String { "\"\(escaped(text))\"" }
 
     /// Escapes a text for use between double quotes.
     static func escaped(_ text: some StringProtocol) -> String {

@@ -108,7 +108,7 @@ public struct FileStateStore: StateStore {
         let log = RunExcerpt.Part(size: size) { offset, count in
             try await BlockingWork.run {
                 _ = try SystemError.check(file.path) { lseek(file.number, offset, SEEK_SET) }
-                return try file.readAll(limit: count)
+                return try file.read(upTo: count)
             }
         }
         return try await RunExcerpt(head: log, tail: log)

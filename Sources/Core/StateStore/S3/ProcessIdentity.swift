@@ -1,4 +1,5 @@
 import Foundation
+import HostFiles
 
 /// Identifies a process uniquely across machines, boots, containers and reused PIDs.
 struct ProcessIdentity: Codable, Sendable, Equatable {
@@ -15,7 +16,7 @@ struct ProcessIdentity: Codable, Sendable, Equatable {
     }()
 
     private static let currentMachine: String? = {
-        guard let boot = try? String(contentsOfFile: "/proc/sys/kernel/random/boot_id", encoding: .utf8),
+        guard let boot = try? SmallFile.text(at: "/proc/sys/kernel/random/boot_id"),
             let space = try? FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/ns/pid")
         else { return nil }
         return boot.trimmingCharacters(in: .whitespacesAndNewlines) + " " + space
@@ -29,7 +30,7 @@ struct ProcessIdentity: Codable, Sendable, Equatable {
     }
 
     private static func read(_ pid: Int32) -> (started: UInt64, hasEnded: Bool)? {
-        guard let text = try? String(contentsOfFile: "/proc/\(pid)/stat", encoding: .utf8),
+        guard let text = try? SmallFile.text(at: "/proc/\(pid)/stat"),
             // The command name, in parentheses, may contain any character.
             let end = text.lastIndex(of: ")")
         else { return nil }

@@ -99,7 +99,7 @@ public enum PrivateFile {
     /// Returns the problem with a file's mode, or nil if only its owner has access.
     static func exposure(mode: UInt16, of path: String) -> (cause: String, hint: String)? {
         guard mode & 0o077 != 0 else { return nil }
-        return ("others may read it (mode \(String(mode & 0o777, radix: 8)))", "if no one has read it: chmod 600 \(path.shellWord)")
+        return ("others may read it (mode \(String(mode & 0o777, radix: 8)))", "if no one has read it: \(command: "chmod 600 \(path)")")
     }
 
     private static func check(_ status: FileStatus, _ path: String, refuse: (_ cause: String, _ hint: String) throws -> Void) throws {

@@ -1,48 +1,65 @@
 public import ClusterModel
 import Yams
 
-/// Limits the size that YAML aliases can expand to, before any parser follows them.
+/// Limits the size and depth that YAML aliases can expand to, before any parser follows them.
 public enum AliasBudget {
     /// The maximum size after alias expansion, far above that of any real spec.
     public static let maximumBytes = 16 << 20
-    public static let problem = "aliases expand the text to more than \(maximumBytes >> 20) MiB"
+    /// The parser's own limit, which doesn't count what aliases add. Much deeper trees overflow the stack, even when they are released.
+    static let maximumDepth = 1000
+    public static let problem = "aliases expand the text to more than \(maximumBytes >> 20) MiB or \(maximumDepth) levels"
     public static let advice = "write the values out"
 
-    /// Returns the position of the first alias if the expanded text would exceed the limit.
+    /// Returns the position of the first alias if the expanded text would exceed a limit.
     /// - Throws: The errors of `YAMLNodes`.
     public static func excess(_ text: String) throws -> SourceMark? {
         let scan = AliasScan(Array(text.utf8))
-        guard scan.mayExceed(maximumBytes) else { return nil }
+        guard scan.hasAliases else { return nil }
         // Each alias's `*` is replaced by a private-use character, so the parser locates aliases without following them.
         let nodes = try YAMLNodes(scan.text, renames: 100)
         var measure = Measure()
-        let size = nodes.roots.reduce(0) { $0 + measure.size(of: $1) }
-        return size > Double(maximumBytes) ? measure.first : nil
+        var total = Extent()
+        for root in nodes.roots { total.add(measure.extent(of: root)) }
+        return total.size > Double(maximumBytes) || total.depth > maximumDepth ? measure.first : nil
     }
 
-    /// Sums node sizes in document order, because an anchor applies only to what follows it.
+    private struct Extent {
+        var size = 4.0
+        var depth = 0
+
+        mutating func add(_ child: Extent) {
+            size += child.size
+            depth = max(depth, child.depth + 1)
+        }
+    }
+
+    /// Measures nodes in document order, because an anchor applies only to what follows it.
     private struct Measure {
         private(set) var first: SourceMark?
-        private var anchors: [String: Double] = [:]
+        private var anchors: [String: Extent] = [:]
 
-        mutating func size(of node: Node) -> Double {
-            var size = 4.0
+        mutating func extent(of node: Node) -> Extent {
+            var extent = Extent()
             switch node {
-            case .mapping(let mapping): for (key, value) in mapping { size += self.size(of: key) + self.size(of: value) }
-            case .sequence(let sequence): for item in sequence { size += self.size(of: item) }
+            case .mapping(let mapping):
+                for (key, value) in mapping {
+                    extent.add(self.extent(of: key))
+                    extent.add(self.extent(of: value))
+                }
+            case .sequence(let sequence): for item in sequence { extent.add(self.extent(of: item)) }
             case .alias: break
             case .scalar(let scalar):
                 if scalar.style == .plain, scalar.string.unicodeScalars.first == AliasScan.sign,
                     let target = anchors[String(scalar.string.unicodeScalars.dropFirst())]
                 {
-                    size = target
+                    extent = target
                     first = first ?? scalar.mark.map { SourceMark(line: $0.line, column: $0.column) }
                 } else {
-                    size += Double(scalar.string.utf8.count)
+                    extent.size += Double(scalar.string.utf8.count)
                 }
             }
-            if let anchor = node.anchor { anchors[anchor.rawValue] = size }
-            return size
+            if let anchor = node.anchor { anchors[anchor.rawValue] = extent }
+            return extent
         }
     }
 }
@@ -54,12 +71,10 @@ private struct AliasScan {
 
     private let bytes: [UInt8]
     private var aliases: [Int] = []
-    /// An upper bound on growth: the product, over all anchors, of one plus the number of uses.
-    private var factor = 1.0
 
     init(_ bytes: [UInt8]) {
         self.bytes = bytes
-        var uses: [ArraySlice<UInt8>: Int] = [:]
+        var anchors: Set<ArraySlice<UInt8>> = []
         var place = 0
         while place < bytes.count {
             let byte = bytes[place]
@@ -69,19 +84,16 @@ private struct AliasScan {
             guard end > place else { continue }
             let name = bytes[place..<end]
             if byte == UInt8(ascii: "&") {
-                factor *= Double(1 + (uses[name] ?? 0))
-                uses[name] = 0
-            } else if let count = uses[name] {
-                uses[name] = count + 1
+                anchors.insert(name)
+            } else if anchors.contains(name) {
                 aliases.append(place - 1)
             }
             place = end
         }
-        factor = uses.values.reduce(factor) { $0 * Double(1 + $1) }
     }
 
-    /// Returns whether the expanded text might exceed the limit. There are no false negatives.
-    func mayExceed(_ limit: Int) -> Bool { factor > 1 && factor * Double(bytes.count) > Double(limit) }
+    /// Whether the text may have an alias. There are no false negatives.
+    var hasAliases: Bool { !aliases.isEmpty }
 
     var text: String {
         var text: [UInt8] = []

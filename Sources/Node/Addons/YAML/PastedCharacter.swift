@@ -28,6 +28,19 @@ public struct PastedCharacter {
         return (index + 1, found)
     }
 
+    /// Finds the first key whose colon is followed by a lookalike of a space. YAML reads such a line as text, so an error appears elsewhere.
+    /// - Returns: the line, starting at 1, and the character.
+    static func afterKey(in lines: some Sequence<some StringProtocol>) -> (line: Int, character: PastedCharacter)? {
+        for (index, line) in lines.enumerated() where !line.utf8.allSatisfy({ $0 < 0x80 }) {
+            guard let found = PastedCharacter(in: String(line)), found.scalar.properties.generalCategory == .spaceSeparator else {
+                continue
+            }
+            let key = String(line).unicodeScalars.prefix(found.column - 1).drop { $0 == " " || $0 == "-" }
+            if key.last == ":", !key.contains(" ") { return (index + 1, found) }
+        }
+        return nil
+    }
+
     private static func isLookalike(_ scalar: Unicode.Scalar) -> Bool {
         switch scalar.properties.generalCategory {
         case .spaceSeparator: scalar != " "

@@ -14,7 +14,10 @@ public struct YAMLProblem: Error, Sendable, Equatable {
         self.suggestion = suggestion
     }
 
-    init(_ error: any Error) {
+    /// Whether the parser could not make sense of the text, as opposed to a text that exceeds a limit.
+    public var isSyntaxError: Bool { message.hasPrefix("not YAML") }
+
+    public init(_ error: any Error) {
         switch error {
         case let problem as YAMLProblem: self = problem
         case let keys as YAMLNodes.RepeatedKeys:
@@ -26,7 +29,7 @@ public struct YAMLProblem: Error, Sendable, Equatable {
                 .composer(let context, let problem, let mark, _):
                 // An unterminated construct fails at the end of the text, so report where it began.
                 let isOpen = problem.contains("unexpected end of stream")
-                self.init(message: "not YAML: \(problem)", line: isOpen ? context?.mark.line ?? mark.line : mark.line)
+                self.init(message: Self.message(forParser: problem), line: isOpen ? context?.mark.line ?? mark.line : mark.line)
             case .reader(let problem, let offset, _, let text):
                 self.init(message: "not YAML: \(problem)", line: offset.map { text.prefix($0).count { $0.isNewline } + 1 })
             default: self.init(message: "not YAML: \(error)")
@@ -36,10 +39,15 @@ public struct YAMLProblem: Error, Sendable, Equatable {
 }
 
 extension YAMLProblem {
+    /// Returns the message for one of the parser's problems. Its own words for deep nesting name a C function.
+    private static func message(forParser problem: String) -> String {
+        problem.contains("Maximum nesting") ? "values are nested more than \(AliasBudget.maximumDepth) levels deep" : "not YAML: \(problem)"
+    }
+
     /// Names the cause of a syntax error in pasted text: a Markdown fence, a tab or a lookalike character.
     func explained(by text: String) -> YAMLProblem {
         let lines = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).map { String($0) }
-        guard message.hasPrefix("not YAML"), let line, lines.indices.contains(line - 1) else { return self }
+        guard isSyntaxError, let line, lines.indices.contains(line - 1) else { return self }
         let failed = lines[line - 1]
         if failed.hasPrefix("```") {
             return YAMLProblem(message: "this line is a Markdown code fence", line: line, suggestion: "remove it")

@@ -21,7 +21,7 @@ struct LoginCredentials: Sendable {
             let token = try await cache.token()
             return Self.keys(token["accessToken"])
         } catch let problem as SignInError {
-            throw problem.error("profile \(name) has a login_session", command: "aws login --profile \(name.shellWord)")
+            throw problem.error("profile \(name) has a login_session", command: "\(command: "aws login --profile \(name)")")
         }
     }
 

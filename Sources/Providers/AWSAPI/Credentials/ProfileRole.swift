@@ -10,7 +10,7 @@ enum ProfileRole {
             throw CredentialChain.error(
                 "profile \(name) has an mfa_serial, but Slipway can't prompt for an MFA code",
                 hint: "get temporary credentials first: "
-                    + "eval \"$(aws configure export-credentials --profile \(name.shellWord) --format env)\"")
+                    + "eval \"$(\(command: "aws configure export-credentials --profile \(name) --format env"))\"")
         }
         var duration: Int?
         if let text = profile["duration_seconds"], !text.isEmpty {

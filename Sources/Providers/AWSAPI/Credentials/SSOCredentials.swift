@@ -72,7 +72,7 @@ struct SSOCredentials: Sendable {
         }
         func need(_ setting: String) throws -> String {
             guard let value = all[setting], !value.isEmpty else {
-                throw CredentialChain.error("profile \(name) has no \(setting)", hint: "aws configure sso --profile \(name.shellWord)")
+                throw CredentialChain.error("profile \(name) has no \(setting)", hint: "\(command: "aws configure sso --profile \(name)")")
             }
             return value
         }
@@ -131,6 +131,6 @@ struct SSOCredentials: Sendable {
     }
 
     private static func error(_ name: String, _ problem: SignInError) -> SlipwayError {
-        problem.error("profile \(name) uses single sign-on", command: "aws sso login --profile \(name.shellWord)")
+        problem.error("profile \(name) uses single sign-on", command: "\(command: "aws sso login --profile \(name)")")
     }
 }

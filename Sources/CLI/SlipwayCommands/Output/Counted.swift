@@ -1,0 +1,2 @@
+/// Formats a count with its noun: `1 step`, `2 steps`.
+func counted(_ count: Int, _ noun: String) -> String { "\(count) \(noun)\(count == 1 ? "" : "s")" }

@@ -1,0 +1,55 @@
+import ClusterModel
+import Foundation
+import Testing
+
+/// Rules for the sources that the compiler can't enforce.
+@Suite struct SourceRuleTests {
+    private static let sources = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../Sources").standardized
+
+    /// Returns the matching lines of all sources. `Regex` would take many seconds in a debug build.
+    private static func lines(matching pattern: String) throws -> [(file: String, text: String)] {
+        let output = Pipe()
+        let grep = Process()
+        grep.executableURL = URL(filePath: "/bin/grep")
+        grep.arguments = ["-rE", "--include=*.swift", "-e", pattern, "."]
+        grep.currentDirectoryURL = sources
+        grep.standardOutput = output
+        try grep.run()
+        let found = String(decoding: output.fileHandleForReading.readDataToEndOfFile(), as: UTF8.self)
+        grep.waitUntilExit()
+        #expect(grep.terminationStatus <= 1)
+        return found.split(separator: "\n").map { line in
+            let path = line.prefix { $0 != ":" }
+            return (URL(filePath: String(path)).lastPathComponent, String(line.dropFirst(path.count + 1)))
+        }
+    }
+
+    @Test func filesAreReadOnlyWithALimit() throws {
+        let unlimited = #"contentsOfFile|(Data|String)\(contentsOf:|contents\(atPath|readToEnd|readDataToEndOfFile|upTo: (Int)?\.max"#
+        #expect(try Self.lines(matching: unlimited).map(\.text) == [])
+        // These read in pieces, from a file of any size or from a socket or terminal.
+        let streaming: Set = [
+            "CarriedChannel.swift", "CommandInput.swift", "Descriptor.swift", "ImageStore.swift", "RestoreCluster.swift",
+            "SecretPrompt.swift",
+            "WakeUp.swift",
+        ]
+        let direct = try Self.lines(matching: #"FileHandle\(forReading|fopen\(|Glibc\.read\(|= read\([a-z.]+, (&|[a-z.]+baseAddress)"#)
+        #expect(Set(direct.map(\.file)) == streaming)
+    }
+
+    @Test func pathsAndURLsInHintsAreQuoted() throws {
+        let options =
+            #"(--(state|assets|mirror|profile|kubeconfig|out|ssh-key|(key-|password-|passphrase-)?file)|move .* --to|chmod 600) \\\("#
+        let found = try Self.lines(matching: options)
+        #expect(found.count > 10)
+        #expect(found.filter { !$0.text.contains(#"\(command: "#) }.map(\.text) == [])
+    }
+
+    @Test func everyProgramInAHintIsKeptOnOneLine() throws {
+        let used = try Self.lines(matching: #"\\\(command: "[a-z]"#).flatMap { line in
+            line.text.matches(of: #/\(command: "([a-z][a-z-]*)\s/#).map { String($0.1) }
+        }
+        #expect(used.contains("aws"))
+        for program in Set(used) { #expect(wrap("try: \(program) a b", width: 1) == "try:\n\(program) a b") }
+    }
+}
