@@ -65,12 +65,99 @@ import Testing
         try await withCluster { harness throws in
             let keeper = harness.keeper()
             harness.freeze(Harness.worker)
-            try await harness.runRound(keeper)
-            #expect(try await harness.runRound(keeper, after: 570) == .waiting)
+            #expect(try await harness.watch(keeper, for: 570) == .waiting)
             #expect(harness.simulator.changes.all.isEmpty)
             #expect(try await harness.runRound(keeper, after: 30) == .watching, "\(keeper.status.detail)")
             #expect(try await harness.workers == ["demo-nodes-a-2", "demo-nodes-a-3", Self.successor])
             #expect(try await harness.validate() == [:])
+        }
+    }
+
+    @Test func clockThatJumpsForwardReplacesNothing() async throws {
+        try await withCluster { harness throws in
+            let keeper = harness.keeper()
+            harness.freeze(Harness.worker)
+            #expect(try await harness.runRound(keeper, times: 2, after: 900) == .waiting)
+            #expect(harness.simulator.changes.all.isEmpty)
+        }
+    }
+
+    @Test(arguments: [true, false]) func deadKubeletIsRestartedAndThenItsMachineReplaced(restartHelps: Bool) async throws {
+        try await withCluster { harness throws in
+            let keeper = harness.keeper()
+            func kill() { harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = "failed" } }
+            kill()
+            #expect(try await harness.watch(keeper, for: 285) == .waiting && harness.simulator.changes.all.isEmpty)
+            try await harness.runRound(keeper)
+            #expect(keeper.status.detail == "done: restart the kubelet of \(Harness.worker) (not ready)")
+            if !restartHelps {
+                kill()
+                try await harness.watch(keeper, for: 300)
+                #expect(keeper.status.detail == "done: replace \(Harness.worker) (not ready)")
+            }
+            #expect(try await harness.workers.contains(Harness.worker) == restartHelps)
+            #expect(try await harness.validate() == [:])
+        }
+    }
+
+    @Test func exemptNodeIsLeftAlone() async throws {
+        try await withCluster { harness throws in
+            try await harness.changeNode(Harness.worker) { $0.annotations["slipway.dev/repair-disabled"] = "true" }
+            let keeper = harness.keeper()
+            try await harness.halt(Harness.worker)
+            #expect(try await harness.runRound(keeper, times: 2) == .waiting && harness.simulator.changes.all.isEmpty)
+            try await harness.changeNode(Harness.worker) { $0.annotations["slipway.dev/repair-disabled"] = nil }
+            #expect(try await harness.runRound(keeper) == .watching, "\(keeper.status.detail)")
+        }
+    }
+
+    @Test func stopIsForgottenOnceTheClusterRunsAgain() async throws {
+        try await withCluster { harness throws in
+            _ = try await StopCluster(harness.context)("demo", yes: true) { _ in }
+            let state = try await harness.state()
+            // A command would leave a later run behind, so the machines are started from the cloud's console.
+            for name in state.machines.keys {
+                _ = try await harness.simulator.startMachine(state.identity, name: name)
+            }
+            let first = harness.keeper()
+            #expect(try await harness.runRound(first) == .watching, "\(first.status.detail)")
+            try await harness.halt(Harness.worker)
+            let next = harness.keeper()
+            try await harness.runRound(next, times: 2, after: 200)
+            #expect(next.status.detail == "done: start \(Harness.worker) (stopped)", "\(next.status.phase)")
+        }
+    }
+
+    @Test func olderStoreIsReportedBeforeAnyFault() async throws {
+        try await withCluster { harness throws in
+            let copy = try FolderCopy(of: harness.store.root)
+            try await harness.update(Fixtures.cluster(workers: 4))
+            try harness.restoreStore(copy)
+            let keeper = harness.keeper()
+            #expect(try await harness.runRound(keeper) == .needsPerson && keeper.status.detail.contains("older copy"))
+        }
+    }
+
+    @Test func healthyClusterIsLoggedInToOnlyEveryTenMinutes() async throws {
+        try await withCluster { harness throws in
+            let keeper = harness.keeper()
+            try await harness.runRound(keeper)
+            harness.simulator.machine(Harness.controlPlaneNode) { $0.hangs = true }
+            #expect(try await harness.runRound(keeper, after: 585) == .watching)
+            #expect(try await harness.runRound(keeper) == .held)
+        }
+    }
+
+    @Test func namedClusterThatVanishesIsHeld() async throws {
+        try await withCluster { harness throws in
+            let server = harness.server()
+            let keeper = KeptCluster("demo", by: server, isNamed: true)
+            try await harness.runRound(keeper)
+            try await harness.delete()
+            #expect(await keeper.round() && keeper.status.phase == .held)
+            #expect(server.board.metrics.contains("slipway_keeper_needs_attention{cluster=\"demo\"} 1\n"))
+            #expect(try await harness.store.keepers.list("demo") == [])
+            #expect(await harness.keeper().round() == false)
         }
     }
 
@@ -80,7 +167,7 @@ import Testing
             harness.freeze(Harness.worker)
             harness.simulator.fail { what, _ in what.hasPrefix("createMachine") ? SlipwayError(.failed, doing: what, cause: "no room") : nil
             }
-            #expect(try await harness.runRound(keeper, times: 2, after: 600) == .waiting, "\(keeper.status.detail)")
+            #expect(try await harness.watch(keeper, for: 600) == .waiting, "\(keeper.status.detail)")
             #expect(try await harness.workers.contains(Self.successor))
             harness.simulator.fail(nil)
             harness.simulator.machine(Harness.worker) { thawed in
@@ -104,7 +191,7 @@ import Testing
                 simulator.machine(Harness.worker) { ($0.hangs, $0.services[.kubelet]) = (false, "active") }
                 return nil
             }
-            #expect(try await harness.runRound(keeper, times: 2, after: 600) == .watching, "\(keeper.status.detail)")
+            #expect(try await harness.watch(keeper, for: 600) == .watching, "\(keeper.status.detail)")
             #expect(pods > 0 && harness.simulator.changes.all("api evict").count == pods)
             #expect(try await harness.validate() == [:])
         }
@@ -127,8 +214,7 @@ import Testing
             try await harness.update(Fixtures.cluster(workers: 4))
             let keeper = harness.keeper()
             harness.freeze(Harness.worker)
-            try await harness.runRound(keeper)
-            try await harness.runRound(keeper, after: 570)
+            try await harness.watch(keeper, for: 570)
             harness.remove("demo-nodes-a-2")
             try await harness.runRound(keeper, times: 3, after: 30)
             let replaced: [String] = try await harness.state().machines.values.compactMap { $0.design.replaces }
@@ -186,6 +272,7 @@ import Testing
         try await withCluster { harness throws in
             harness.simulator.machine(Harness.controlPlaneNode) { $0.release = "9.1.0" }
             let keeper = harness.keeper()
+            #expect(try await harness.runRound(keeper) == .needsPerson, "nothing has failed yet")
             harness.remove(Harness.worker)
             let phase = try await harness.runRound(keeper, times: 3)
             #expect(phase == .needsPerson && keeper.status.detail.contains("Slipway 9.1.0"), "\(keeper.status.detail)")
@@ -316,11 +403,11 @@ import Testing
                 if hangs { harness.freeze(Harness.worker) } else { harness.remove(Harness.worker) }
                 let simulator = Simulator(copying: harness.simulator, failpoints: failpoints)
                 let dying = Harness(folder: harness.folder, simulator: simulator, store: "state", clock: harness.clock)
-                try await dying.runRound(dying.keeper(store: FailpointStore(harness.store, failpoints: failpoints)), times: 2, after: 600)
+                try await dying.watch(dying.keeper(store: FailpointStore(harness.store, failpoints: failpoints)), for: hangs ? 600 : 15)
                 let next = Harness(folder: harness.folder, simulator: Simulator(copying: simulator), store: "state", clock: harness.clock)
                 let keeper = next.keeper()
-                for _ in 1...5 {
-                    if try await next.runRound(keeper, after: 600) == .watching, keeper.status.detail.isEmpty { break }
+                for _ in 1...20 {
+                    if try await next.runRound(keeper, after: 90) == .watching, keeper.status.detail.isEmpty { break }
                 }
                 #expect(try await next.validate() == [:], "killed at \(failpoints.names.last ?? ""): \(keeper.status.detail)")
                 #expect(try await next.workers == ["demo-nodes-a-2", "demo-nodes-a-3", Self.successor])
@@ -360,7 +447,7 @@ import Testing
                 }
                 if random.chance(30) { keeper = harness.keeper() }
                 try await harness.runRound(keeper, after: 11 * 3600)
-                try await harness.runRound(keeper, times: 3, after: 1200)
+                try await harness.watch(keeper, for: 900)
                 #expect(try await harness.validate() == [:], "\(keeper.status.detail)")
                 let after = try await harness.workers
                 #expect(Set(before).subtracting(after).isSubset(of: [victim]))
@@ -433,7 +520,7 @@ extension Harness {
         KeptCluster("demo", by: server(acts: acts, store: other, change: change))
     }
 
-    fileprivate func pass(_ seconds: Int) async throws { try await clock.context.sleep(.seconds(seconds)) }
+    func pass(_ seconds: Int) async throws { try await clock.context.sleep(.seconds(seconds)) }
 
     /// Runs `times` rounds, advancing the clock by `seconds` before each, and returns the final phase.
     @discardableResult
@@ -445,18 +532,34 @@ extension Harness {
         return keeper.status.phase
     }
 
-    fileprivate var workers: [String] {
+    /// Runs a round now and further ones for `seconds`, as far apart as the keeper's timers allow, and returns the final phase.
+    @discardableResult
+    func watch(_ keeper: KeptCluster, for seconds: Int) async throws -> KeeperStatus.Phase {
+        try await runRound(keeper, after: 0)
+        for start in stride(from: 0, to: seconds, by: 90) { try await runRound(keeper, after: min(90, seconds - start)) }
+        return keeper.status.phase
+    }
+
+    var workers: [String] {
         get async throws { try await state().machines.values.filter { $0.role == .worker }.map { $0.name }.sorted() }
     }
 
-    fileprivate func remove(_ machine: String) { simulator.with { $0.machines[machine] = nil } }
+    func remove(_ machine: String) { simulator.with { $0.machines[machine] = nil } }
 
-    fileprivate func halt(_ machine: String) async throws {
+    func halt(_ machine: String) async throws {
         try await simulator.stopMachine(try await state().identity, name: machine)
         simulator.changes.clear()
     }
 
-    fileprivate func freeze(_ machine: String) {
+    func node(_ name: String) -> NodeObservation? { simulator.with { $0.networks.values.flatMap(\.nodes).first { $0.name == name } } }
+
+    func changeNode(_ name: String, _ change: (inout NodeObservation) -> Void) async throws {
+        simulator.network(try await uid) { network in
+            for index in network.nodes.indices where network.nodes[index].name == name { change(&network.nodes[index]) }
+        }
+    }
+
+    func freeze(_ machine: String) {
         simulator.machine(machine) { frozen in
             frozen.hangs = true
             frozen.services[.kubelet] = "failed"

@@ -1,7 +1,9 @@
 import ClusterModel
+import Foundation
 import Planning
 import SimulatedCloud
 import StateStore
+import Synchronization
 import TestSupport
 import Testing
 
@@ -257,46 +259,116 @@ import Testing
             let lost = try failed(keeper)
             #expect(lost.count == 1 && harness.simulator.changes.all.isEmpty)
             try keeper.scaler.requestChange("nodes") { try $0.remove(lost) }
+            #expect(try await harness.runRound(keeper) == .needsPerson, "the spec is reported without a request, too")
+            _ = try await harness.update()
             #expect(try await harness.runRound(keeper) == .watching)
         }
     }
 
     @Test func roundDoesNotFailRequestThatArrivedDuringIt() async throws {
         try await withKeeper { _, keeper in
-            var status: KeeperStatus = keeper.status
-            status.phase = .needsPerson
             try keeper.scaler.requestChange("nodes") { try $0.grow(by: 1) }
-            keeper.scaler.track(status)
+            keeper.scaler.track(obstacles: { _ in PoolObstacles(growth: "held") })
             let early: [String] = try failed(keeper)
             keeper.scaler.beginRound()
-            keeper.scaler.track(status)
+            keeper.scaler.track(obstacles: { _ in PoolObstacles(growth: "held") })
             let late: [String] = try failed(keeper)
             #expect(early.isEmpty && late.count == 1)
         }
     }
 
-    @Test func stuckRemovalBlocksFurtherScaleDown() async throws {
-        try await withKeeper { _, keeper in
-            let oldest = try ids(keeper)[0]
-            var pool = try keeper.scaler.pool("nodes")
-            try pool.grow(by: 2)
-            pool.obstacle = "held"
-            #expect(pool.smallestSize == 1)
-            try pool.remove([oldest])
-            #expect(pool.smallestSize == 3)
-            pool.obstacle = nil
-            #expect(pool.smallestSize == 1)
+    /// Requests a removal as the autoscaler does, after it has tainted and cordoned the nodes.
+    private func requestRemoval(of ordinals: [Int], _ harness: Harness, _ keeper: KeptCluster) async throws {
+        let (state, time) = (try await harness.state(), Int(harness.clock.now.timeIntervalSince1970))
+        let names: [String] = ordinals.map { "demo-nodes-a-\($0)" }
+        for name in names {
+            try await harness.changeNode(name) { node in
+                node.taints.append(Taint(key: "ToBeDeletedByClusterAutoscaler", value: "\(time)", effect: .noSchedule))
+                node.unschedulable = true
+            }
+        }
+        let ids: [String] = names.compactMap { state.machines[$0]?.providerID }
+        try keeper.scaler.requestChange("nodes") { try $0.remove(ids) }
+    }
+
+    private func takesPods(_ harness: Harness) -> Bool { harness.node(Harness.worker).map { $0.takesPods && $0.taints.isEmpty } == true }
+
+    @Test(arguments: [true, false]) func refusedRemovalIsGivenUpForThatMachineOnly(hasVolume: Bool) async throws {
+        try await withKeeper { harness, keeper in
+            harness.simulator.network(try await harness.uid) { network in
+                if hasVolume {
+                    network.boundVolumes = [BoundVolume(namespace: "default", claim: "data", nodes: [Harness.worker], isOfMachine: true)]
+                } else {
+                    network.deploy("web", replicas: 2, minAvailable: 2)
+                }
+            }
+            try keeper.scaler.requestChange("nodes") { try $0.grow(by: 1) }
+            try await harness.runRound(keeper)
+            try await requestRemoval(of: [1, 3], harness, keeper)
+            try await harness.runRound(keeper)
+            #expect(keeper.status.detail.hasPrefix("keeping \(Harness.worker) for an hour"), "\(keeper.status.detail)")
+            #expect(try await harness.runRound(keeper, times: 2, after: 0) == .watching, "\(keeper.status.detail)")
+            #expect(try await ordinals(harness) == [1, 2])
+            #expect(try keeper.scaler.pool("nodes").instances.map(\.status) == [.running, .running])
+            let protection = "cluster-autoscaler.kubernetes.io/scale-down-disabled"
+            #expect(takesPods(harness) && harness.node(Harness.worker)?.annotations[protection] == "true")
+            try await harness.runRound(harness.keeper(), after: 3600)
+            #expect(harness.node(Harness.worker)?.annotations.keys.contains { $0.contains("scale-down") } == false)
+            #expect(try await ordinals(harness) == [1, 2])
+        }
+    }
+
+    @Test func removalIsCancelledAndRefusedWhileTheSpecIsNotApplied() async throws {
+        try await withKeeper { harness, keeper in
+            var spec = Self.spec()
+            spec.spec.pools[0].labels = ["tier": "web"]
+            _ = try await ReplaceSpec(harness.context)(spec)
+            try await requestRemoval(of: [1], harness, keeper)
+            #expect(try await harness.runRound(keeper) == .needsPerson)
+            #expect(takesPods(harness) && keeper.scaler.scaleRequests.isEmpty)
+            #expect(try keeper.scaler.pool("nodes").smallestSize == 2)
+            try await expectError(.refused) { try await requestRemoval(of: [1], harness, keeper) }
+        }
+    }
+
+    @Test func nodeOfALostRemovalRequestReturnsToService() async throws {
+        try await withKeeper { harness, keeper in
+            try await requestRemoval(of: [1], harness, keeper)
+            let next = harness.keeper()
+            try await harness.runRound(next, after: 1100)
+            #expect(!takesPods(harness), "the autoscaler may still be draining it")
+            try await harness.runRound(next, after: 100)
+            #expect(takesPods(harness))
+        }
+    }
+
+    @Test func metricsShowPoolSizesAndTheAutoscalersLastCall() async throws {
+        try await Self.created.copy { harness in
+            let server = harness.server()
+            let keeper = KeptCluster("demo", by: server)
+            func has(_ sample: String) -> Bool { server.board.metrics.contains("\nslipway_keeper_\(sample)\n") }
+            harness.freeze(Harness.worker)
+            try await harness.runRound(keeper)
+            for (name, value) in ["desired": 2, "ready": 1, "max": 4] {
+                #expect(has("pool_\(name)_machines{cluster=\"demo\",pool=\"nodes\"} \(value)"), "\(name)")
+            }
+            #expect(has("autoscaler_timestamp_seconds{cluster=\"demo\"} 0") && has("needs_attention{cluster=\"demo\"} 0"))
+            let time = Int(harness.clock.now.timeIntervalSince1970)
+            try keeper.scaler.checkKeeperIsActive()
+            try await harness.runRound(keeper)
+            #expect(has("autoscaler_timestamp_seconds{cluster=\"demo\"} \(time)"))
         }
     }
 
     @Test func stuckRemovalBlocksNeitherGrowthNorRepairs() async throws {
         try await withKeeper { harness, keeper in
-            let uid = try await harness.uid
-            harness.simulator.network(uid) { $0.deploy("web", replicas: 2, minAvailable: 2) }
+            harness.simulator.fail { what, isAfter in
+                !isAfter && what == "deleteMachine \(Harness.worker)" ? SlipwayError(.failed, doing: what, cause: "it is locked") : nil
+            }
             let oldest = try ids(keeper)[0]
             try keeper.scaler.requestChange("nodes") { try $0.remove([oldest]) }
             #expect(try await harness.runRound(keeper) == .waiting)
-            #expect(keeper.status.detail.contains("timed out after 2m"), "\(keeper.status.detail)")
+            #expect(keeper.status.detail.contains("it is locked"), "\(keeper.status.detail)")
             try keeper.scaler.requestChange("nodes") { try $0.grow(by: 1) }
             try await harness.runRound(keeper, after: 0)
             #expect(try await ordinals(harness) == [1, 2, 3], "\(keeper.status.detail)")
@@ -304,28 +376,43 @@ import Testing
             try await harness.runRound(keeper, times: 2)
             #expect(try await ordinals(harness) == [1, 3, 4], "\(keeper.status.detail)")
             // The removal is in the store, so a keeper that never received the request finishes it.
-            harness.simulator.network(uid) { $0.budgets = [] }
+            harness.simulator.fail(nil)
             try await harness.runRound(harness.keeper(), after: 3600)
             #expect(try await ordinals(harness) == [3, 4])
         }
     }
 
-    @Test func standbyKeeperClosesSocket() async throws {
+    @Test func socketIsReplacedIfRemovedAndClosedOnStandby() async throws {
         try await withKeeper { harness, kept throws in
-            let context = harness.context
-            let closed = Interrupt()
-            var keeper = Keeper(
-                store: harness.store, run: context.run, acts: true, stop: Interrupt(), emit: { _ in },
-                open: { _ in Keeper.ConnectionScope(context, close: {}) })
-            let close: @Sendable () async -> Void = { closed.request() }
-            keeper.listen = { _, _ in close }
-            var door = AutoscalerListener(cluster: "demo", scaler: kept.scaler, keeper: keeper)
-            await door.open()
-            #expect(!closed.isRequested)
+            let sockets = Sockets()
+            var keeper = harness.server()
+            keeper.listen = { _, _ in sockets.open() }
+            var listener = AutoscalerListener(cluster: "demo", scaler: kept.scaler, keeper: keeper)
+            for _ in 1...2 { await listener.update() }
+            #expect(sockets.calls == ["open"])
+            sockets.record("remove")
+            await listener.update()
             #expect(try await harness.runRound(harness.keeper(), after: 200) == .watching)
             #expect(try await harness.runRound(kept, after: 0) == .standingBy)
-            await door.open()
-            #expect(closed.isRequested)
+            await listener.update()
+            #expect(sockets.calls == ["open", "remove", "close", "open", "close"])
+        }
+    }
+
+    @Test func socketThatCannotBeOpenedFailsValidation() async throws {
+        try await Self.created.copy { harness in
+            var server = harness.server()
+            server.listen = { [stop = server.stop, clock = harness.clock, start = harness.clock.now] _, _ in
+                if clock.now > start { stop.request() }
+                throw SlipwayError(.refused, doing: "listening", cause: "other users can access the folder")
+            }
+            let keeper = KeptCluster("demo", by: server)
+            await keeper.keep()
+            #expect(harness.events.all.contains { $0.message.hasPrefix("needs-person: listening") })
+            var status: KeeperStatus = keeper.status
+            status.phase = .needsPerson
+            try await KeeperFiles("demo", in: harness.store).save(status)
+            #expect(try await harness.validate()["keeper"]?.first?.contains("other users") == true)
         }
     }
 
@@ -463,5 +550,19 @@ import Testing
             guard TestDepth.isLong, failpoints.isDead else { break }
             point += 1
         }
+    }
+}
+
+/// Records what happens to a keeper's socket.
+private final class Sockets: Sendable {
+    private let list = Mutex<[String]>([])
+
+    var calls: [String] { list.withLock { $0 } }
+
+    func record(_ call: String) { list.withLock { $0.append(call) } }
+
+    func open() -> Keeper.Listener {
+        record("open")
+        return Keeper.Listener(isReachable: { self.calls.last == "open" }, close: { self.record("close") })
     }
 }

@@ -35,13 +35,18 @@ import Testing
             }
         }
 
-        /// Observes now and again after `seconds`, then returns the verdict.
+        var assessment: KeeperAssessment { KeeperRules.assess(observation, watch: watch, history: history, now: now) }
+
+        /// Observes from now on for `seconds`, then returns the verdict.
         mutating func after(_ seconds: TimeInterval) -> KeeperVerdict {
+            let end = now + seconds
             watch.track(observation, at: now)
-            now += seconds
-            watch.track(observation, at: now)
+            while now < end {
+                now = min(end, now + FaultTracker.longestGap)
+                watch.track(observation, at: now)
+            }
             history = history.settled(by: observation)
-            return KeeperRules.verdict(on: observation, watch: watch, history: history, now: now)
+            return assessment.verdict
         }
 
         mutating func phase(after seconds: TimeInterval) -> String {
@@ -59,9 +64,13 @@ import Testing
             history.begin(repair, at: now)
             history.apply(repair, at: now)
             history.finish(repair)
+            watch.recordAttempt(repair)
+            // The observation shows whether a restart has helped.
+            guard repair.kind != .unready else { return }
             for index in observation.machines.indices where repair.machines.contains(observation.machines[index].name) {
                 observation.machines[index].condition = .healthy
-                guard repair.kind != .stopped else { continue }
+                observation.machines[index].needsAdmission = false
+                guard repair.kind.replaces else { continue }
                 ordinal += 1
                 observation.machines[index].name = "w\(ordinal)"
             }
@@ -88,9 +97,44 @@ import Testing
         scenario.set(.hung, "w1")
         #expect(phases(scenario, after: 599, 1) == ["waiting", "replace w1 (hung)"])
         scenario.set(.notReady, "w1")
-        #expect(phases(scenario, after: 599, 1) == ["waiting", "operator"])
+        #expect(phases(scenario, after: 299, 1) == ["waiting", "restart the kubelet of w1 (not ready)"])
         scenario.set(.unknown, "w1")
         #expect(phases(scenario, after: 600) == ["held"])
+    }
+
+    @Test func machineWhoseLoginsComeAndGoIsReplaced() {
+        var scenario = Scenario(workers: 3)
+        var seen: [String] = []
+        for condition in [KeeperObservation.Condition.hung, .notReady, .hung] {
+            scenario.set(condition, "w1")
+            seen.append(scenario.phase(after: 200))
+        }
+        #expect(seen == ["waiting", "restart the kubelet of w1 (not ready)", "replace w1 (hung)"])
+    }
+
+    @Test func kubeletThatKeepsDyingCostsItsMachine() throws {
+        var scenario = Scenario(workers: 3)
+        for _ in 1...3 {
+            scenario.set(.notReady, "w1")
+            let verdict = scenario.after(300)
+            scenario.succeed(try #require(verdict.repair))
+            scenario.set(.healthy, "w1")
+            _ = scenario.after(15)
+        }
+        scenario.set(.notReady, "w1")
+        #expect(phases(scenario, after: 599, 1) == ["waiting", "replace w1 (not ready)"])
+    }
+
+    @Test func historyOfAnEarlierReleaseIsRead() throws {
+        let stored = """
+            {"acts": [{"kind": "hung", "machine": "w1", "pool": "nodes", "time": 0}],
+             "tries": [{"count": 1, "kind": "hung", "pool": "nodes", "time": 0, "wasRefused": false}],
+             "unfinished": [{"kind": "hung", "machines": ["w1"], "made": ["w4"], "pool": "nodes"}]}
+            """
+        var scenario = Scenario(workers: 3)
+        scenario.history = try JSONDecoder().decode(KeeperHistory.self, from: Data(stored.utf8))
+        scenario.observation.machines.append(KeeperObservation.Machine(name: "w4", pool: "nodes", isNew: true))
+        #expect(phases(scenario, after: 0) == ["replace w1 (hung)"])
     }
 
     @Test func timeWithoutObservationsDoesNotCount() {
@@ -128,7 +172,8 @@ import Testing
     @Test func otherProblemsNeedAnOperator() {
         let changes: [(inout Scenario) -> Void] = [
             { $0.observation.begun = "an upgrade" }, { $0.observation.isSpecApplied = false }, { $0.observation.counts["nodes"] = 4 },
-            { $0.observation.machines[3].isNew = true }, { $0.observation.createsMachines = false }, { $0.set(.stopped, "c") },
+            { $0.observation.machines[3].isNew = true }, { $0.observation.createsMachines = false },
+            { $0.observation.outdated["nodes"] = "instanceType" }, { $0.observation.refusal = "an older store" },
         ]
         for change in changes {
             var scenario = Scenario(workers: 3)
@@ -147,6 +192,9 @@ import Testing
             scenario.fail(repair)
             let wanted: [String] = [number < 2 ? "waiting" : "operator", repair.title]
             #expect(phases(scenario, after: pause - 1, 1) == wanted)
+            var retrying = scenario
+            _ = retrying.after(pause)
+            #expect(retrying.assessment.needsAttention == (number >= 2), "a retry must not reset an alert")
         }
     }
 
@@ -171,28 +219,44 @@ import Testing
 
     @Test(arguments: Array(UInt64(1)...(TestDepth.isLong ? 20 : 1))) func limitsHoldOverThirtyDaysOfFaults(_ seed: UInt64) throws {
         var random = SeededGenerator(seed: seed)
-        var scenario = Scenario(workers: 5)
+        var scenario = Scenario(workers: 10)
+        for index in 6...10 { scenario.observation.machines[index].pool = "batch" }
+        scenario.observation.counts = ["nodes": 5, "batch": 5]
+        scenario.observation.maxima["nodes"] = 6
         var done: [(time: Date, repair: KeeperRepair)] = []
         var kinds: Set<KeeperRepair.Kind> = []
         var holds = 0
-        let faults: [KeeperObservation.Condition] = [.gone, .gone, .stopped, .hung, .hung]
+        let faults: [KeeperObservation.Condition] = [.gone, .gone, .stopped, .hung, .hung, .notReady]
         let end = scenario.now.addingTimeInterval(30 * 86400)
         while scenario.now < end {
             // Faults come in bursts, with quiet hours in between.
             for _ in 0..<40 {
-                let index = Int.random(in: 1...5, using: &random)
-                let isHealthy = scenario.observation.machines[index].condition == .healthy
-                if random.chance(isHealthy ? 50 : 15) {
-                    scenario.observation.machines[index].condition = isHealthy ? random.pick(faults) : .healthy
+                let index = Int.random(in: 1...10, using: &random)
+                let condition = scenario.observation.machines[index].condition
+                if random.chance(condition == .healthy ? 50 : 15) {
+                    scenario.observation.machines[index].condition = condition == .healthy ? random.pick(faults) : .healthy
+                } else if condition == .hung || condition == .notReady {
+                    scenario.observation.machines[index].condition = random.chance(50) ? .hung : .notReady
+                } else if random.chance(10) {
+                    scenario.observation.machines[index].needsAdmission = true
                 }
                 scenario.observation.observationProblem = random.chance(3) ? "cut off" : nil
+                scenario.observation.machines[0].condition = random.chance(10) ? .hung : .healthy
+                scenario.observation.outdated["batch"] = random.chance(10) ? "instanceType" : nil
+                let growth = KeeperRepair(kind: .grow, pool: "nodes", machines: [], size: 6)
+                scenario.observation.scaleRequests = random.chance(10) ? [growth] : []
+                if random.chance(5) {
+                    let before = scenario.observation.machines.map { scenario.watch.age(of: $0) }.max() ?? 0
+                    scenario.now += 900
+                    scenario.watch.track(scenario.observation, at: scenario.now)
+                    try #require(scenario.observation.machines.allSatisfy { scenario.watch.age(of: $0) <= before + 15 }, "seed \(seed)")
+                }
                 let verdict = scenario.after(random.chance(70) ? 15 : 600)
                 if case .held = verdict { holds += 1 }
+                try #require(verdict.repair != nil || !mustGrow(scenario), "seed \(seed): \(verdict)")
                 guard case .repair(let repair) = verdict else { continue }
-                let faulty = scenario.observation.machines.filter { $0.condition != .healthy }
-                let down = faulty.filter { $0.condition != .gone }
-                try #require(scenario.observation.observationProblem == nil && faulty.count <= 2 && down.count <= 1, "seed \(seed)")
-                if random.chance(10) {
+                try #require(isSafe(repair, in: scenario), "seed \(seed): \(repair) in \(scenario.observation)")
+                if random.chance(10), repair.kind != .grow {
                     scenario.fail(repair)
                     continue
                 }
@@ -201,21 +265,50 @@ import Testing
                 let now = scenario.now
                 done.append((now, repair))
                 done.removeAll { now.timeIntervalSince($0.time) >= 3600 }
-                let hour: [String] = done.filter { $0.repair.kind == repair.kind }.flatMap { $0.repair.machines }
-                let count: Int = repair.kind == .stopped ? hour.filter { repair.machines.contains($0) }.count : hour.count
-                let limit: Int = repair.kind == .gone ? 5 : 3
+                let same = done.map(\.repair).filter { $0.kind == repair.kind && (repair.kind == .hung || $0.pool == repair.pool) }
+                let hour: [String] = same.flatMap(\.machines)
+                let count: Int = repair.kind.replaces ? hour.count : hour.filter { repair.machines.contains($0) }.count
+                let limit: Int = repair.kind == .gone ? scenario.observation.maxima[repair.pool] ?? 5 : 3
                 try #require(count <= limit, "seed \(seed): \(done)")
                 // Simulate a restart from the stored history.
                 guard random.chance(10) else { continue }
                 scenario.watch = FaultTracker()
                 scenario.history = try JSONDecoder().decode(KeeperHistory.self, from: JSONEncoder().encode(scenario.history))
             }
-            for index in 1...5 { scenario.observation.machines[index].condition = .healthy }
+            for index in 0...10 {
+                scenario.observation.machines[index].condition = .healthy
+                scenario.observation.machines[index].needsAdmission = false
+            }
             scenario.observation.observationProblem = nil
+            scenario.observation.outdated = [:]
+            scenario.observation.scaleRequests = []
             let verdict = scenario.after(3 * 3600)
             try #require(verdict == .calm && scenario.history.tries.isEmpty && scenario.history.acts.count < 50, "seed \(seed)")
         }
-        #expect(kinds.count == 3 && holds > 0)
+        #expect(kinds == Set(KeeperRepair.Kind.allCases).subtracting([.shrink]) && holds > 0)
+    }
+
+    /// Returns whether a scale request has to be served. Only a keeper that is cut off, or the pool's own lost machines, may delay one.
+    private func mustGrow(_ scenario: Scenario) -> Bool {
+        let seen = scenario.observation
+        return !seen.scaleRequests.isEmpty && seen.observationProblem == nil
+            && !seen.members(of: "nodes").contains { $0.condition == .gone }
+    }
+
+    private func isSafe(_ repair: KeeperRepair, in scenario: Scenario) -> Bool {
+        let seen = scenario.observation
+        let faulty = seen.machines.filter { $0.role == .worker && $0.condition != .healthy }
+        let down: Int = faulty.count { $0.pool == repair.pool && $0.condition != .gone }
+        let isIsolated: Bool = seen.machines[0].condition == .healthy && faulty.count <= 5 && down <= 1
+        let age: TimeInterval = faulty.filter { repair.machines.contains($0.name) }.map { scenario.watch.age(of: $0) }.min() ?? 0
+        guard seen.observationProblem == nil, !repair.kind.createsMachines || seen.outdated[repair.pool] == nil else { return false }
+        return switch repair.kind {
+        case .grow, .unadmitted: true
+        case .gone: faulty.count(where: { $0.condition == .gone }) <= 5 && age >= 15
+        case .stopped, .shrink: isIsolated
+        case .unready: isIsolated && age >= 300
+        case .hung: isIsolated && age >= 600
+        }
     }
 
     @Test(arguments: [KeeperRepair.Kind.gone, .stopped, .hung]) func repairLimitResetsAfterAnHour(_ kind: KeeperRepair.Kind) throws {

@@ -44,24 +44,27 @@ struct Fleet: Equatable {
         let state = input.state
         var ranges = PodRanges(range: desired.spec.network.podCIDR, taken: input.takenPodRanges, left: input.leftPodRanges)
         ranges.savesFreeRanges = savesRanges
-        controlPlaneChanges = try ControlPlaneChanges(input, scope: scope, ranges: &ranges)
+        func limited(_ scope: ChangeScope, to pool: String) -> ChangeScope { input.mayChange(pool) ? scope : .start }
+        controlPlaneChanges = try ControlPlaneChanges(input, scope: limited(scope, to: MachineRole.controlPlanePool), ranges: &ranges)
         bastions = try BastionChanges(input, scope: scope, ranges: &ranges)
         poolChanges = []
         // Roll workers after the control plane, even if that is deferred, because a worker must never be newer than an API server.
         var scope = scope
         if case .roll = scope, controlPlaneChanges.deferral != nil { scope = .grow }
         for pool in desired.spec.pools {
-            poolChanges.append(try PoolChanges(pool.name, spec: pool, input: input, scope: scope, ranges: &ranges))
+            poolChanges.append(try PoolChanges(pool.name, spec: pool, input: input, scope: limited(scope, to: pool.name), ranges: &ranges))
         }
         let known = Set(desired.spec.pools.map(\.name) + [MachineRole.controlPlanePool, MachineRole.bastionPool])
         for pool in Set(state.machines.values.map(\.pool)).subtracting(known).sorted() {
-            poolChanges.append(try PoolChanges(pool, spec: nil, input: input, scope: scope, ranges: &ranges))
+            poolChanges.append(try PoolChanges(pool, spec: nil, input: input, scope: limited(scope, to: pool), ranges: &ranges))
         }
         machines = controlPlaneChanges.kept + controlPlaneChanges.added + poolChanges.flatMap(\.machines)
     }
 }
 
 extension PlanningInput {
+    fileprivate func mayChange(_ pool: String) -> Bool { onlyPool == nil || onlyPool == pool }
+
     /// The pod ranges in the state, plus those of the cloud's machines and routes, in case the state is an older copy.
     var takenPodRanges: Set<IPv4CIDR> {
         Set(state.machines.values.map(\.podCIDR) + taggedPodRanges + observation.cloud.routes.keys.compactMap { IPv4CIDR($0) })
@@ -71,10 +74,12 @@ extension PlanningInput {
         observation.cloud.machines.filter { $0.status != .terminated }.compactMap { $0.tags[Tag.podCIDR].flatMap { IPv4CIDR($0) } }
     }
 
-    /// The pod ranges of lost machines that no other machine has taken over.
+    /// The pod ranges of lost machines that the plan deletes, unless another machine has taken them over.
     fileprivate var leftPodRanges: Set<IPv4CIDR> {
         let machines = Dictionary(grouping: state.machines.values) { $0.isLost(seen: seen.machines[$0.name]) }
-        let gone = (machines[true] ?? []).filter { otherMachine(at: $0.podCIDR, than: $0.name) == nil }
+        let gone = (machines[true] ?? []).filter {
+            mayChange($0.pool) && !discarded.contains($0.name) && otherMachine(at: $0.podCIDR, than: $0.name) == nil
+        }
         return Set(gone.map(\.podCIDR)).subtracting((machines[false] ?? []).map(\.podCIDR) + taggedPodRanges)
     }
 

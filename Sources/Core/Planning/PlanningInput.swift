@@ -24,6 +24,10 @@ public struct PlanningInput: Sendable {
     var unneeded: Set<String> = []
     /// Lost workers that aren't replaced. Their pool's count already excludes them.
     var unreplaced: Set<String> = []
+    /// Workers that never served and that the caller deletes. They are planned as if they didn't exist, but keep their pod ranges.
+    var discarded: Set<String> = []
+    /// If set, machines are created and deleted only in this pool, so that trouble elsewhere doesn't affect the plan.
+    var onlyPool: String?
     /// The observation, indexed by name.
     private(set) var seen: ObservationIndex
 

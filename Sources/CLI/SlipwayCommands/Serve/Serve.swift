@@ -83,8 +83,9 @@ struct ServeRun: AsyncParsableCommand {
         keeper.isInside = isInside
         if let sockets {
             keeper.listen = { cluster, scaler in
-                let server = try await AutoscalerService(scaler: scaler).listen(at: "\(sockets)/\(cluster).sock")
-                return { await server.close() }
+                let path = "\(sockets)/\(cluster).sock"
+                let server = try await AutoscalerService(scaler: scaler).listen(at: path)
+                return Keeper.Listener(isReachable: { FileManager.default.fileExists(atPath: path) }, close: { await server.close() })
             }
         }
         var server: StatusServer?

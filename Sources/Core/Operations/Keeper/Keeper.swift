@@ -18,9 +18,21 @@ public struct Keeper: Sendable {
         }
     }
 
+    /// An open socket for cluster-autoscaler.
+    public struct Listener: Sendable {
+        /// Returns false once clients can no longer connect.
+        var isReachable: @Sendable () -> Bool
+        var close: @Sendable () async -> Void
+
+        public init(isReachable: @escaping @Sendable () -> Bool, close: @escaping @Sendable () async -> Void) {
+            self.isReachable = isReachable
+            self.close = close
+        }
+    }
+
     public let board: KeeperBoard
-    /// Starts serving a cluster's scaler to cluster-autoscaler, and returns a closure that stops it.
-    public var listen: (@Sendable (_ cluster: String, PoolScaler) async throws -> @Sendable () async -> Void)?
+    /// Starts serving a cluster's scaler to cluster-autoscaler.
+    public var listen: (@Sendable (_ cluster: String, PoolScaler) async throws -> Listener)?
     /// Whether the keeper runs in its clusters' network, like one started by `spec.keeper`.
     public var isInside = false
     let store: any StateStore
@@ -65,9 +77,9 @@ public struct Keeper: Sendable {
         let kept = Names()
         await withDiscardingTaskGroup { group in
             repeat {
-                for name in await clusters(among: names, besides: kept) where kept.insert(name) {
+                for name in await clusters(among: names) where kept.insert(name) {
                     group.addTask {
-                        await KeptCluster(name, by: self).keep()
+                        await KeptCluster(name, by: self, isNamed: !names.isEmpty).keep()
                         kept.remove(name)
                     }
                 }
@@ -75,28 +87,14 @@ public struct Keeper: Sendable {
         }
     }
 
-    /// - Parameter kept: clusters that needn't be checked, because their own loops notice a deletion.
-    private func clusters(among names: [String], besides kept: Names) async -> [String] {
+    private func clusters(among names: [String]) async -> [String] {
+        // Listing reads other clusters' objects, which a keeper may not have permission to do.
+        guard names.isEmpty else { return names }
         do {
-            guard !names.isEmpty else { return try await store.clusters() }
-            // Listing reads other clusters' objects, which a keeper may not have permission to do.
-            var present: [String] = []
-            for name in names where !kept.contains(name) {
-                if await has(name) { present.append(name) }
-            }
-            return present
+            return try await store.clusters()
         } catch {
             say("\(SlipwayError(wrapping: error, doing: "listing the clusters"))")
             return []
-        }
-    }
-
-    /// Returns whether the store has the cluster. An unreadable state counts, so that the cluster's loop reports the problem.
-    private func has(_ name: String) async -> Bool {
-        do {
-            return try await store.readState(name) != nil
-        } catch {
-            return true
         }
     }
 
@@ -120,6 +118,5 @@ private final class Names: Sendable {
 
     /// Returns false if the name was already present.
     func insert(_ name: String) -> Bool { names.withLock { $0.insert(name).inserted } }
-    func contains(_ name: String) -> Bool { names.withLock { $0.contains(name) } }
     func remove(_ name: String) { names.withLock { _ = $0.remove(name) } }
 }

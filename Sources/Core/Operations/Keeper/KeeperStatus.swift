@@ -22,6 +22,8 @@ public struct KeeperStatus: Codable, Sendable, Equatable {
     var isBlind: Bool?
     /// Whether the keeper was started by `spec.keeper`.
     var isOfSpec: Bool?
+    /// The reason that cluster-autoscaler can't reach the keeper.
+    var listenerProblem: String?
 
     /// The number of seconds after which a keeper writes an unchanged status again.
     static let heartbeat: TimeInterval = 60
@@ -51,6 +53,8 @@ extension ValidationReport {
             )
         } else if isExpected, status.phase == .held, status.isBlind == true {
             problem = ("its keeper cannot see the cluster: \(status.detail)", remedy)
+        } else if let cause = status.listenerProblem {
+            problem = ("its keeper cannot scale pools: \(cause)", "fix that, and the keeper continues by itself")
         } else if !isHealthy, status.phase == .held || status.phase == .needsPerson {
             problem = ("its keeper is not making repairs: \(status.detail)", "fix that, and the keeper continues by itself")
         }

@@ -17,18 +17,28 @@ final class KeptCluster: Sendable {
         var lastMessage = ""
         /// Another keeper's last status, and when this keeper first read it.
         var heard: (status: KeeperStatus, since: Date)?
+        /// The digest of the spec and secrets that the control plane last had, and when that was. Nil while anything is wrong.
+        var verified: (digest: String, time: Date)?
+        var gauges = KeeperBoard.Gauges()
+        var isMissing = false
     }
+
+    /// The seconds after which the keeper logs in to a healthy cluster's control plane again, to check that it could make a repair.
+    private static let verificationInterval: TimeInterval = 600
 
     let scaler: PoolScaler
     private let name: String
+    /// Whether the user named this cluster, so that its absence is a problem.
+    private let isNamed: Bool
     private let keeper: Keeper
     private let files: KeeperFiles
     private let memory: Mutex<Memory>
 
-    init(_ name: String, by keeper: Keeper) {
+    init(_ name: String, by keeper: Keeper, isNamed: Bool = false) {
         self.name = name
+        self.isNamed = isNamed
         self.keeper = keeper
-        scaler = PoolScaler(stop: keeper.stop)
+        scaler = PoolScaler(stop: keeper.stop, now: keeper.run.now)
         files = KeeperFiles(name, in: keeper.store)
         let status = KeeperStatus(uid: "", keeper: keeper.identity, time: keeper.run.now(), phase: .watching, detail: "")
         memory = Mutex(Memory(status: status))
@@ -37,21 +47,22 @@ final class KeptCluster: Sendable {
     var status: KeeperStatus { memory.withLock { $0.status } }
     private var now: Date { keeper.run.now() }
 
-    /// Runs until the keeper stops or the cluster is deleted.
+    /// Runs until the keeper stops or a cluster that wasn't named is deleted.
     func keep() async {
-        var door = AutoscalerListener(cluster: name, scaler: scaler, keeper: keeper)
+        var listener = AutoscalerListener(cluster: name, scaler: scaler, keeper: keeper)
         repeat {
             let wakeSignal = scaler.newWakeSignal()
             guard await round() else { break }
-            await door.open()
+            let problem = await listener.update()
+            memory.withLock { $0.status.listenerProblem = problem }
             _ = try? await wakeSignal.cancelling { await self.keeper.rest(.seconds(KeeperRules.interval)) }
         } while !keeper.stop.isRequested && !Task.isCancelled
-        await door.close?()
+        await listener.close()
         try? await report(.ended)
         keeper.board.forget(name)
     }
 
-    /// - Returns: false if the cluster no longer exists.
+    /// - Returns: false if the loop should end.
     @discardableResult
     func round() async -> Bool {
         scaler.beginRound()
@@ -66,7 +77,7 @@ final class KeptCluster: Sendable {
             do {
                 return try await Interrupt.$current.withValue(interrupt) { try await self.attend(roundContext.context) }
             } catch {
-                if !interrupt.isRequested { try? await self.reportWithoutObserving(.held, Self.text(Self.known(error))) }
+                if !interrupt.isRequested { try? await self.reportWithoutObserving(.held, Self.known(error).keeperText) }
                 return true
             }
         }
@@ -76,11 +87,11 @@ final class KeptCluster: Sendable {
 
     private func attend(_ context: OperationContext) async throws -> Bool {
         memory.withLock { $0.leads = false }
-        guard let state = try await keeper.store.readState(name) else {
-            if keeper.acts { try await files.removeAll() }
-            return false
+        guard let state = try await keeper.store.readState(name) else { return try await attendMissingCluster() }
+        memory.withLock { memory in
+            memory.status.uid = state.uid
+            memory.isMissing = false
         }
-        memory.withLock { $0.status.uid = state.uid }
         if state.desired.spec.keeper != nil, keeper.isInside {
             memory.withLock { $0.status.isOfSpec = true }
         }
@@ -89,11 +100,40 @@ final class KeptCluster: Sendable {
         } else if let end = try await files.pause(uid: state.uid, at: now) {
             try await reportWithoutObserving(.paused, "until \(end.formatted(.iso8601))")
         } else {
-            let (verdict, _, isSettled) = try await decide(state, context)
-            let wantsRepair = if case .repair = verdict { true } else { false }
-            if keeper.acts, wantsRepair || !isSettled { try await pass(context) } else { try await report(verdict) }
+            let (assessment, _, isSettled) = try await decide(state, context)
+            if keeper.acts { await releaseNodes(assessment, of: state, context) }
+            if keeper.acts, assessment.verdict.repair != nil || !isSettled {
+                try await pass(context)
+            } else {
+                try await report(assessment.verdict)
+            }
         }
         return true
+    }
+
+    /// - Returns: whether to wait for the cluster to return.
+    private func attendMissingCluster() async throws -> Bool {
+        scaler.forgetPools()
+        // Only once, because a cluster that is being created or moved here writes such files, too.
+        if keeper.acts, !memory.withLock({ $0.isMissing }) { try await files.removeAll() }
+        memory.withLock { $0.isMissing = true }
+        guard isNamed else { return false }
+        try await reportWithoutObserving(.held, "\(keeper.store.location) no longer has it; if it was moved, change --state")
+        return true
+    }
+
+    /// Removes taints and annotations that have outlived their purpose. A failure blocks no repair, and the next round tries again.
+    private func releaseNodes(_ assessment: KeeperAssessment, of state: ClusterState, _ context: OperationContext) async {
+        do {
+            try await context.patchNodes(assessment.unprotected, of: state) { AutoscalerMarks.unprotecting($0) }
+            try await context.patchNodes(assessment.released, of: state) { AutoscalerMarks.releasing($0, protectedUntil: nil) }
+            scaler.keep(assessment.released)
+            if !assessment.released.isEmpty {
+                keeper.say("cancelled the removal of \(assessment.released.joined(separator: ", "))", of: name)
+            }
+        } catch {
+            keeper.say(SlipwayError(wrapping: error, doing: "cancelling a removal").keeperText, of: name)
+        }
     }
 
     /// Tries to become the active keeper. If two start at once, the last writer wins. Until then the cluster's lock separates them.
@@ -103,8 +143,8 @@ final class KeptCluster: Sendable {
         let isOwn = last?.keeper.id == keeper.identity.id
         if let last, !isOwn, last.phase != .ended, !isSilent(last), !last.keeper.isHolderDead {
             // A keeper that can't reach the cluster yields to one that can.
-            guard last.phase == .held, last.isBlind == true, let observation = try? await context.observation(at: state),
-                observation.observationProblem == nil
+            guard last.phase == .held, last.isBlind == true, let seen = try? await context.observation(at: state),
+                seen.observation.observationProblem == nil
             else {
                 return last
             }
@@ -133,20 +173,33 @@ final class KeptCluster: Sendable {
 
     private func decide(
         _ state: ClusterState, _ context: OperationContext
-    ) async throws -> (verdict: KeeperVerdict, history: KeeperHistory, isSettled: Bool) {
+    ) async throws -> (assessment: KeeperAssessment, history: KeeperHistory, isSettled: Bool) {
         let stored = try await files.history(uid: state.uid)
         await scaler.loadInstanceTypes(of: state, by: context)
         scaler.track(state, history: stored)
         memory.withLock { $0.status.isBlind = true }
-        let observation = try await context.observation(at: state, scaleRequests: scaler.scaleRequests)
-        memory.withLock { $0.status.isBlind = observation.observationProblem != nil }
+        let verified = memory.withLock { $0.verified }
+        let isRecent: Bool = verified.map { abs(now.timeIntervalSince($0.time)) < Self.verificationInterval } ?? false
+        let (observation, compared) = try await context.observation(
+            at: state, scaleRequests: scaler.scaleRequests, verified: isRecent ? verified?.digest : nil)
         let time = now
         let watch = memory.withLock { memory -> FaultTracker in
             memory.watch.track(observation, at: time)
             return memory.watch
         }
         let history = stored.settled(by: observation)
-        return (KeeperRules.verdict(on: observation, watch: watch, history: history, now: time), history, history == stored)
+        let assessment = KeeperRules.assess(observation, watch: watch, history: history, now: time)
+        // A change to the history is saved under the lock, which needs a full observation again.
+        let isQuiet: Bool = assessment.verdict == .calm && (history == stored || !keeper.acts)
+        memory.withLock { memory in
+            memory.status.isBlind = observation.observationProblem != nil
+            memory.gauges.needsAttention = assessment.needsAttention
+            memory.gauges.pools = observation.poolSizes
+            if let compared { memory.verified = (digest: compared, time: time) }
+            if !isQuiet { memory.verified = nil }
+        }
+        scaler.track(obstacles: { assessment.obstacles[$0] ?? PoolObstacles() })
+        return (assessment, history, history == stored)
     }
 
     // MARK: Under the lock
@@ -184,17 +237,19 @@ final class KeptCluster: Sendable {
         guard let state = await session.state, try await files.pause(uid: state.uid, at: now) == nil else { return }
         let decided = try await decide(state, context)
         var history = decided.history
-        guard case .repair(var repair) = decided.verdict else {
+        guard case .repair(var repair) = decided.assessment.verdict else {
             if !decided.isSettled { try await files.save(history, uid: state.uid) }
-            return try await report(decided.verdict)
+            return try await report(decided.assessment.verdict)
         }
         history.recordFailedHosts(of: state)
         history.begin(repair, at: now)
         try await files.save(history, uid: state.uid)
         try await report(.repairing, repair.title)
         scaler.begin(repair)
+        var losing: [String] = []
         let planner: PlanRun.PlanMaker = { open, desired, _ in
             let plan = try await open.plan(desired, for: repair, failedHosts: history.failedHosts ?? [])
+            losing = try await open.machinesWithLosses(in: plan)
             // Checked here as well, so that a refused repair leaves no event and no machine names in the history.
             try await open.refuseLosses(plan, accepting: CommandKind.keeper(repair.kind).commandAcceptingLosses(on: self.name))
             let made = repair.made
@@ -212,8 +267,12 @@ final class KeptCluster: Sendable {
             let run = PlanRun(command: .keeper(repair.kind), planners: [planner])
             _ = try await context.execute(run, in: session, yes: true, preview: { _ in })
             history.finish(repair)
-            let serving = repair.kind == .stopped ? repair.machines : repair.made
-            if !repair.kind.scales { await context.createEvents(serving, of: state, reason: "Repaired", message: detail, isWarning: false) }
+            // Only later observations show whether a restart has helped.
+            if !repair.kind.scales, repair.kind != .unready {
+                let current = await session.state
+                let serving = repair.kind.replaces ? repair.made.filter { current?.machines[$0] != nil } : repair.machines
+                await context.createEvents(serving, of: state, reason: "Repaired", message: detail, isWarning: false)
+            }
         } catch  where context.interrupt.isRequested {
             history.withdraw(repair)
             outcome = .interrupted
@@ -221,31 +280,60 @@ final class KeptCluster: Sendable {
         } catch {
             let failure = Self.known(error)
             history.fail(
-                repair, because: Self.text(failure), isRefusal: failure.code == .refused, lacksCapacity: failure.lacksCapacity, at: now)
+                repair, because: failure.keeperText, isRefusal: failure.code == .refused, lacksCapacity: failure.lacksCapacity, at: now)
             scaler.follow(await session.state)
             scaler.fail(repair, because: failure)
             outcome = .failed
-            detail = "could not \(repair.title): \(Self.text(failure))"
+            detail = "could not \(repair.title): \(failure.keeperText)"
+            if repair.kind == .shrink, failure.code == .refused {
+                let blamed: [String] = losing + ((error as? RunFailure)?.report.errors ?? []).compactMap { $0.address?.name }
+                if let kept = await giveUp(repair, blamed: blamed, because: failure.cause, of: state, context) {
+                    history.finish(kept)
+                    detail = "keeping \(kept.machines.joined(separator: ", ")) for an hour: \(failure.cause)"
+                    if !scaler.scaleRequests.isEmpty { scaler.wakeKeeper() }
+                }
+            }
         }
+        if outcome != .interrupted { memory.withLock { [repair] in $0.watch.recordAttempt(repair) } }
         scaler.follow(await session.state)
         if outcome == .done, !scaler.scaleRequests.isEmpty { scaler.wakeKeeper() }
         keeper.board.count(repair.kind, outcome, of: name)
         // A keeper that lost the lock must not overwrite the next holder's history.
         try await session.ensureHeld(for: .zero)
         try await files.save(history, uid: state.uid)
-        try await report(outcome == .done ? .watching : .waiting, detail)
+        let unfinished: KeeperStatus.Phase = outcome == .failed && history.needsPerson(for: repair) ? .needsPerson : .waiting
+        try await report(outcome == .done ? .watching : unfinished, detail)
+    }
+
+    /// Returns the nodes of a refused removal to service, and keeps the autoscaler from selecting them again right away.
+    /// - Parameter blamed: The machines that caused the refusal. If there is none among the removal's, it applies to all of them.
+    /// - Returns: The part of the removal that was given up, or nil if all of it has to be retried.
+    private func giveUp(
+        _ removal: KeeperRepair, blamed: [String], because cause: String, of state: ClusterState, _ context: OperationContext
+    ) async -> KeeperRepair? {
+        let own: [String] = removal.machines.filter { blamed.contains($0) }
+        let names: [String] = (own.isEmpty ? removal.machines : own).filter { state.machines[$0]?.isNew != true }
+        let end = now.addingTimeInterval(AutoscalerMarks.protectionTime)
+        let released = try? await context.patchNodes(names, of: state) { AutoscalerMarks.releasing($0, protectedUntil: end) }
+        guard let released, !released.isEmpty else { return nil }
+        scaler.keep(released)
+        await context.createEvents(released, of: state, reason: "RemovalRefused", message: cause, isWarning: true)
+        var kept = removal
+        kept.machines = released
+        return kept
     }
 
     private static func known(_ error: any Error) -> SlipwayError {
         (error as? RunFailure)?.report.errors.first ?? SlipwayError(wrapping: error, doing: "keeping the cluster")
     }
 
-    private static func text(_ error: SlipwayError) -> String { "\(error)" + (error.hint.map { "; \($0)" } ?? "") }
-
     // MARK: Reporting
 
     private func report(_ verdict: KeeperVerdict) async throws {
+        let listenerProblem = status.listenerProblem
         switch verdict {
+        case .calm where listenerProblem != nil, .waiting where listenerProblem != nil:
+            try await report(.needsPerson, listenerProblem ?? "")
         case .calm: try await report(.watching)
         case .stopped: try await report(.stopped, "slipway start cluster \(name) --yes starts it")
         case .waiting(let why): try await report(.waiting, why)
@@ -257,7 +345,13 @@ final class KeptCluster: Sendable {
 
     /// Reports a round without an observation. The duration of problems is counted again from the next observation.
     private func reportWithoutObserving(_ phase: KeeperStatus.Phase, _ detail: String) async throws {
-        memory.withLock { $0.watch = FaultTracker() }
+        memory.withLock { memory in
+            memory.watch = FaultTracker()
+            memory.verified = nil
+            memory.gauges = KeeperBoard.Gauges(needsAttention: phase == .held)
+        }
+        let obstacle: String? = phase == .held ? detail : nil
+        scaler.track(obstacles: { _ in PoolObstacles(growth: obstacle, removal: obstacle) })
         try await report(phase, detail)
     }
 
@@ -281,7 +375,10 @@ final class KeptCluster: Sendable {
             memory.status.time = time
             return memory
         }
-        keeper.board.track(known.status, of: name)
+        var gauges = known.gauges
+        gauges.lastAutoscalerCall = scaler.lastCall
+        if known.status.listenerProblem != nil { gauges.needsAttention = true }
+        keeper.board.track(known.status, gauges: gauges, of: name)
         guard known.leads else { return }
         if let stored = known.stored, stored.text == known.status.text, abs(time.timeIntervalSince(stored.time)) < KeeperStatus.heartbeat {
             return

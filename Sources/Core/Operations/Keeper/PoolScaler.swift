@@ -1,4 +1,5 @@
 import ClusterModel
+import Foundation
 public import Planning
 import Synchronization
 
@@ -17,6 +18,7 @@ public final class PoolScaler: Sendable {
         var wakeSignal = Interrupt()
         /// Pools with a scale request that arrived after the keeper's round began, so the round's verdict doesn't apply to it.
         var unseen: Set<String> = []
+        var lastCall: Date?
 
         mutating func track(_ state: ClusterState, history: KeeperHistory) {
             let before: [String: ScaledPool] = state.uid == self.state?.uid ? pools : [:]
@@ -34,16 +36,23 @@ public final class PoolScaler: Sendable {
     private let memory = Mutex(Memory())
 
     private let stop: Interrupt
+    private let now: @Sendable () -> Date
 
-    init(stop: Interrupt = Interrupt()) { self.stop = stop }
+    init(stop: Interrupt = Interrupt(), now: @escaping @Sendable () -> Date = { Date() }) {
+        self.stop = stop
+        self.now = now
+    }
 
     // MARK: For the autoscaler
 
     /// The pools, sorted by name.
     public var pools: [ScaledPool] { memory.withLock { $0.pools }.values.sorted { $0.spec.name < $1.spec.name } }
 
+    /// The autoscaler calls this at the start of each loop.
     /// - Throws: `.tryAgain` while the autoscaler should do nothing, because it drains nodes before it requests their removal.
     public func checkKeeperIsActive() throws {
+        let time = now()
+        memory.withLock { $0.lastCall = time }
         try checkNotStopping()
         let status = memory.withLock { $0.status }
         let absent: [KeeperStatus.Phase] = [.paused, .stopped, .standingBy, .ended]
@@ -69,7 +78,7 @@ public final class PoolScaler: Sendable {
             guard var pool = memory.pools[name] else { throw Self.unknown(name) }
             try change(&pool)
             // The keeper reports the blocker again if it still applies.
-            pool.obstacle = nil
+            pool.obstacles.growth = nil
             memory.unseen.insert(name)
             memory.pools[name] = pool
         }
@@ -94,6 +103,9 @@ public final class PoolScaler: Sendable {
 
     var scaleRequests: [KeeperRepair] { pools.flatMap(\.scaleRequests) }
 
+    /// When the autoscaler last began a loop.
+    var lastCall: Date? { memory.withLock { $0.lastCall } }
+
     /// Returns a new interrupt that the next scale request triggers.
     func newWakeSignal() -> Interrupt {
         let wakeSignal = Interrupt()
@@ -116,12 +128,28 @@ public final class PoolScaler: Sendable {
     }
 
     func track(_ status: KeeperStatus) {
-        let obstacle: String? = status.phase == .held || status.phase == .needsPerson ? status.text : nil
+        memory.withLock { $0.status = status }
+        // The scale requests would be stale by the time this keeper is active again.
+        if status.phase == .standingBy { forgetPools() }
+    }
+
+    func forgetPools() { memory.withLock { $0.pools = [:] } }
+
+    /// - Parameter obstacles: Returns the obstacles of the pool with this name.
+    func track(obstacles: (String) -> PoolObstacles) {
         memory.withLock { memory in
-            memory.status = status
-            // The scale requests would be stale by the time this keeper is active again.
-            if status.phase == .standingBy { memory.pools = [:] }
-            for name in Set(memory.pools.keys).subtracting(memory.unseen) { memory.pools[name]?.obstacle = obstacle }
+            for name in Array(memory.pools.keys) {
+                var own = obstacles(name)
+                if memory.unseen.contains(name) { own.growth = nil }
+                memory.pools[name]?.obstacles = own
+            }
+        }
+    }
+
+    /// Drops the requests to remove these machines.
+    func keep(_ machines: [String]) {
+        memory.withLock { memory in
+            for name in Array(memory.pools.keys) { memory.pools[name]?.keep(machines) }
         }
     }
 
@@ -149,32 +177,5 @@ public final class PoolScaler: Sendable {
             guard let architecture = try? await cloud.architecture(of: offer.type.name) else { continue }
             memory.withLock { $0.hardware[offer.type.name] = Hardware(type: offer.type, architecture: architecture) }
         }
-    }
-}
-
-/// Serves a scaler to cluster-autoscaler while it has pools. A standby keeper has none, and leaves the socket to the active one.
-struct AutoscalerListener {
-    let cluster: String
-    let scaler: PoolScaler
-    let keeper: Keeper
-    var close: (@Sendable () async -> Void)?
-    var lastMessage = ""
-
-    mutating func open() async {
-        if scaler.pools.isEmpty {
-            await close?()
-            close = nil
-            lastMessage = ""
-        }
-        guard close == nil, let listen = keeper.listen, !scaler.pools.isEmpty else { return }
-        var update = "answering cluster-autoscaler"
-        do {
-            close = try await listen(cluster, scaler)
-        } catch {
-            let failure = SlipwayError(wrapping: error, doing: "listening for cluster-autoscaler")
-            update = "\(failure)" + (failure.hint.map { "; \($0)" } ?? "")
-        }
-        if update != lastMessage { keeper.say(update, of: cluster) }
-        lastMessage = update
     }
 }

@@ -1,37 +1,6 @@
 public import ClusterModel
 public import Foundation
 
-/// One unit of keeper work: repairing machines of one pool that have the same problem, or resizing a pool.
-public struct KeeperRepair: Codable, Sendable, Equatable {
-    public enum Kind: String, Codable, Sendable, CaseIterable {
-        case gone, stopped, hung, grow, shrink
-
-        public var scales: Bool { self == .grow || self == .shrink }
-    }
-
-    public var kind: Kind
-    public var pool: String
-    public var machines: [String]
-    /// The machines that were planned as replacements.
-    public var made: [String] = []
-    /// The target size of a growing pool.
-    public var size: Int?
-
-    /// Returns whether the two can't be in progress together. A stuck removal must not block other work on its pool.
-    func excludes(_ other: KeeperRepair) -> Bool { pool == other.pool && (kind == .shrink) == (other.kind == .shrink) }
-
-    /// A short description, such as `replace demo-nodes-a-1 (gone)`.
-    public var title: String {
-        let names = machines.joined(separator: ", ")
-        return switch kind {
-        case .gone, .hung: "replace \(names) (\(kind.rawValue))"
-        case .stopped: "start \(names) (stopped)"
-        case .grow: "grow pool \(pool) to \(size ?? 0)"
-        case .shrink: "remove \(names) (not needed)"
-        }
-    }
-}
-
 /// The recent actions of a cluster's keepers. Stored before each action, so that rate limits and unfinished work survive a restart.
 public struct KeeperHistory: Codable, Sendable, Equatable {
     struct ActionRecord: Codable, Sendable, Equatable {
@@ -50,16 +19,20 @@ public struct KeeperHistory: Codable, Sendable, Equatable {
         var failure: String?
         var wasRefused = false
         var lacksCapacity: Bool?
+        /// The `count` at which new machines were last discarded.
+        var countAtDiscard: Int?
 
         var cause: String { failure ?? "the keeper exited before it finished" }
     }
 
     var acts: [ActionRecord] = []
     var tries: [Attempts] = []
-    /// At most one replacement and one removal for each pool.
+    /// Replacements and removals, at most one of each kind for each pool.
     var unfinished: [KeeperRepair] = []
     /// The hosts whose last machine never became ready, most recent last. Nil instead of empty.
     public private(set) var failedHosts: [IPv4Address]?
+    /// The run of a `stop` after which the whole cluster was seen running, so that it explains no later stopped machine.
+    private(set) var endedStop: String?
 
     /// The machines whose removal has started.
     public var leaving: Set<String> { Set(unfinished.filter { $0.kind == .shrink }.flatMap(\.machines)) }
@@ -76,13 +49,17 @@ public struct KeeperHistory: Codable, Sendable, Equatable {
         var history = self
         history.unfinished.removeAll { !observation.isOpen($0) }
         history.tries.removeAll { observation.isSettled($0.pool) }
+        if let stop = observation.lastStop, observation.isRunning { history.endedStop = stop }
         return history
     }
 
     /// Records the start of a pass.
     public mutating func begin(_ repair: KeeperRepair, at now: Date) {
-        let count = index(of: repair).map { tries.remove(at: $0).count } ?? 0
-        tries.append(Attempts(kind: repair.kind, pool: repair.pool, count: count + 1, time: now))
+        let before: Attempts? = index(of: repair).map { tries.remove(at: $0) }
+        var attempts = Attempts(kind: repair.kind, pool: repair.pool, count: (before?.count ?? 0) + 1, time: now)
+        let discards: Bool = repair.discarded != unfinished.first(where: { $0.continues(repair) })?.discarded
+        attempts.countAtDiscard = discards ? before?.count : before?.countAtDiscard
+        tries.append(attempts)
     }
 
     /// Records the hosts that haven't joined. Call before each pass, because the pass may release such a host and the state then forgets
@@ -99,15 +76,22 @@ public struct KeeperHistory: Codable, Sendable, Equatable {
     public mutating func apply(_ repair: KeeperRepair, at now: Date) {
         acts.removeAll { abs(now.timeIntervalSince($0.time)) >= Self.window }
         acts += repair.machines.map { ActionRecord(time: now, kind: repair.kind, pool: repair.pool, machine: $0) }
-        // These need no tracking: a started machine brings up its own node, and a growing pool's new machines show the remaining work.
-        guard repair.kind != .stopped, repair.kind != .grow else { return }
-        unfinished.removeAll { $0.excludes(repair) }
-        unfinished.append(repair)
+        // The others need no tracking: they keep their machine, and a growing pool's new machines show the remaining work.
+        guard repair.kind.replaces || repair.kind == .shrink else { return }
+        var tracked = repair
+        if let index = unfinished.firstIndex(where: { $0.continues(repair) }) {
+            // A pass may remove only some of the machines whose removal has begun.
+            tracked.machines += unfinished.remove(at: index).machines.filter { !repair.machines.contains($0) }
+        }
+        unfinished.append(tracked)
     }
 
+    /// Records that the repair's machines need no more work.
     public mutating func finish(_ repair: KeeperRepair) {
         if let index = index(of: repair) { tries.remove(at: index) }
-        unfinished.removeAll { $0.excludes(repair) }
+        guard let index = unfinished.firstIndex(where: { $0.continues(repair) }) else { return }
+        unfinished[index].machines.removeAll { repair.machines.contains($0) }
+        if unfinished[index].machines.isEmpty { unfinished.remove(at: index) }
     }
 
     public mutating func fail(_ repair: KeeperRepair, because cause: String, isRefusal: Bool, lacksCapacity: Bool = false, at now: Date) {
@@ -127,38 +111,20 @@ public struct KeeperHistory: Codable, Sendable, Equatable {
         tries.removeAll { $0.count == 0 }
     }
 
+    /// Returns whether the repair was refused or has failed too often.
+    public func needsPerson(for repair: KeeperRepair) -> Bool {
+        index(of: repair).map { tries[$0].wasRefused || tries[$0].count >= KeeperRules.maxAttempts } ?? false
+    }
+
+    /// Returns whether the repair has failed often enough with the same new machines to try others. A refusal isn't their fault.
+    func hasExhaustedNewMachines(of repair: KeeperRepair) -> Bool {
+        guard let attempts = index(of: repair).map({ tries[$0] }), !attempts.wasRefused else { return false }
+        return attempts.count - (attempts.countAtDiscard ?? 0) >= KeeperRules.attemptsPerMachine
+    }
+
     func index(of repair: KeeperRepair) -> Int? { tries.firstIndex { $0.kind == repair.kind && $0.pool == repair.pool } }
 
     func recent(_ kind: KeeperRepair.Kind, at now: Date) -> [ActionRecord] {
         acts.filter { $0.kind == kind && abs(now.timeIntervalSince($0.time)) < Self.window }
-    }
-}
-
-/// Tracks how long one keeper has continuously seen each machine unhealthy. Not stored, because anything may have happened while no keeper
-/// was watching.
-public struct FaultTracker: Sendable, Equatable {
-    private struct Fault: Sendable, Equatable {
-        var condition: KeeperObservation.Condition
-        var since: Date
-    }
-
-    private var faults: [String: Fault] = [:]
-
-    public init() {}
-
-    public mutating func track(_ observation: KeeperObservation, at now: Date) {
-        let before = faults
-        faults = [:]
-        guard observation.observationProblem == nil else { return }
-        for machine in observation.machines where machine.condition != .healthy {
-            let known = before[machine.name].flatMap { $0.condition == machine.condition ? $0 : nil }
-            faults[machine.name] = known ?? Fault(condition: machine.condition, since: now)
-        }
-    }
-
-    /// Returns how many seconds the machine has been in its current condition.
-    func age(of machine: KeeperObservation.Machine, at now: Date) -> TimeInterval {
-        guard let fault = faults[machine.name], fault.condition == machine.condition else { return 0 }
-        return now.timeIntervalSince(fault.since)
     }
 }

@@ -1,4 +1,5 @@
 public import ClusterModel
+import Foundation
 
 /// The observed cluster state that a keeper bases its decisions on.
 public struct KeeperObservation: Sendable, Equatable {
@@ -19,7 +20,32 @@ public struct KeeperObservation: Sendable, Equatable {
         /// Whether the node has never been opened to pods.
         public var isNew = false
         public var isSpot = false
+        var zone = ""
+        /// Whether the node was opened to pods before, and has the startup taint again.
+        var needsAdmission = false
+        /// Whether the user has exempted the node from repair.
+        var isExempt = false
+        /// When cluster-autoscaler tainted the node for removal.
+        var removalTaintTime: Date?
+        /// When the autoscaler may select the node again, after the keeper refused to remove it.
+        var protectionEnd: Date?
+
+        /// Whether the machine was in service and no longer is.
+        var isFaulty: Bool { !isNew && (condition != .healthy || needsAdmission) }
+        var fault: String { condition == .healthy && needsAdmission ? "not admitted" : condition.rawValue }
     }
+
+    public struct PoolSize: Sendable, Equatable {
+        public var name: String
+        public var desired: Int
+        /// The number of machines whose nodes are ready and admitted.
+        public var ready: Int
+        /// The `max` of an autoscaled pool.
+        public var maximum: Int?
+    }
+
+    /// With the value `true`, this node annotation keeps the keeper from starting, restarting or replacing the node's machine.
+    static let exemptionAnnotation = "slipway.dev/repair-disabled"
 
     public var cluster: String
     /// The machines in the state, sorted by name.
@@ -32,8 +58,14 @@ public struct KeeperObservation: Sendable, Equatable {
     public var observationProblem: String?
     /// Whether the spec last applied to the control plane is the stored one.
     public var isSpecApplied = true
-    /// Whether the last run was a `stop`.
-    public var wasStopped = false
+    /// The last run, if it was a `stop`.
+    public var lastStop: String?
+    /// The reason that any plan would be refused, such as an outdated copy of the store.
+    public var refusal: String?
+    /// The running control plane machines whose logins fail.
+    var unreachableControlPlane: [String] = []
+    /// For each pool that awaits a rolling update, how its first such machine differs from the spec.
+    var outdated: [String: String] = [:]
     public var createsMachines = true
     /// The `max` of each autoscaled pool.
     public var maxima: [String: Int] = [:]
@@ -41,7 +73,16 @@ public struct KeeperObservation: Sendable, Equatable {
     public var scaleRequests: [KeeperRepair] = []
 
     /// Whether all machines are healthy and no pool has work pending.
-    public var isSettled: Bool { pools.allSatisfy { isSettled($0) } && machines.allSatisfy { $0.condition == .healthy } }
+    public var isSettled: Bool { pools.allSatisfy { isSettled($0) } && isRunning }
+    /// Whether all machines are healthy.
+    public var isRunning: Bool { machines.allSatisfy { $0.condition == .healthy } }
+
+    public var poolSizes: [PoolSize] {
+        pools.map { pool in
+            let ready: Int = members(of: pool).count { !$0.isNew && !$0.isFaulty }
+            return PoolSize(name: pool, desired: counts[pool, default: 0], ready: ready, maximum: maxima[pool])
+        }
+    }
 
     /// The worker pools in the spec or the state.
     var pools: [String] { Set(machines.filter { $0.role == .worker }.map(\.pool)).union(counts.keys).sorted() }
@@ -52,15 +93,20 @@ public struct KeeperObservation: Sendable, Equatable {
     func members(of pool: String) -> [Machine] { machines.filter { $0.pool == pool } }
     func surplus(of pool: String) -> Int { members(of: pool).count - counts[pool, default: 0] }
     func isSettled(_ pool: String) -> Bool {
-        surplus(of: pool) == 0 && members(of: pool).allSatisfy { $0.condition == .healthy && !$0.isNew }
+        surplus(of: pool) == 0 && members(of: pool).allSatisfy { !$0.isNew && !$0.isFaulty }
             && !scaleRequests.contains { $0.pool == pool }
     }
 
     /// Returns whether a repair is still unfinished.
     func isOpen(_ repair: KeeperRepair) -> Bool {
         if repair.kind == .shrink { return !leaving.isDisjoint(with: repair.machines) }
-        return surplus(of: repair.pool) != 0 || machines.contains { $0.isNew && repair.made.contains($0.name) }
+        let made: [Machine] = machines.filter { repair.made.contains($0.name) }
+        let hasOld: Bool = machines.contains { repair.machines.contains($0.name) }
+        let lacksMachines: Bool = made.count < repair.machines.count && surplus(of: repair.pool) < 0
+        return lacksMachines || made.contains { hasOld || $0.isNew }
     }
+
+    static func cutOff(from machine: String) -> String { "the keeper cannot log in to \(machine), and may be cut off" }
 }
 
 extension KeeperObservation {
@@ -74,11 +120,14 @@ extension KeeperObservation {
         let entries = state.machines.values.sorted { $0.name < $1.name }
         let machines = entries.map { entry -> Machine in
             let node = nodes[entry.name]
-            let isTainted = node?.isAdmitted == false
             return Machine(
                 name: entry.name, pool: entry.pool, role: entry.role,
                 condition: Self.condition(of: entry, record: records[entry.name], node: node, host: seen.hosts[entry.name]),
-                isNew: entry.isNew == true || entry.providerID == nil || isTainted, isSpot: entry.design.market == .spot)
+                isNew: entry.hasNeverServed, isSpot: entry.design.market == .spot, zone: entry.zone,
+                needsAdmission: !entry.hasNeverServed && node?.isAdmitted == false,
+                isExempt: node?.annotations[Self.exemptionAnnotation] == "true",
+                removalTaintTime: node.flatMap { AutoscalerMarks.taintTime(of: $0) },
+                protectionEnd: node.flatMap { AutoscalerMarks.protectionEnd(of: $0) })
         }
         self.init(
             cluster: state.name, machines: machines,
@@ -87,14 +136,31 @@ extension KeeperObservation {
         self.scaleRequests = scaleRequests
         begun = isRotating ? "a rotation of keys" : Self.begun(state)
         createsMachines = state.desired.spec.cloud.provider.traits.createsMachines
-        for entry in entries where entry.role == .controlPlane {
+        outdated = Self.outdatedPools(of: state.refreshed(by: seen.cloud), records: records)
+        let controlPlane: [MachineEntry] = entries.filter { $0.role == .controlPlane }
+        for entry in controlPlane {
             switch seen.hosts[entry.name] {
             case .reached(let facts): if facts.recoveryKit != recoveryDigest { isSpecApplied = false }
-            case .unreachable: observationProblem = "the keeper cannot log in to \(entry.name), and may be cut off"
+            case .unreachable: unreachableControlPlane.append(entry.name)
             case nil: break
             }
         }
+        // A keeper that reaches a majority is on the same side of any partition as the API.
+        let reached: Int = controlPlane.count { seen.hosts[$0.name]?.facts != nil }
+        if let first = unreachableControlPlane.first, reached * 2 <= controlPlane.count { observationProblem = Self.cutOff(from: first) }
         if seen.cluster.api.status != .ready { observationProblem = "the API does not answer or is not ready, or the keeper is cut off" }
+    }
+
+    private static func outdatedPools(of state: ClusterState, records: [String: MachineRecord]) -> [String: String] {
+        let spec = state.desired.spec
+        let machines: [MachineEntry] = state.followingHosts(of: spec).machines.values
+            .filter { $0.providerID != nil && !$0.isLost(seen: records[$0.name]) }.sorted { $0.name < $1.name }
+        var outdated: [String: String] = [:]
+        for pool in spec.pools {
+            let reasons: [Reason] = machines.filter { $0.pool == pool.name }.compactMap { Outdated.reason($0, pool, spec) }
+            outdated[pool.name] = reasons.first?.description
+        }
+        return outdated
     }
 
     private static func condition(of entry: MachineEntry, record: MachineRecord?, node: NodeObservation?, host: HostObservation?)
@@ -116,4 +182,9 @@ extension KeeperObservation {
         if state.isBetweenReleases { return "an upgrade" }
         return state.rolling == nil ? nil : "a rolling update"
     }
+}
+
+extension MachineEntry {
+    /// Whether the machine's node has never been opened to pods.
+    var hasNeverServed: Bool { self.isNew == true || self.providerID == nil }
 }

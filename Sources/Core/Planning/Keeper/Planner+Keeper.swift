@@ -3,37 +3,14 @@ public import ClusterModel
 extension Planner {
     /// Plans a repair: the steps of an update or rolling update that affect the repair's machines and their replacements.
     /// - Throws: `.refused` if those steps can't run on their own, or any error from `converge` or `roll`.
-    public static func keep(_ input: PlanningInput, repair: KeeperRepair) throws -> Plan {
-        let cluster = input.state.name
-        func refusal(_ cause: String, see verb: String = "update") -> SlipwayError {
-            SlipwayError(
-                .refused, at: Address(.cluster, cluster), doing: "planning the repair", cause: cause,
-                hint: "see: slipway \(verb) cluster \(cluster)")
-        }
-        var plan: Plan
-        if repair.kind == .hung, let hung = repair.machines.first(where: { input.state.machines[$0] != nil }) {
-            // If the machine has recovered, perhaps through an operator, keep it instead of a replacement that never became ready.
-            let isBack = input.state.machines[hung].map { MachineSituation($0.design, input: input).isReady } == true
-            let unproven = repair.made.first { input.state.machines[$0]?.isNew == true }
-            plan = try roll(input, .machine(isBack ? unproven ?? hung : hung))
-        } else if repair.kind.scales {
-            plan = try scale(input, by: repair)
-        } else {
-            // Don't use `repair` here: once a lost machine is out of the state, only an update notices that it is missing.
-            plan = try converge(input, intent: .repair)
-        }
-        guard plan.needsRoll != true else { throw refusal("machines differ from the spec", see: "rolling-update") }
-        guard !plan.isDeferred, input.knowsWorkload else { throw refusal("other changes have to be applied first") }
+    public static func keep(_ facts: PlanningInput, repair: KeeperRepair) throws -> Plan {
+        let input = facts.focused(on: repair)
+        guard repair.kind != .unready else { return restart(repair.machines, input) }
+        var plan = try wholePlan(for: repair, input)
+        guard plan.needsRoll != true else { throw refusal("machines differ from the spec", input, see: "rolling-update") }
+        guard !plan.isDeferred, input.knowsWorkload else { throw refusal("other changes have to be applied first", input) }
 
-        let living = repair.made.compactMap { input.state.machines[$0] }.filter { !$0.isLost(seen: input.seen.machines[$0.name]) }
-        let room = repair.kind == .stopped || repair.kind == .shrink ? 0 : max(0, repair.machines.count - living.count)
-        let fresh = plan.newMachines.filter { $0.pool == repair.pool && input.state.machines[$0.name] == nil }
-        var own = Set(repair.machines)
-        own.formUnion(repair.made.filter { input.state.machines[$0] != nil })
-        // The plan may list replacements for other lost machines first, so prefer those for this repair.
-        let successors = fresh.filter { repair.machines.contains($0.replaces ?? "") }
-        let rest = fresh.filter { !repair.machines.contains($0.replaces ?? "") }
-        own.formUnion((successors + rest).prefix(repair.kind == .grow ? fresh.count : room).map(\.name))
+        let own = ownMachines(of: repair, in: plan, input)
         // The hosts' peer tables are derived from the state, and are stale after a crash right after a claim.
         let ownsNetwork: Bool = repair.kind == .grow && input.usesExistingHosts
         func isOwn(_ step: Step) -> Bool {
@@ -48,12 +25,102 @@ extension Planner {
             let needed = plan.steps[index].after.compactMap { others[$0] }.first { step in
                 step.action.name != .admitNode && step.action.name != .waitForAPI
             }
-            if let needed { throw refusal("\(needed.action.name.rawValue) \(needed.address) has to be done first") }
+            if let needed { throw refusal("\(needed.action.name.rawValue) \(needed.address) has to be done first", input) }
             plan.steps[index].after.removeAll { others[$0] != nil }
         }
-        guard !plan.isEmpty else { throw refusal("the remaining changes are for other machines") }
+        // New machines don't wait for these deletions, which may hang in a zone that is down.
+        plan.steps += giveUp(input, made: input.discarded.sorted()).steps.filter { input.discarded.contains($0.machineName) }
+        guard !plan.isEmpty else { throw refusal("the remaining changes are for other machines", input) }
         plan.warnings = []
         plan.notes = nil
         return plan
+    }
+
+    private static func refusal(_ cause: String, _ input: PlanningInput, see verb: String = "update") -> SlipwayError {
+        SlipwayError(
+            .refused, at: Address(.cluster, input.state.name), doing: "planning the repair", cause: cause,
+            hint: "see: slipway \(verb) cluster \(input.state.name)")
+    }
+
+    /// Returns the plan of the command that would make the repair, with the steps for other machines still in it.
+    private static func wholePlan(for repair: KeeperRepair, _ facts: PlanningInput) throws -> Plan {
+        var input = facts
+        if repair.kind.scales { return try scale(input, by: repair) }
+        guard repair.kind.replaces else {
+            var plan = try start(input)
+            plan.intent = .repair
+            return plan
+        }
+        let members: [MachineEntry] = input.livingMachines(of: repair.pool)
+        let successors: [MachineEntry] = members.filter { repair.made.contains($0.name) }
+        // A pool may have a lost and a hung machine at once. With a fixed size, the spec's count would let one's successor stand in for
+        // the other's.
+        let fixed: Int? = input.desired.spec.pools.firstIndex { $0.name == repair.pool && !$0.scales }
+        guard repair.kind == .hung, let hung = repair.machines.compactMap({ facts.state.machines[$0] }).first else {
+            let names = Set(members.map(\.name))
+            if let fixed { input.desired.spec.pools[fixed].count += members.count { names.contains($0.replaces ?? "") } }
+            // Don't use `repair` here: once a lost machine is out of the state, only an update notices that it is missing.
+            return try converge(input, intent: .repair)
+        }
+        if let fixed, !successors.isEmpty, members.contains(where: { $0.name == hung.name }) {
+            input.desired.spec.pools[fixed].count = min(facts.desired.spec.pools[fixed].count, members.count - 1)
+        }
+        // If the machine has recovered, perhaps through an operator, keep it instead of a replacement that never became ready.
+        if MachineSituation(hung.design, input: input).isReady {
+            if let unproven = successors.first(where: { $0.isNew == true }) { return try roll(input, .machine(unproven.name)) }
+            if successors.isEmpty, !input.discarded.isEmpty { return Plan(intent: .repair, cluster: input.state.identity, steps: []) }
+        }
+        return try roll(input, .machine(hung.name))
+    }
+
+    /// Returns the repair's machines and their replacements, including those that the plan creates.
+    private static func ownMachines(of repair: KeeperRepair, in plan: Plan, _ input: PlanningInput) -> Set<String> {
+        let living: Int = input.livingMachines(of: repair.pool).count { repair.made.contains($0.name) }
+        let room = repair.kind.replaces ? max(0, repair.machines.count - living) : 0
+        let fresh = plan.newMachines.filter { $0.pool == repair.pool && input.state.machines[$0.name] == nil }
+        var own = Set(repair.machines)
+        own.formUnion(repair.made.filter { input.state.machines[$0] != nil })
+        // The plan may list replacements for other lost machines first, so prefer those for this repair.
+        let successors = fresh.filter { repair.machines.contains($0.replaces ?? "") }
+        let rest = fresh.filter { !repair.machines.contains($0.replaces ?? "") }
+        own.formUnion((successors + rest).prefix(repair.kind == .grow ? fresh.count : room).map(\.name))
+        return own.subtracting(input.discarded)
+    }
+
+    /// Plans restarting kubelet and containerd, which leaves containers running. Empty if the nodes have recovered. The plan doesn't wait
+    /// for the nodes, because the keeper's next observations show whether it helped.
+    private static func restart(_ machines: [String], _ input: PlanningInput) -> Plan {
+        var builder = PlanBuilder()
+        let reason = Reason("node", old: "not ready", new: "its services are restarted")
+        for name in machines where input.seen.nodes[name]?.isReady != true {
+            let address = Address(.service, "\(name)/node")
+            let stopped = builder.add(address, .machine(.stopServices(services: [.kubelet, .containerd])), reason: reason)
+            builder.add(address, .machine(.startServices(services: NodeService.node)), after: [stopped], reason: reason)
+        }
+        return Plan(intent: .repair, cluster: input.state.identity, steps: builder.steps)
+    }
+}
+
+extension PlanningInput {
+    fileprivate func focused(on repair: KeeperRepair) -> PlanningInput {
+        var input = self
+        input.onlyPool = repair.pool
+        // A machine that has come up since the keeper gave up on it stays.
+        let unproven: [String] = (repair.discarded ?? [:]).keys.filter { name in
+            state.machines[name]?.hasNeverServed == true && seen.nodes[name]?.isServing != true
+        }
+        input.discarded = Set(unproven)
+        // Some zone must remain, or the plan would return to one that has no capacity.
+        let closed: Set<String> = (fullZones[repair.pool] ?? []).union(repair.avoidedZones ?? [])
+        if desired.spec.pools.contains(where: { $0.name == repair.pool && !closed.isSuperset(of: $0.zones) }) {
+            input.fullZones[repair.pool] = closed
+        }
+        return input
+    }
+
+    /// Returns the pool's machines that are neither lost nor discarded.
+    fileprivate func livingMachines(of pool: String) -> [MachineEntry] {
+        let members: [MachineEntry] = state.machines.values.filter { $0.pool == pool && !discarded.contains($0.name) }
+        return members.filter { !$0.isLost(seen: seen.machines[$0.name]) }.sorted { $0.ordinal < $1.ordinal }
     }
 }

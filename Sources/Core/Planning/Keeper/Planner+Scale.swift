@@ -6,7 +6,8 @@ extension KeeperObservation {
     func isSilentHost(_ machine: Machine) -> Bool { !createsMachines && machine.condition == .hung && !machine.isNew }
 
     /// Returns the pending size changes for a pool, removals first.
-    func scaling(of pool: String) -> [KeeperRepair] {
+    /// - Parameter successors: The new machines of unfinished replacements, which aren't part of a growth.
+    func scaling(of pool: String, besides successors: [String]) -> [KeeperRepair] {
         guard scales(pool) else { return [] }
         let own = scaleRequests.filter { $0.pool == pool }
         let requestedSize: Int? = own.first { $0.kind == .grow }?.size
@@ -14,7 +15,7 @@ extension KeeperObservation {
         let silent: [String] = members.filter { isSilentHost($0) }.map(\.name)
         let going: [String] = own.flatMap(\.machines).filter { !silent.contains($0) }
         let removals: [KeeperRepair] = going.isEmpty ? [] : [KeeperRepair(kind: .shrink, pool: pool, machines: going)]
-        let begun: [String] = members.filter { $0.isNew && !leaving.contains($0.name) }.map(\.name)
+        let begun: [String] = members.filter { $0.isNew && !leaving.contains($0.name) && !successors.contains($0.name) }.map(\.name)
         // Repair lost machines first, or the first new machine would just replace one. Hosts are never repaired, so don't wait for that.
         let awaitsRepair: Bool = createsMachines && members.contains { $0.condition == .gone && !$0.isNew }
         guard requestedSize != nil || !begun.isEmpty, !awaitsRepair else { return removals }

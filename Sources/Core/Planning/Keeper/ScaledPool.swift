@@ -24,8 +24,7 @@ public struct ScaledPool: Sendable {
     }
 
     public private(set) var spec: PoolSpec
-    /// The reason that the keeper can't create machines right now.
-    public var obstacle: String?
+    public var obstacles = PoolObstacles()
     private var members: [MachineEntry] = []
     /// The requested size, or 0 once the state has that many machines.
     private var requestedSize = 0
@@ -43,8 +42,8 @@ public struct ScaledPool: Sendable {
     /// The size including pending machines and excluding those being removed.
     public var size: Int { remaining(among: shown).count + pending }
 
-    /// The `min` reported to the autoscaler. While removals are stuck it must not drain more nodes, because it never uncordons them.
-    public var smallestSize: Int { obstacle == nil || leaving.isEmpty ? spec.count : size }
+    /// The `min` reported to the autoscaler, which must not drain nodes that the keeper can't remove.
+    public var smallestSize: Int { obstacles.removal == nil ? spec.count : max(spec.count, size) }
 
     private var shown: [MachineEntry] { members.filter { !hidden.contains($0.design.name) } }
     private var staying: [MachineEntry] { remaining(among: members) }
@@ -62,7 +61,7 @@ public struct ScaledPool: Sendable {
     private var idPrefix: String { "slipway:///\(spec.name)/" }
 
     private func id(of machine: MachineEntry) -> String { machine.providerID ?? idPrefix + machine.design.name }
-    private func isComing(_ machine: MachineEntry) -> Bool { machine.isNew == true || machine.providerID == nil }
+    private func isComing(_ machine: MachineEntry) -> Bool { machine.hasNeverServed }
 
     private func member(_ id: String) -> MachineEntry? { members.first { $0.providerID == id || idPrefix + $0.design.name == id } }
     public func has(_ id: String) -> Bool { id.hasPrefix(idPrefix) || member(id) != nil }
@@ -75,7 +74,7 @@ public struct ScaledPool: Sendable {
         }
         // Placeholder instances are the protocol's only way to report a failed scale request.
         let isFull: Bool = staying.count + leaving.count >= spec.largestSize
-        guard let reason = failure ?? obstacle.map({ Failure($0, lacksCapacity: isFull) }) else { return named }
+        guard let reason = failure ?? obstacles.growth.map({ Failure($0, lacksCapacity: isFull) }) else { return named }
         return named + (0..<pending).map { Instance(id: "\(idPrefix)\($0 + 1)", status: .failed(reason)) }
     }
 
@@ -110,10 +109,16 @@ public struct ScaledPool: Sendable {
 
     /// - Parameter failure: The error, or nil when the keeper retries.
     public mutating func track(_ repair: KeeperRepair, failure: Failure?) {
-        guard repair.kind != .stopped, repair.kind != .shrink else { return }
+        guard repair.kind.createsMachines else { return }
         self.failure = failure
         failed = failure == nil ? [] : coming
         if repair.kind != .grow { successors.formUnion(failed.intersection(repair.made)) }
+    }
+
+    /// Drops the requests to remove these machines.
+    public mutating func keep(_ names: [String]) {
+        leaving.subtract(names)
+        settle()
     }
 
     /// Restores the failures of an earlier keeper, whose next attempt may be an hour away. An interrupted scale-up doesn't count as failed.
@@ -173,7 +178,10 @@ public struct ScaledPool: Sendable {
             guard !members.contains(where: { $0.design.replaces == name || $0.design.name == machine.design.replaces }) else {
                 throw refusal("\(name) is part of a replacement")
             }
-            if !leaving.contains(name) { names.insert(name) }
+            guard !leaving.contains(name) else { continue }
+            // The autoscaler returns a node to service only if this request fails.
+            if let obstacle = obstacles.removal, !isComing(machine) { throw refusal("\(name) can't be removed now: \(obstacle)") }
+            names.insert(name)
         }
         guard names.isEmpty || staying.count - names.count >= spec.count else {
             throw refusal("it would have fewer machines than its min of \(spec.count)")

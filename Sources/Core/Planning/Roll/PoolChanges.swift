@@ -55,7 +55,8 @@ struct PoolChanges: Equatable {
         self.pool = pool
         isInSpec = spec != nil
         count = spec?.count ?? 0
-        let entries = input.state.machines.values.filter { $0.pool == pool }.sorted { $0.ordinal < $1.ordinal }
+        let entries = input.state.machines.values.filter { $0.pool == pool && !input.discarded.contains($0.name) }
+            .sorted { $0.ordinal < $1.ordinal }
         var members = entries.map { Member($0, spec: spec, input: input) }
 
         try members.compactMap(\.situation.record).refuseUnknown()

@@ -26,6 +26,13 @@ extension ClusterSession {
         }
     }
 
+    /// Returns the machines whose removal would lose a volume or a pod.
+    func machinesWithLosses(in plan: Plan) async throws -> [String] {
+        let seen = try await lastObservation()
+        let volumes: [String] = Planner.refusedVolumes(plan, seen: seen).flatMap(\.nodes)
+        return volumes + Planner.refusedPods(plan, workload: seen.cluster.workload).compactMap { $0.pod.node }
+    }
+
     /// The checks take seconds, so hosts are added one by one only if some fail. Two copies of one disk fail only together.
     private func unfitHosts(of claims: [DesiredMachine], in desired: Cluster) async throws -> [IPv4Address] {
         if claims.count > 1, try await preflightRefusal(to: claims, in: desired) == nil { return [] }

@@ -1,0 +1,36 @@
+import ClusterModel
+
+/// Serves a scaler to cluster-autoscaler while it has pools. A standby keeper has none, and leaves the socket to the active one.
+struct AutoscalerListener {
+    private let cluster: String
+    private let scaler: PoolScaler
+    private let keeper: Keeper
+    private var listener: Keeper.Listener?
+
+    init(cluster: String, scaler: PoolScaler, keeper: Keeper) {
+        self.cluster = cluster
+        self.scaler = scaler
+        self.keeper = keeper
+    }
+
+    /// Opens or closes the socket as needed, and replaces one that was removed.
+    /// - Returns: The reason that the autoscaler can't connect, or nil if it can or doesn't need to.
+    @discardableResult
+    mutating func update() async -> String? {
+        let isNeeded = !scaler.pools.isEmpty
+        if !isNeeded || listener?.isReachable() == false { await close() }
+        guard isNeeded, listener == nil, let listen = keeper.listen else { return nil }
+        do {
+            listener = try await listen(cluster, scaler)
+            keeper.say("answering cluster-autoscaler", of: cluster)
+            return nil
+        } catch {
+            return SlipwayError(wrapping: error, doing: "listening for cluster-autoscaler").keeperText
+        }
+    }
+
+    mutating func close() async {
+        await listener?.close()
+        listener = nil
+    }
+}
