@@ -93,23 +93,6 @@ public enum TerminalText {
         }
     }
 
-    /// Breaks text at spaces into lines of at most `width` columns; a longer word stays whole.
-    public static func wrapped(_ text: String, width: Int) -> [String] {
-        var lines: [String] = []
-        var line = ""
-        for word in text.split(separator: " ") {
-            if line.isEmpty {
-                line = String(word)
-            } else if Self.width(line) + 1 + Self.width(word) <= width {
-                line += " \(word)"
-            } else {
-                lines.append(line)
-                line = String(word)
-            }
-        }
-        return line.isEmpty ? lines : lines + [line]
-    }
-
     /// Returns a count with its noun: `1 error`, `2 errors`.
     public static func counted(_ count: Int, _ noun: String) -> String { "\(count) \(noun)\(count == 1 ? "" : "s")" }
 }

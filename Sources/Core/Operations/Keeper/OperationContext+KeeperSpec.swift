@@ -17,6 +17,7 @@ extension OperationContext {
         guard let key = keeper.kmsKey, let bucket = store as? S3StateStore, bucket.key.kms == nil else { return }
         throw refusal(
             "keeper.kmsKey is \(key), and this command has no KMS key",
-            "add --kms-key; if another key encrypts the secrets, first: slipway state rotate-key \(cluster.name) --new-kms-key \(key)")
+            "add --kms-key; if another key encrypts the secrets, first: "
+                + "\(command: "slipway state rotate-key \(cluster.name) --new-kms-key \(key)")")
     }
 }
