@@ -199,7 +199,8 @@ let package = Package(
         tests(
             "SlipwayCommands",
             [
-                "Assets", argumentParser, "Engine", "Operations", "PKI", "Planning", "SimulatedCloud", "SimulatedProgram", "SpecFormat",
+                "Assets", argumentParser, "Bootstrap", "Engine", "Operations", "PKI", "Planning", "SimulatedCloud", "SimulatedProgram",
+                "SpecFormat",
                 "StateStore", "UnaryRPC", subprocess, yams,
             ],
             exclude: ["Golden"]),

@@ -6,8 +6,14 @@ if [ "$(head -c 2 "$SCRIPT")" = '#!' ]; then set -- "$SCRIPT"; else set -- bash 
 cd / || exit
 umask 022
 echo "--- slipway: $(date -u)" >>"$log"
-# An interrupted run's script may still be running. The output goes to a file, so that a daemon can't hold the connection open.
-flock --close "$log" timeout --kill-after=10 "$LIMIT" "$@" </dev/null >>"$log" 2>&1
+# An interrupted run's script may still be running. If it has been corrected since, it is stopped. Otherwise this one waits for it.
+running=/run/slipway/setup.pid
+sum=$(sha256sum <"$SCRIPT" | cut -c 1-64)
+if ! flock --nonblock "$log" true && read -r pid old <"$running" && [ "$old" != "$sum" ]; then kill "$pid"; fi
+# The output goes to a file, so that a daemon can't hold the connection open.
+# shellcheck disable=SC2016 # a script for another shell
+flock --close "$log" sh -c 'echo "$$ $1" >"$0" && shift && exec "$@"' "$running" "$sum" \
+    timeout --kill-after=10 "$LIMIT" "$@" </dev/null >>"$log" 2>&1
 status=$?
 [ $status = 0 ] || tac "$log" | sed '/^--- slipway: /Q' | head -n 15 | tac
 exit $status

@@ -73,6 +73,19 @@ import Yams
         #expect(!restarts.isEmpty && restarts == new.effects(ofChanged: changed).restart)
     }
 
+    @Test func crashesCountOnlyOnceEarlierServicesAreStable() {
+        var stability = ServiceStability([.apiserver, .scheduler, .kubelet])
+        func sample(scheduler restarts: Int) -> ServiceStability.Verdict {
+            stability.record(
+                "NRestarts=0\nId=kube-apiserver.service\nActiveState=active\n\nNRestarts=\(restarts)\nId=kube-scheduler.service\n"
+                    + "ActiveState=active\n\nNRestarts=9\nId=kubelet.service\nActiveState=inactive\n")
+        }
+        for second in 0..<ServiceStability.stableSamples { #expect(sample(scheduler: second) == .waiting(for: .apiserver)) }
+        let steady = (0...ServiceStability.stableSamples).map { _ in sample(scheduler: 20) }
+        #expect(steady.first == .waiting(for: .scheduler) && steady.last == .stable)
+        #expect([21, 24].map(sample) == [.waiting(for: .scheduler), .crashing(.scheduler)])
+    }
+
     @Test func noSpecCanOverwriteSlipwaysFiles() throws {
         var input = try Fixture.input(version: "1.36.3")
         input.keeper = KeeperSpec(package: "/p.deb", sha256: String(repeating: "0", count: 64), store: "s3://bucket")

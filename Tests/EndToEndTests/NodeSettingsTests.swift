@@ -37,6 +37,10 @@ struct NodeSettingsTests {
                 .expectErrors(contain: "/etc/missing", "previous")
             try await store.expectHealthy(Self.name, wait: "3m")
 
+            // Systemd reports this service as started before it exits.
+            try await update(store, 1, "components.apiServer.flags.audit-policy-file=", "components.scheduler.flags.config=/etc/missing")
+                .expectErrors(contain: "kube-scheduler", "previous")
+
             try await update(store, 0, "components=", "pools.nodes.kubelet=", "pools.nodes.files=", "pools.nodes.setupScript=")
             try check(try await store.on(workers[1], of: Self.name, "cat /etc/issue") == issue, "the original is not back")
             _ = try await until(within: .seconds(60), "both workers offer 110 pods") { try await podLimits() == "110 110" ? true : nil }

@@ -94,6 +94,11 @@ import Testing
 
     // MARK: Files and scripts
 
+    @Test func staticPodsKeepRunning() throws {
+        let new = try Sample(nodes: "fileAssets: [{name: kms, path: /etc/kubernetes/manifests/kms.manifest, content: x}]").imported()
+        #expect(new.spec.pools[0].kubelet == ["staticPodPath": "/etc/kubernetes/manifests"] && new.spec.controlPlane.kubelet == nil)
+    }
+
     @Test func fileAssetsReachTheirRoles() throws {
         let assets = """
             fileAssets: [{name: a, content: "x\\n\\ty", roles: [Master]}, {path: /etc/b, content: aGk, isBase64: true, mode: '0600'}, \

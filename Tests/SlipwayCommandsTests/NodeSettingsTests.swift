@@ -1,3 +1,4 @@
+import Bootstrap
 import ClusterModel
 import SimulatedCloud
 import Testing
@@ -50,6 +51,34 @@ import Testing
             await shell.run("set", "cluster", "demo", "pools.nodes.setupScript=date")
             #expect(await shell.run("update", "cluster", "demo", "--yes").code == 0)
             #expect(setupRuns(shell).map(\.count) == [5, 1, 1])
+        }
+    }
+
+    @Test func crashLoopIsUndoneAndAnUnhealthyFirstWorkerHoldsTheOthers() async throws {
+        try await MatrixCluster(provider: .local, controlPlaneCount: 1).withCopy { shell in
+            func changed() -> Int { shell.simulator.with { $0.machines.values.count { $0.settingsSummary != nil } } }
+            shell.simulator.machine("demo-nodes-a-1") { $0.crashes = 0 }
+            await shell.run("set", "cluster", "demo", "pools.nodes.kubelet.maxPods=200")
+            let run = await shell.run("update", "cluster", "demo", "--yes")
+            #expect(run.code == 1 && flat(run.messages).contains("kubelet doesn't become healthy") && changed() == 0, "\(run)")
+
+            var settings = NodeSettings()
+            settings.kubelet = ["maxPods": 200]
+            let summary = NodeSettings.encoded(summary: settings.summary)
+            shell.simulator.machine("demo-nodes-a-2") { $0.settingsSummary = summary }
+            let output = await shell.run("update", "cluster", "demo", "-o", "json").output
+            let validation = Step.id(Address(.node, "demo-nodes-a-2"), .validateNode).replacing("/", with: "")
+            #expect(output.filter { $0 != "\\" && $0 != "/" }.ranges(of: validation).count >= 3, "\(output)")
+        }
+    }
+
+    @Test(arguments: [CloudProvider.local, .hosts]) func cpuPolicyNeedsARollingUpdate(provider: CloudProvider) async throws {
+        try await MatrixCluster(provider: provider, controlPlaneCount: 1).withCopy { shell in
+            await shell.run("set", "cluster", "demo", "pools.nodes.kubelet.cpuManagerPolicy=static")
+            let refused = await shell.run("update", "cluster", "demo", "--yes")
+            #expect(refused.code == 77 && refused.messages.contains("slipway rolling-update cluster demo --all --yes"), "\(refused)")
+            let rolled = await shell.run("rolling-update", "cluster", "demo", "--all", "--yes")
+            #expect(rolled.code == 0 && shell.simulator.with { $0.machines.values.count { $0.settingsSummary != nil } } == 3, "\(rolled)")
         }
     }
 

@@ -63,8 +63,11 @@ import Testing
         ("kubelet: {logging: {verbosty: 2}}", "did you mean 'logging.verbosity'?"), ("kubelet: {logging: 2}", "takes a mapping"),
         ("kubelet: {clusterDNS: 10.0.0.1}", "takes a list"), ("kubelet: {logging.verbosity: 2}", "nest the fields"),
         ("kubelet: {authentication: {anonymous: {enabled: true}}}", "must be authenticated"),
-        ("kubelet: {systemReserved: {cpu: 1}}", "set kubeReserved"),
-        ("kubelet: {evictionHard: [[[[[[[[[[1]]]]]]]]]]}", "levels deep"),
+        ("kubelet: {serializeImagePulls: maybe}", "true or false"), ("kubelet: {shutdownGracePeriod: 60}", "a duration"),
+        ("kubelet: {evictionHard: memory.available<100Mi}", "eviction signals"),
+        ("kubelet: {evictionHard: {memory.availble: 1Gi}}", "eviction signals"), ("kubelet: {kubeReserved: {cpu: 1}}", "mapping of text"),
+        ("kubelet: {systemReserved: {cpu: 1m}}", "set kubeReserved"),
+        ("kubelet: {staticPodURLHeader: [[[[[[[[[[1]]]]]]]]]]}", "levels deep"),
         ("files: [{path: etc/x, content: a}]", "absolute path"), ("files: [{path: /etc/../x, content: a}]", "absolute path"),
         ("files: [{path: /etc/slipway, content: a}]", "Slipway manages"), ("files: [{path: /proc/x, content: a}]", "reboot"),
         ("files: [{path: /x, content: a, mode: 4755}]", "not a valid mode"),
@@ -88,5 +91,8 @@ import Testing
         #expect(problem("a-flag-of-the-future", "1.34.3") != nil)
         #expect(problem("a-flag-of-the-future", "1.40.0") == nil)
         #expect(problem("kube-api-qbs", "1.40.0") != nil)
+        let rules = SettingRules(release: KubernetesVersion("1.34.3"))
+        #expect(rules.problem(flag: "runtime-config", value: "api/all=true,resource.k8s.io/v1beta1=true", of: .apiServer) == nil)
+        #expect(rules.problem(flag: "runtime-config", value: "batch/v2alpha1=true", of: .apiServer) != nil)
     }
 }

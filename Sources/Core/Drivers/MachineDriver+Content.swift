@@ -36,6 +36,7 @@ extension MachineDriver {
         // The first delivery restarts nothing.
         if facts.specDigest != nil { try await ControlPlaneGate(login: login, machine: machine, state: state).begin(context) }
         let delivery = Delivery(machine: machine, state: state, secrets: secrets, facts: facts, asked: asked, answered: answered)
+        if let change { try await prepareCheckpoints(for: change, delivery) }
         do {
             try await deliver(input, change: change, delivery, context: context)
         } catch let error as SlipwayError where error.code == .failed && error.retry == .permanent {
@@ -95,23 +96,21 @@ extension MachineDriver {
         var effects = content.effects(ofChanged: changed)
         // Nothing is running on a new machine, and querying systemd for each unit would delay its start by seconds.
         if facts.specDigest == nil, facts.services.values.allSatisfy({ $0 == "inactive" }) { (effects.restart, effects.reload) = ([], []) }
-        let setupInputs = Set(userFiles + [SetupScript.path])
-        if input.settings.setupScript != nil, change?.runsSetupScript == true || changed.contains(where: setupInputs.contains) {
+        if change?.runsSetupScript == true || input.settings.rerunsSetupScript(after: changed) {
             // The script may start units that are among the files.
             if effects.reloadsUnits { try await login.run("systemctl daemon-reload", on: machine, state: state, doing: "reloading units") }
             try await runSetupScript(on: machine, state: state, context: context)
         }
         if let endpoint = try await endpointToLeave(restarting: effects.restart, on: machine, facts: facts, state: state) {
             try await outside(endpoint, machine: machine, state: state, context: context) {
-                try await execute(effects, on: machine, state: state, context: context)
+                try await execute(effects, isRisky: change != nil, delivery, context: context)
             }
         } else {
             // The plan starts etcd after this step, and a running API server can't become healthy until then.
             let lacksEtcd: Bool = ["inactive", "failed"].contains(facts.services[.etcd] ?? "")
             let hasAPIServer: Bool = ["active", "activating"].contains(facts.services[.apiserver] ?? "")
-            try await execute(effects, waits: !(lacksEtcd && hasAPIServer), on: machine, state: state, context: context)
+            try await execute(effects, waits: !(lacksEtcd && hasAPIServer), isRisky: change != nil, delivery, context: context)
         }
-        if let change { try await requireReadiness(after: change, delivery, context: context) }
         var manifest = ContentManifest(
             content, delivered: files, keeping: kept, certificatesUntil: expiries.min().map { Int($0.timeIntervalSince1970) },
             secrets: secrets.mark)
@@ -120,10 +119,14 @@ extension MachineDriver {
             manifest.finishScript, on: machine, state: state, doing: "recording the delivered files", input: manifest.finishInput)
     }
 
+    static let restarting = "applying what changed"
+
     /// Applies the effects of changed files. Only running services are restarted.
+    /// - Parameter isRisky: Whether the user's settings changed, so that the services may never have run with these files.
     private func execute(
-        _ effects: ContentEffects, waits: Bool = true, on machine: String, state: ClusterState, context: StepContext
+        _ effects: ContentEffects, waits: Bool = true, isRisky: Bool, _ delivery: Delivery, context: StepContext
     ) async throws {
+        let (machine, state) = (delivery.machine, delivery.state)
         let restart: String = waits ? "systemctl try-restart" : "systemctl --no-block try-restart"
         var lines: [String] = ["set -eu"] + effects.removals
         if effects.reloadsUnits { lines.append("systemctl daemon-reload") }
@@ -134,8 +137,9 @@ extension MachineDriver {
         guard lines.count > 1 else { return }
         if !effects.restart.isEmpty { context.progress("applying: " + effects.restart.map(\.rawValue).joined(separator: ", ")) }
         try await login.run(
-            lines.joined(separator: "\n"), on: machine, state: state, doing: "applying what changed", timeout: .seconds(300))
+            lines.joined(separator: "\n"), on: machine, state: state, doing: Self.restarting, timeout: .seconds(300))
         guard waits, !effects.restart.isEmpty else { return }
+        if isRisky { try await requireStability(of: effects.restart, delivery, context: context) }
         // The next machine's change relies on this one being healthy.
         try await serviceStart.waitUntilHealthy(effects.restart, running: true, on: machine, state: state, context: context)
     }

@@ -1,5 +1,6 @@
 import Bootstrap
 import ClusterModel
+import Synchronization
 
 /// Checks and applies the user's flags and setup script, and takes back settings that break a machine.
 extension MachineDriver {
@@ -13,7 +14,7 @@ extension MachineDriver {
         throw SlipwayError(
             .invalidSpec, at: Address(.host, machine), doing: "checking the flags in spec.components",
             cause: "\(name) refuses them: \(logged ?? reason)",
-            hint: "they were not applied; correct them and run this command again: slipway edit cluster \(state.name)")
+            hint: "they were not applied; \(Self.correction(state))")
     }
 
     func runSetupScript(on machine: String, state: ClusterState, context: StepContext) async throws {
@@ -23,25 +24,65 @@ extension MachineDriver {
         let endpoint = try await login.endpoint(machine, state: state)
         let result = try await RunContext.waiting { try await login.hosts.run(SetupScript.runner, on: endpoint, timeout: timeout) }
         guard result.exitStatus != 0 else { return }
+        let isSharedKernel = state.desired.spec.cloud.provider.traits.sharesHost && result.text.contains("sysctl: ")
         let isLate = SetupScript.timeoutStatuses.contains(result.exitStatus)
         throw SlipwayError(
             .failed, at: Address(.host, machine), doing: "running setupScript",
             cause: isLate
                 ? "it was killed, or didn't finish within \(SetupScript.timeoutSeconds / 60) minutes"
                 : "it ended with status \(result.exitStatus)",
-            hint: "correct it and run this command again: slipway edit cluster \(state.name)",
+            hint: (isSharedKernel ? "local machines can't change the kernel that they share with this host; " : "")
+                + Self.correction(state),
             log: (result.text + result.errorText).split(separator: "\n").map { TerminalText.clean(String($0)) })
     }
 
-    /// Waits until an API server that was serving before the change is ready again. It opens its port before it knows whether it works.
-    func requireReadiness(after change: SettingsChange, _ delivery: Delivery, context: StepContext) async throws {
-        let serving: [NodeService] = [.etcd, .apiserver]
-        guard change.restarts.contains(where: serving.contains), serving.allSatisfy({ delivery.facts.services[$0] == "active" }),
-            try await !waitForReadiness(of: delivery.machine, state: delivery.state, context: context)
-        else { return }
+    /// Refuses a policy that kubelet can't change under running pods, or makes way for it if kubelet is stopped.
+    func prepareCheckpoints(for change: SettingsChange, _ delivery: Delivery) async throws {
+        guard let policy = change.checkpointedPolicies.first else { return }
+        guard ["active", "activating"].contains(delivery.facts.services[.kubelet] ?? "") else {
+            try await login.run(
+                SettingsChange.checkpointRemoval, on: delivery.machine, state: delivery.state, doing: "removing kubelet's checkpoints")
+            return
+        }
         throw SlipwayError(
-            .failed, doing: "restarting kube-apiserver", cause: "it was not ready within \(ServiceStart.timeout)",
-            log: await login.unitLog(.apiserver, on: delivery.machine, state: delivery.state))
+            .refused, at: Address(.host, delivery.machine), doing: "applying the new settings",
+            cause: "\(policy) can't change on a node that runs pods",
+            hint: "drain and renew each machine: slipway rolling-update cluster \(delivery.state.name) --all --yes")
+    }
+
+    /// Waits until the restarted services stay up, and until an API server that was serving before is ready again.
+    func requireStability(of services: [NodeService], _ delivery: Delivery, context: StepContext) async throws {
+        let (machine, state) = (delivery.machine, delivery.state)
+        let stability = Mutex(ServiceStability(services))
+        let script = ServiceStability(services).script
+        let lines = ProgressOnChange(context.progress)
+        let verdict = try await context.run.poll(
+            every: .seconds(1), for: ServiceStart.timeout, onTransientError: { lines.report($0.cause) }
+        ) {
+            () async throws -> ServiceStability.Verdict? in
+            let output = try await login.run(script, on: machine, state: state, doing: "watching its services").text
+            let verdict = stability.withLock { $0.record(output) }
+            guard case .waiting(let service) = verdict else { return verdict }
+            lines.report("checking that \(service.rawValue) stays up")
+            return nil
+        }
+        var broken: NodeService?
+        let serving: [NodeService] = [.etcd, .apiserver]
+        if case .crashing(let service) = verdict {
+            broken = service
+        } else if services.contains(where: serving.contains), serving.allSatisfy({ delivery.facts.services[$0] == "active" }),
+            try await !waitForReadiness(of: machine, state: state, context: context)
+        {
+            broken = .apiserver
+        }
+        guard broken != nil || verdict == nil else { return }
+        throw SlipwayError(
+            .failed, doing: "applying the new settings", cause: "\(broken?.rawValue ?? "a service") doesn't become healthy with them",
+            log: await login.unitLog(broken ?? services[0], on: machine, state: state))
+    }
+
+    private static func correction(_ state: ClusterState) -> String {
+        "correct the spec with slipway edit cluster \(state.name), then run: slipway update cluster \(state.name) --yes"
     }
 
     /// Delivers the machine's previous settings again after new ones have failed. Everything else stays as the spec has it, so this can't
@@ -54,12 +95,15 @@ extension MachineDriver {
         var failure = failure
         let script = ServiceHealth.unhealthyServicesScript(change.restarts, running: true)
         let unhealthy = try? await login.run(script, on: machine, state: state, doing: "checking its services").text
-        if let broken = unhealthy?.split(whereSeparator: \.isWhitespace).first.flatMap({ NodeService(rawValue: String($0)) }) {
+        // The failure of `systemctl restart` itself names neither the service nor the reason.
+        if failure.doing == Self.restarting,
+            let broken = unhealthy?.split(whereSeparator: \.isWhitespace).first.flatMap({ NodeService(rawValue: String($0)) })
+        {
             failure.doing = "applying the new settings"
             failure.cause = "\(broken.rawValue) doesn't become healthy with them"
             failure.log = await login.unitLog(broken, on: machine, state: state)
         }
-        let correct = "correct the spec and run this command again: slipway edit cluster \(state.name)"
+        let correct = Self.correction(state)
         do {
             context.progress("restoring the previous settings")
             var previous = input

@@ -108,12 +108,14 @@ extension Converge {
                         : Reason("kubernetesVersion", old: unseen ? "not known" : facts?.binaries.map { "\($0)" }, new: "\(version)")))
         }
         if differs || !damaged.isEmpty || renewal != nil {
+            let rerun =
+                NodeSettings(of: machine.design, in: input.desired.spec).rerunsSetupScript(after: damaged) ? "; runs setupScript" : ""
             let reason =
                 damaged.isEmpty
                 ? !differs && renewal != nil
                     ? renewal ?? Reason("certificates")
                     : Reason("content", old: unseen ? "not known" : facts?.specDigest.map(short), new: short(digest))
-                : Reason("content", old: "changed on the machine: \(damaged.joined(separator: ", "))", new: short(digest))
+                : Reason("content", old: "changed on the machine: \(damaged.joined(separator: ", "))\(rerun)", new: short(digest))
             done.append(
                 builder.add(
                     host, .machine(.installContent(specDigest: digest)), after: (isNew ? [connected] : done) + turn,

@@ -29,13 +29,13 @@ extension Converge {
         }
     }
 
-    /// Returns the worker that must be healthy with the new settings before the others get them. Returns nil if one already is.
+    /// Returns the worker that must be healthy with the new settings before the others get them. That is one which already has them, if there is one.
     private func canary(among machines: [MachineSituation], serving: [MachineSituation]) -> MachineSituation? {
         let isFree = { (machine: MachineSituation) in !builder.contains(Step.id(Address(.node, machine.design.name), .validateNode)) }
         let done = machines.filter { $0.facts?.specDigest != nil && $0.node?.isAdmitted == true && settingsChange(of: $0) == nil }
-        guard !serving.isEmpty, !done.contains(where: \.isReady) else { return nil }
+        guard !serving.isEmpty else { return nil }
         // If an earlier run's canary didn't become healthy, running the command again must not try the next machine.
-        return done.first(where: isFree) ?? serving.first(where: isFree)
+        return (done.filter(\.isReady) + done + serving).first(where: isFree)
     }
 
     /// Returns the step that changes the settings of a machine that keeps running, or nil if there is none.

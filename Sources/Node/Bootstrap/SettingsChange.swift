@@ -27,6 +27,12 @@ public struct SettingsChange: Sendable {
         wanted.setupScript != nil && names.contains { $0 == NodeSettings.scriptName || $0.hasPrefix(NodeSettings.filePrefix) }
     }
 
+    /// The changed policies that kubelet records in a checkpoint, along with what it assigned to running pods. It doesn't start with others.
+    public var checkpointedPolicies: [String] { names.filter { ["kubelet.cpuManagerPolicy", "kubelet.memoryManagerPolicy"].contains($0) } }
+
+    /// A script that removes kubelet's checkpoints. Run it only while kubelet is stopped.
+    public static let checkpointRemoval = "rm -f /var/lib/kubelet/cpu_manager_state /var/lib/kubelet/memory_manager_state"
+
     /// The services that restart, in start order.
     public var restarts: [NodeService] {
         let all = (role == .controlPlane ? NodeService.controlPlane : []) + NodeService.node
@@ -54,7 +60,7 @@ public struct SettingsChange: Sendable {
             return old[name].map { "change \(name) from \($0) to \(value)" } ?? "set \(name) to \(value)"
         }
         let effects = [
-            runsSetupScript ? "runs setupScript" : nil,
+            checkpointedPolicies.isEmpty ? nil : "needs rolling-update --all", runsSetupScript ? "runs setupScript" : nil,
             restarts.isEmpty ? "restarts nothing" : "restarts \(restarts.map(\.rawValue).joined(separator: ", "))",
         ]
         return Reason(Self.reasonField, new: ([changes.joined(separator: ", ")] + effects.compactMap { $0 }).joined(separator: "; "))
@@ -76,6 +82,11 @@ extension NodeSettings {
         for file in files { summary[Self.filePrefix + file.path] = Self.digest("\(file.permissions ?? 0) \(file.content)") }
         summary[Self.scriptName] = setupScript.map(Self.digest)
         return summary
+    }
+
+    /// Returns whether the setup script must run because one of these paths was rewritten.
+    public func rerunsSetupScript(after paths: [String]) -> Bool {
+        setupScript != nil && paths.contains { path in path == SetupScript.path || files.contains { $0.path == path } }
     }
 
     private static func digest(_ text: String) -> String { String(CanonicalJSON.sha256(text).prefix(16)) }

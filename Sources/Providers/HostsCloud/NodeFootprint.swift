@@ -41,7 +41,7 @@ struct NodeFootprint {
             "/opt/slipway", "/opt/cni", "/opt/containerd", "/usr/libexec/kubernetes", "/usr/local/bin/ctr", "/usr/local/bin/crictl",
             "/var/lib/kubelet", "/var/lib/containerd", "/var/lib/cni", "/var/lib/dockershim", "/var/log/pods", "/var/log/containers",
             "/run/containerd", "/run/nri", "/run/kubernetes", "/run/slipway/containerd.toml", "/run/slipway/resolv.conf",
-            "/run/slipway/egress", "/run/slipway/setup.log", "/run/slipway/incoming.*", "/etc/systemd/logind.conf.d/zz-slipway.conf",
+            "/run/slipway/egress", "/run/slipway/setup.*", "/run/slipway/incoming.*", "/etc/systemd/logind.conf.d/zz-slipway.conf",
             "\(Self.kernelSettings)*",
         ]
         let controlPlane = [

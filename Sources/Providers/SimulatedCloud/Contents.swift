@@ -76,6 +76,8 @@ extension Simulator {
         /// The user's settings that the last delivery recorded: their encoded summary, and the settings themselves.
         public var settingsSummary: String?
         public var settings: String?
+        /// If set, services crash in a loop until the previous settings are restored, and this counts their restarts.
+        public var crashes: Int?
         /// The first line of each setup script that has run, oldest first.
         public var setupRuns: [String]?
         public var hasPauseImage = false

@@ -94,6 +94,7 @@ enum MachineScript {
     /// Returns whether the script changes the machine.
     static func changes(_ script: String) -> Bool {
         if ProbeScripts.isProbe(script) || script == ContentManifest.settingsScript { return false }
+        if script.hasPrefix(ServiceStability.scriptPrefix) { return false }
         if let patch = PatchScripts.describe(script) { return patch.changes }
         if script.hasPrefix(NodeDelivery.script()) { return true }
         if reads.contains(script) || RequiredTools.isCheck(script) || BinaryCheck.isCheck(script) { return false }
@@ -137,7 +138,18 @@ enum MachineScript {
             return success(machine.facts(etcd, hasQuorum: contents.hasQuorum(machine.cluster, moment), moment))
         }
         if PatchScripts.describe(script) != nil { return success(PatchScripts.answer(script, on: &machine, moment)) }
-        if script == ContentManifest.settingsScript { return success(machine.settings ?? "") }
+        if script == ContentManifest.settingsScript {
+            machine.crashes = nil
+            return success(machine.settings ?? "")
+        }
+        if script == SettingsChange.checkpointRemoval { return success("") }
+        if script.hasPrefix(ServiceStability.scriptPrefix) {
+            machine.crashes = machine.crashes.map { $0 + 1 }
+            let units = NodeService.allCases.filter { script.has(" \($0.unit)") }.map { service in
+                "Id=\(service.unit)\nActiveState=\(machine.services[service] ?? "inactive")\nNRestarts=\(machine.crashes ?? 0)\n"
+            }
+            return success(units.joined(separator: "\n"))
+        }
         if script == SetupScript.runner {
             let first = machine.text(SetupScript.path).text(beforeAnyOf: "\n")
             machine.setupRuns = (machine.setupRuns ?? []) + [first]

@@ -44,6 +44,14 @@ extension Conversion {
         spec.tags = convertTags(of: machines)
         spec.kubelet = convertKubelet(of: machines)
         (spec.files, spec.setupScript) = convertFiles(of: machines)
+        let staticPods = "/etc/kubernetes/manifests"
+        if spec.kubelet?["staticPodPath"] == nil, spec.files?.contains(where: { $0.path.hasPrefix("\(staticPods)/") }) == true,
+            let group = machines.groups.first
+        {
+            spec.kubelet = (spec.kubelet ?? [:]).merging(["staticPodPath": .string(staticPods)]) { $1 }
+            ledger.choose(
+                "staticPodPath is \(staticPods), so that your static pods run", for: group.spec["kubelet.podManifestPath"], of: group)
+        }
         return spec
     }
 

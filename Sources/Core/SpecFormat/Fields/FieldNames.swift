@@ -32,11 +32,18 @@ enum FieldNames {
         "ip": "address", "host": "address", "username": "user", "identityfile": "identity", "proxyjump": "via", "fingerprint": "hostKey",
     ]
 
+    /// The fields of a kops spec that are at another level here.
+    private static let kopsPlaces: [String: String] = [
+        "kubeapiserver": "spec.components.apiServer.flags", "kubecontrollermanager": "spec.components.controllerManager.flags",
+        "kubescheduler": "spec.components.scheduler.flags", "fileassets": "spec.pools[].files", "hooks": "spec.pools[].setupScript",
+    ]
+
     /// Returns a suggestion for an unknown `key` in a mapping that only allows the `known` keys.
     static func suggestion(forUnknown key: String, known: [String]) -> String {
         if let near = Suggestion.nearest(to: key, among: known) { return "did you mean '\(near)'?" }
         let folded = key.lowercased().filter { $0.isLetter || $0.isNumber }
         if let meant = synonyms[folded], known.contains(meant) { return "did you mean '\(meant)'?" }
+        if let place = kopsPlaces[folded] { return "in Slipway, this is \(place)" }
         let elsewhere = mappings.filter { $0.fields.contains(key) }
         if (1...2).contains(elsewhere.count) { return "'\(key)' belongs in \(elsewhere.map(\.path).joined(separator: " or "))" }
         return "known here: \(known.joined(separator: ", "))"

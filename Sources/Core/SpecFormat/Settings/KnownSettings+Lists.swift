@@ -16,6 +16,18 @@ extension KnownSettings {
         ResourceQuota RuntimeClass SecurityContextDeny:20 ServiceAccount StorageObjectInUseProtection TaintNodesByCondition
         ValidatingAdmissionPolicy:33,34,35,36 ValidatingAdmissionWebhook
         """,
+        "apis": """
+        admission.k8s.io/v1beta1:20 admissionregistration.k8s.io/v1alpha1:33,34,35,36 admissionregistration.k8s.io/v1beta1
+        apidiscovery.k8s.io/v2beta1:33,34 authentication.k8s.io/v1beta1:20 authorization.k8s.io/v1beta1:20 autoscaling/v2beta1:20
+        autoscaling/v2beta2:20 batch/v1beta1:20 batch/v2alpha1:20 certificates.k8s.io/v1alpha1:33,34,35,36 certificates.k8s.io/v1beta1
+        coordination.k8s.io/v1alpha2:33,34,35,36 coordination.k8s.io/v1beta1 discovery.k8s.io/v1alpha1:20 discovery.k8s.io/v1beta1:20
+        events.k8s.io/v1beta1:20 extensions/v1beta1:20 flowcontrol.apiserver.k8s.io/v1alpha1:20 flowcontrol.apiserver.k8s.io/v1beta1:20
+        imagepolicy.k8s.io/v1alpha1 internal.apiserver.k8s.io/v1alpha1 networking.k8s.io/v1beta1 node.k8s.io/v1alpha1
+        node.k8s.io/v1beta1:20 policy/v1beta1:20 rbac.authorization.k8s.io/v1alpha1 rbac.authorization.k8s.io/v1beta1:20
+        resource.k8s.io/v1alpha3:33,34,35,36 resource.k8s.io/v1beta1:33,34,35,36 resource.k8s.io/v1beta2:33,34,35,36
+        scheduling.k8s.io/v1alpha1:20,33,34,35 scheduling.k8s.io/v1alpha2:36 scheduling.k8s.io/v1beta1:20 storage.k8s.io/v1alpha1:20,33,34
+        storage.k8s.io/v1beta1 storagemigration.k8s.io/v1alpha1:33,34 storagemigration.k8s.io/v1beta1:35,36
+        """,
         "etcd": """
         advertise-client-urls auth-token auth-token-ttl auto-compaction-mode auto-compaction-retention auto-tls backend-batch-interval
         backend-batch-limit backend-bbolt-freelist-type bcrypt-cost bootstrap-defrag-threshold-megabytes cert-file cipher-suites

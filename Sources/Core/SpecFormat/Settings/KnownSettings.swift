@@ -9,7 +9,7 @@ enum KnownSettings {
 
     /// Returns the names in a list. Kubelet's fields are written as `a.b`, or `a[].b` inside a list.
     /// - Parameters:
-    ///   - list: a program's name, `kubelet` for its fields, or `admission`.
+    ///   - list: a program's name, `kubelet` for its fields, `admission`, or `apis` for the alpha and beta APIs.
     ///   - minor: the release. For nil or a release without a list, the names of all releases are returned.
     static func names(in list: String, minor: Int?) -> [String] {
         let all = parsed[list] ?? []

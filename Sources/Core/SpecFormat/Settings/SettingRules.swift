@@ -40,6 +40,7 @@ public struct SettingRules: Sendable {
                 message: "the value of \(name) has a line break or another control character", suggestion: "write it on one line")
         }
         if component == .kubeProxy { return problem(proxyFlag: name, value: value) }
+        if component == .apiServer, name == "runtime-config" { return problem(runtimeConfig: value) }
         return component == .apiServer && name.hasSuffix("able-admission-plugins") ? problem(plugins: value, in: name) : nil
     }
 
@@ -50,6 +51,14 @@ public struct SettingRules: Sendable {
         }
         guard flag.configuration(value) == nil else { return nil }
         return Problem(message: "\(TerminalText.quoted(value)) is not a valid value of \(name)", suggestion: flag.kind.rawValue)
+    }
+
+    /// Refuses alpha and beta APIs that the release has dropped, because the API server wouldn't start.
+    private func problem(runtimeConfig: String) -> Problem? {
+        guard let minor, !acceptsUnknownNames else { return nil }
+        let named = runtimeConfig.split(separator: ",").compactMap { $0.prefixMatch(of: /[a-z0-9.]+\/v[0-9]+(?:alpha|beta)[0-9]+/)?.output }
+        guard let dropped = named.first(where: { !names(in: "apis").contains(String($0)) }) else { return nil }
+        return Problem(message: "Kubernetes 1.\(minor) has no API \(dropped)", suggestion: "leave it out")
     }
 
     private func problem(plugins: String, in flag: String) -> Problem? {
@@ -69,6 +78,9 @@ public struct SettingRules: Sendable {
     /// - Parameter path: the field's name, with dots between the levels.
     public func problem(kubeletField path: String, value: JSONValue) -> Problem? {
         if let problem = reserved(path, value: nil, among: ReservedSetting.kubelet) { return problem }
+        if let type = KubeletFieldType(field: path), !type.accepts(value) {
+            return Problem(message: "kubelet wouldn't start with this value of \(path)", suggestion: type.rawValue)
+        }
         let fields = names(in: "kubelet")
         if fields.contains("\(path)[]") {
             guard case .array(let elements) = value else { return Problem(message: "\(path) takes a list", suggestion: "write it in [ ]") }
