@@ -120,7 +120,7 @@ struct HostRefusalTests {
     func missingOrCorruptAssetsFail() async throws {
         try await withHarness { harness in
             let missing = try await create(harness, on: "", unsharing: ["--mount"], assets: "\(harness.folder)/none")
-            try missing.expect(69).expectErrors(contain: "\(harness.folder)/none/stable.txt: No such file", "make assets")
+            try missing.expect(69).expectErrors(contain: "\(harness.folder)/none/stable.txt: No such file", "slipway get assets")
             try expectNothing(harness)
 
             // The mirror's folders are links into the cache. Without -L, the test would damage the cache through them.

@@ -114,5 +114,5 @@ public final class DirectoryMirror: ClosableAssetSource {
     }
 
     private static let layout =
-        "`make assets` prepares a mirror and prints its path; the folder must have the layout of the official release"
+        "the folder must have the layout of the official release; to create one: slipway get assets --mirror FOLDER"
 }

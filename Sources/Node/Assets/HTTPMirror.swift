@@ -215,7 +215,8 @@ public final class HTTPMirror: ClosableAssetSource {
         }
     }
 
-    private static let hint = "check the network and the URL, or prepare a mirror with `make assets` and give its path with --assets"
+    private static let hint =
+        "check the network and the URL, or use --assets with a mirror from a connected host: slipway get assets --mirror FOLDER"
 
     /// Returns a hint for a failed request. For a missing file, it names what the source has instead.
     private func hint(_ wanted: ReleaseFile, _ failure: RequestFailure) async -> String {

@@ -39,8 +39,19 @@ struct RequestFailure: Error {
         case let error as HTTPClientError: return RequestFailure(url, error.shortDescription, .transient)
         case let error as NIOConnectionError where error.connectionErrors.isEmpty:
             return RequestFailure(url, "the name \(error.host) cannot be resolved", .transient)
-        default: return RequestFailure(url, "\(error)", .transient)
+        default:
+            return tlsProblem(in: "\(error)").map { RequestFailure(url, $0, .permanent) } ?? RequestFailure(url, "\(error)", .transient)
         }
+    }
+
+    /// Translates the TLS library's errors, which arrive wrapped in connection errors and have no public cases for these causes.
+    static func tlsProblem(in description: String) -> String? {
+        if description.contains("CERTIFICATE_VERIFY_FAILED") {
+            return "its certificate is not signed by an authority that this host trusts, or not valid at this time"
+        }
+        // Loading the system's authorities fails without a reason.
+        guard description.contains("BoringSSLError.unknownError([])") else { return nil }
+        return "this host has no trusted certificate authorities; install the package ca-certificates"
     }
 }
 
