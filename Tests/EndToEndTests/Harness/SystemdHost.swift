@@ -4,7 +4,8 @@ import Glibc
 /// A typical host, with systemd as its init process. It boots this machine's root file system, or another one, in new namespaces on a
 /// temporary overlay.
 struct SystemdHost: Sendable {
-    /// Boots the host. Shuts it down on SIGTERM, or kills it when the tests exit. Usage: `host DATA PID-OF-TESTS CACHE PROGRAMS ROOT`.
+    /// Boots the host. Shuts it down on SIGTERM, or kills it when the tests exit. Usage: `host DATA PID-OF-TESTS CACHE PROGRAMS ROOT
+    /// MIRROR`.
     private static let script = """
         data=$1 tests=$2 name=slipway-test-host
         mkdir -p "$data"
@@ -41,7 +42,7 @@ struct SystemdHost: Sendable {
         SYSTEMD_NSPAWN_API_VFS_WRITABLE=network setpriv --pdeathsig KILL systemd-nspawn --directory=/mnt/root --machine=$name --boot \
             --keep-unit --register=no --link-journal=no --resolv-conf=off --timezone=off --console=pipe --capability=all --private-network \
             --system-call-filter='@keyring bpf perf_event_open' --bind=/dev/kmsg --bind="$data" --bind="$3" \
-            --bind="$4" </dev/null &
+            --bind="$4" --bind="$6" </dev/null &
         host=$!
         trap 'kill -TERM $host' TERM
         while kill -0 $host 2>/dev/null; do
@@ -72,7 +73,7 @@ struct SystemdHost: Sendable {
             "unshare",
             [
                 "--mount", "--propagation", "slave", "sh", "-uc", script, "host", data(harness), "\(getpid())", cache,
-                (harness.binary as NSString).deletingLastPathComponent, root,
+                (harness.binary as NSString).deletingLastPathComponent, root, harness.mirror,
             ],
             limit: .seconds(400)
         ) { program in
