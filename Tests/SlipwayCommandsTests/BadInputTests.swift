@@ -83,7 +83,7 @@ import Testing
             "another program's file", "is not a value that Slipway supports", Array("apiVersion: v1\nkind: Pod\nmetadata: {name: x}\n".utf8)
         ),
         Spec("an alias bomb", "alias", Array(bomb.utf8)),
-        Spec("20 MB", "a spec has at most 16 MiB", Array(repeating: UInt8(ascii: "#"), count: 20_000_000)),
+        Spec("20 MB", "more than 16 MiB", Array(repeating: UInt8(ascii: "#"), count: 20_000_000)),
     ]
 
     /// The time limit catches an expansion of the alias bomb, which would take days.

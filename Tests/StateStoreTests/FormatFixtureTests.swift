@@ -522,6 +522,11 @@ import Testing
         newer.desired.spec.allowUntestedVersion = true
         newer.desired.spec.components = ComponentsSpec()
         newer.desired.spec.components?.runc = ComponentSpec(version: ComponentVersion("1.4.3"))
+        newer.desired.spec.components?.featureGates = [:]
+        for component in FlagComponent.allCases { newer.desired.spec.components?[keyPath: component.path] = ComponentSpec(flags: [:]) }
+        newer.desired.spec.controlPlane.kubelet = [:]
+        newer.desired.spec.controlPlane.files = [FileSpec(path: "/etc/motd", content: "hello", mode: "0600")]
+        newer.desired.spec.controlPlane.setupScript = "date"
         newer.desired.spec.assets.mirrorVersions = [
             "1.36.3": MirrorVersions(ReleaseTable.nearestRow(to: SupportedVersions.example).companions)
         ]

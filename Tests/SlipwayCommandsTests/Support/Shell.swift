@@ -94,7 +94,9 @@ struct Shell: Sendable {
             infrastructure: { [simulator, hosts] _, _ in
                 Infrastructure(
                     cloud: simulator, hosts: hosts ?? simulator, assets: { _, _ in simulator.assets }, connect: { simulator.connect($0) })
-            }, overrides: { try Simulation.overrides($0, $1) })
+            }, overrides: { try Simulation.overrides($0, $1) },
+            // Reminders go by real time, so they would appear in the output whenever the host is busy.
+            reminderInterval: .seconds(86_400))
         let code =
             if let parser { await SlipwayMain.main(arguments, in: commandEnvironment, parse: parser.parse) } else {
                 await SlipwayMain.main(arguments, in: commandEnvironment)

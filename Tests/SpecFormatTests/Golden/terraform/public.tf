@@ -15,8 +15,9 @@ provider "aws" {
 }
 
 resource "aws_vpc" "cluster" {
-  cidr_block = "172.20.0.0/16"
-  tags       = { Name = "demo" }
+  cidr_block           = "172.20.0.0/16"
+  enable_dns_hostnames = true
+  tags                 = { Name = "demo" }
 }
 
 resource "aws_internet_gateway" "cluster" {
