@@ -11,7 +11,7 @@ running=/run/slipway/setup.pid
 sum=$(sha256sum <"$SCRIPT" | cut -c 1-64)
 if ! flock --nonblock "$log" true && read -r pid old <"$running" && [ "$old" != "$sum" ]; then kill "$pid"; fi
 # The output goes to a file, so that a daemon can't hold the connection open.
-# shellcheck disable=SC2016 # a script for another shell
+# shellcheck disable=SC2016,SC2094 # a script for another shell, and flock only locks the log
 flock --close "$log" sh -c 'echo "$$ $1" >"$0" && shift && exec "$@"' "$running" "$sum" \
     timeout --kill-after=10 "$LIMIT" "$@" </dev/null >>"$log" 2>&1
 status=$?
