@@ -35,7 +35,7 @@ struct NodeSettingsTests {
 
             try await update(store, 1, "components.featureGates=", "components.apiServer.flags.audit-policy-file=/etc/missing")
                 .expectErrors(contain: "/etc/missing", "previous")
-            try await store.expectHealthy(Self.name, wait: "3m")
+            try await cluster.kubectl("get", "--raw", "/readyz")
 
             // Systemd reports this service as started before it exits.
             try await update(store, 1, "components.apiServer.flags.audit-policy-file=", "components.scheduler.flags.config=/etc/missing")
