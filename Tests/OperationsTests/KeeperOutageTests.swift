@@ -6,7 +6,7 @@ import Testing
 
 @testable import Operations
 
-/// What a keeper still does while another part of the cluster is in trouble.
+/// Tests that the keeper still repairs and grows pools while another pool, a zone or a control plane machine is down.
 @Suite struct KeeperOutageTests {
     /// Three control plane machines, an autoscaled pool in two zones, and a fixed pool in the second zone.
     private static func spec() -> Cluster {

@@ -5,7 +5,7 @@ import PKI
 import Planning
 
 extension MachineDriver {
-    /// What a delivery knows about its machine.
+    /// The inputs that installing content and restoring previous settings have in common.
     struct Delivery {
         var machine: String
         var state: ClusterState

@@ -29,7 +29,7 @@ extension Converge {
         }
     }
 
-    /// Returns the worker that must be healthy with the new settings before the others get them. That is one which already has them, if there is one.
+    /// Returns the worker that must be healthy with the new settings before the others get them. Prefers one that has them.
     private func canary(among machines: [MachineSituation], serving: [MachineSituation]) -> MachineSituation? {
         let isFree = { (machine: MachineSituation) in !builder.contains(Step.id(Address(.node, machine.design.name), .validateNode)) }
         let done = machines.filter { $0.facts?.specDigest != nil && $0.node?.isAdmitted == true && settingsChange(of: $0) == nil }

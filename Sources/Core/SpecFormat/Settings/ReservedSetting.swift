@@ -5,7 +5,7 @@ struct ReservedSetting {
     /// The names. A `*` at either end matches any text.
     private var patterns: [String]
     var reason: String
-    /// What to do instead, if there is a way.
+    /// A supported way to get the same result, which the error suggests.
     var alternative: String?
     /// The values that are safe after all.
     var allowed: [String]
