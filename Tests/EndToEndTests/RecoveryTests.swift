@@ -35,8 +35,7 @@ struct RecoveryTests {
             try await lost.store.slipway("update", "cluster", lost.name, "--yes").expect(66).expectErrors(contain: "--recover")
             let recovered = try await lost.store.slipway("update", "cluster", lost.name, "--recover", "--yes").expect(0)
             try recovered.expectErrors(contain: "rebuilt the state of cluster found: 2 machines by their tags", "no changes")
-            let after = try await lost.describe()
-            try check(after == before, "the recovered cluster differs:\n\(after)\nwas\n\(before)")
+            try await lost.expectDescription(before)
             try await lost.store.expectHealthy(lost.name, wait: "8m")
             // Regular runs already grow a cluster that lost its whole store.
             if TestDepth.isLong { try await lost.grow() }
@@ -114,8 +113,7 @@ struct RecoveryTests {
             try await lost.store.slipway("update", "cluster", lost.name, "--recover", "--yes").expect(77).expectErrors(contain: "--ssh-key")
             let recovered = try await lost.recover("--yes").expect(0)
             try recovered.expectErrors(contain: "the spec and the secrets from its control plane", "created the key")
-            let after = try await lost.describe()
-            try check(after == before, "the recovered cluster differs:\n\(after)\nwas\n\(before)")
+            try await lost.expectDescription(before)
             try await lost.grow()
             try await lost.store.slipway("delete", "cluster", lost.name, "--yes").expect(0)
             try await EndToEndTests.expectNothing(host, harness)
@@ -212,6 +210,23 @@ private struct RecoveryCluster: Sendable {
             all += try await harness.run(harness.binary, ["get"] + words + ["-o", "json"], environment: store.environment).expect(0).output
         }
         return all
+    }
+
+    /// Waits until `describe` returns `expected`. It includes the nodes' readiness, which lags behind a restart.
+    func expectDescription(_ expected: String) async throws {
+        let deadline = ContinuousClock.now + .seconds(120)
+        while true {
+            let changes = try await describe().split(separator: "\n").difference(from: expected.split(separator: "\n")).map { change in
+                switch change {
+                case .insert(_, let line, _): "+\(line)"
+                case .remove(_, let line, _): "-\(line)"
+                }
+            }
+            if changes.isEmpty { return }
+            let message = "the recovered cluster differs: \(changes.joined(separator: " "))"
+            try check(ContinuousClock.now < deadline, message)
+            harness.say(message)
+        }
     }
 
     /// Deletes the state, secrets, logs and encryption key.
