@@ -67,7 +67,7 @@ let nodeTemplates = [
 /// Scripts and configuration of local machines, under `templates/`.
 let localTemplates = [
     "local-image.sh", "local-journald.conf", "local-launch.sh", "local-setup.service", "local-setup.sh", "local-sshd.conf",
-    "local-start.sh", "local-system.conf",
+    "local-join.sh", "local-start.sh", "local-system.conf",
 ]
 
 /// Scripts and units of the hosts provider, under `templates/`.

@@ -3,6 +3,7 @@ public enum LocalTemplates {
     /// Builds the machine image on the host.
     public static var imageScript: String { text(PackageResources.local_image_sh) }
     /// Runs on the host to start a machine.
+    public static var joinScript: String { text(PackageResources.local_join_sh) }
     public static var startScript: String { text(PackageResources.local_start_sh) }
     /// Continues the start in the machine's own mount namespace.
     public static var launchScript: String { text(PackageResources.local_launch_sh) }

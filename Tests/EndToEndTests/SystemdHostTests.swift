@@ -28,7 +28,9 @@ struct SystemdHostTests {
                 try await host.run(slipway, "validate", "cluster", Self.name, "--wait", "8m").expect(0)
                 try await host.run(slipway, "delete", "cluster", Self.name, "--yes").expect(0)
                 let left = try await host.run(
-                    "sh", "-c", "systemctl list-units --all --no-legend 'slw*'; ip -o link show type veth; ip netns")
+                    "sh", "-c",
+                    "systemctl list-units --all --no-legend 'slw*'; ip -o link show type veth; ip netns; "
+                        + "find /sys/fs/cgroup -name 'kubepods*' -o -name 'slw*'")
                 try check(left.output.isEmpty, "it has left: \(left.output)")
             }
         }

@@ -41,15 +41,24 @@ struct Cgroups: Sendable, Equatable {
         return cgroups
     }
 
-    func folders(_ name: String) -> [String] { hierarchies.map { "\($0.path)/\(unitParent)\(name)\(unitSuffix)" } }
-    /// Returns the cgroup's `cgroup.procs` files. A process joins the cgroup by writing `0` to each.
-    func procsFiles(_ name: String) -> [String] { folders(name).map { "\($0)/cgroup.procs" } }
+    /// The hierarchies in which Slipway creates cgroups. systemd manages the others, but only some of the v1 controllers.
+    private var ownHierarchies: [Hierarchy] {
+        hierarchies.filter { unitParent.isEmpty || !($0.isUnified || $0.controllers.contains { $0.hasPrefix("name=") }) }
+    }
 
-    /// Creates the cgroup in every hierarchy, ready to accept processes.
+    /// Returns the folders that `make` creates.
+    func ownFolders(_ name: String) -> [String] { ownHierarchies.map { "\($0.path)/\(name)" } }
+
+    func folders(_ name: String) -> [String] {
+        ownFolders(name) + (unitParent.isEmpty ? [] : hierarchies.map { "\($0.path)/\(unitParent)\(name)\(unitSuffix)" })
+    }
+
+    /// Returns the `cgroup.procs` files of `ownFolders`. A process joins the cgroup by writing `0` to each.
+    func procsFiles(_ name: String) -> [String] { ownFolders(name).map { "\($0)/cgroup.procs" } }
+
+    /// Creates the cgroup, ready to accept processes.
     func make(_ name: String) throws {
-        // systemd creates its units' cgroups itself.
-        guard unitParent.isEmpty else { return }
-        for hierarchy in hierarchies {
+        for hierarchy in ownHierarchies {
             let folder = "\(hierarchy.path)/\(name)"
             try disk.createFolder(folder, mode: 0o755)
             guard !hierarchy.isUnified, hierarchy.controllers.contains("cpuset") else { continue }
@@ -63,9 +72,8 @@ struct Cgroups: Sendable, Equatable {
 
     /// Sets the limits of an existing cgroup.
     func limit(_ name: String, to limits: MachineLimits) throws {
-        // With systemd, the limits are unit properties.
-        guard unitParent.isEmpty else { return }
-        for hierarchy in hierarchies {
+        // In systemd's hierarchies, the limits are unit properties.
+        for hierarchy in ownHierarchies {
             for setting in limits.settings(of: hierarchy, cgroup: name) {
                 let path = "\(hierarchy.path)/\(setting.file)"
                 if setting.isOptional, !disk.exists(path) { continue }
@@ -107,9 +115,9 @@ struct Cgroups: Sendable, Equatable {
 
     /// Thaws the cgroup and its descendants. The v1 freezer blocks even SIGKILL, unlike the v2 freezer.
     func thaw(_ name: String) throws {
-        for (hierarchy, folder) in zip(hierarchies, folders(name)) where hierarchy.controllers.contains("freezer") {
+        for hierarchy in hierarchies where hierarchy.controllers.contains("freezer") {
             // A cgroup that was frozen directly stays frozen when its parent thaws. Any of them may be gone by now.
-            for cgroup in try Self.tree(folder) { try? disk.set("\(cgroup)/freezer.state", to: "THAWED") }
+            for cgroup in try Self.tree("\(hierarchy.path)/\(name)") { try? disk.set("\(cgroup)/freezer.state", to: "THAWED") }
         }
     }
 

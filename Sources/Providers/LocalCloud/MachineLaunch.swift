@@ -45,7 +45,7 @@ struct MachineLaunch: Sendable {
         let machine = [folder, imageRoot, "\(LocalNetwork.namespaces)/\(namespace)", volumes] + arguments
         let outcome: Tool.Outcome
         if Self.hostRunsSystemd {
-            outcome = try await Tool.attempt("systemd-run", unitArguments(cgroup) + machine)
+            outcome = try await Tool.attempt("systemd-run", unitArguments(cgroup, joining: cgroups.ownFolders(cgroup)) + machine)
         } else {
             let script = ["-c", LocalTemplates.startScript, "start", console, LocalTemplates.launchScript]
             outcome = try await Tool.attempt(
@@ -60,7 +60,8 @@ struct MachineLaunch: Sendable {
 
     /// Returns the systemd-run arguments for a transient unit, which is required on hosts where systemd owns the cgroups. The launch script
     /// is the main process: systemd signals only it, and it shuts the machine down cleanly. The caller appends the script's arguments.
-    func unitArguments(_ unit: String) -> [String] {
+    /// - Parameter cgroups: The machine's cgroups for v1 hierarchies in which systemd gives the unit none.
+    func unitArguments(_ unit: String, joining cgroups: [String] = []) -> [String] {
         let properties =
             [
                 "Type=exec", "KillMode=mixed", "Delegate=yes", "StandardOutput=append:\(console)",
@@ -73,6 +74,7 @@ struct MachineLaunch: Sendable {
             ] + limits.unitProperties
         return ["--unit=\(unit)", "--description=Slipway machine \(name)", "--collect", "--quiet"]
             + properties.map { "--property=\($0)" } + Self.environment.map { "--setenv=\($0.key.rawValue)=\($0.value)" }.sorted()
+            + (cgroups.isEmpty ? [] : ["sh", "-c", LocalTemplates.joinScript, "join"] + cgroups + ["--"])
             + ["unshare", "--mount", "--propagation", "slave", "sh", "-c", LocalTemplates.launchScript, "launch"]
     }
 }
