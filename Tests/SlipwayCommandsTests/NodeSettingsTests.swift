@@ -54,6 +54,19 @@ import Testing
         }
     }
 
+    @Test(arguments: [["demo-nodes-a-1"], ["demo-nodes-a-1", "demo-nodes-a-2", "demo-nodes-a-3"]])
+    func failureStaysOnOneWorkerIfWorkersWereStopped(_ stopped: [String]) async throws {
+        try await MatrixCluster(provider: .local, controlPlaneCount: 1).withCopy { shell in
+            for name in stopped { shell.simulator.machine(name) { $0.record.status = .stopped } }
+            await shell.run("set", "cluster", "demo", "pools.nodes.setupScript=false")
+            #expect(await shell.run("update", "cluster", "demo", "--yes").code == 1)
+            #expect(setupRuns(shell).count { !$0.isEmpty } == 1)
+            await shell.run("set", "cluster", "demo", "pools.nodes.setupScript=date")
+            #expect(await shell.run("update", "cluster", "demo", "--yes").code == 0)
+            #expect(setupRuns(shell).map(\.last) == ["date", "date", "date"])
+        }
+    }
+
     @Test func crashLoopIsUndoneAndAnUnhealthyFirstWorkerHoldsTheOthers() async throws {
         try await MatrixCluster(provider: .local, controlPlaneCount: 1).withCopy { shell in
             func changed() -> Int { shell.simulator.with { $0.machines.values.count { $0.settingsSummary != nil } } }
