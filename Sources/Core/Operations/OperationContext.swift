@@ -84,6 +84,14 @@ public struct OperationContext: Sendable {
         if let recovery { try await RecoverCluster(self, recovery)(name, spec: spec) }
         guard let state = try await store.readState(name) else {
             let known = try await store.clusters()
+            // kops names a pool where Slipway names the cluster.
+            if known.count == 1, let only = try? await store.readState(known[0]),
+                only.desired.spec.pools.contains(where: { $0.name == name })
+            {
+                throw SlipwayError(
+                    .notFound, at: Address(.cluster, name), doing: "reading the state",
+                    cause: "\(name) is not a cluster, but a pool of cluster \(only.name)", hint: "slipway get pools \(only.name)")
+            }
             throw SlipwayError(
                 .notFound, at: Address(.cluster, name), doing: "reading the state", cause: "\(store.location) has no such cluster",
                 hint: (known.isEmpty ? "the store has none at all (is --state right?)" : "the store has: \(known.joined(separator: ", "))")

@@ -55,6 +55,7 @@ enum CommandLineAdvice {
         "export kubeconfig": [
             (["--all"], "export each cluster by its name; to list them: slipway get clusters"), (["--user"], "use --as"),
         ],
+        "reconcile cluster": [(["-f", "--file"], "store the spec first, then reconcile without it: slipway replace -f FILE")],
         "replace": [(["--force"], "to create a cluster that doesn't exist: slipway create cluster -f FILE")],
     ]
 
@@ -73,6 +74,10 @@ enum CommandLineAdvice {
             for option in path.rest.prefix(while: { $0 != "--" }).map({ KopsSynonyms.split($0).option }) {
                 guard let match = options[path.text]?.first(where: { $0.options.contains(option) }) else { continue }
                 return usage("\(command) has no option \(option)", match.advice)
+            }
+            let operands = path.rest.prefix { !$0.hasPrefix("-") }
+            if ["get pools", "get machines"].contains(path.text), operands.count > 1, let cluster = operands.first {
+                return usage("\(command) takes only the cluster's name, and lists them all", "\(command) \(cluster.shellWord)")
             }
             return nil
         }

@@ -1,2 +1,4 @@
+import ClusterModel
+
 /// Formats a count with its noun: `1 step`, `2 steps`.
-func counted(_ count: Int, _ noun: String) -> String { "\(count) \(noun)\(count == 1 ? "" : "s")" }
+func counted(_ count: Int, _ noun: String) -> String { TerminalText.counted(count, noun) }
