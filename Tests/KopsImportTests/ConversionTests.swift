@@ -235,11 +235,11 @@ import Testing
         #expect(try !Sample().imported().notes("no fixes"))
     }
 
-    @Test func moreMetadataHopsAreLostWhereUsersPodsNeededThem() throws {
+    @Test func moreMetadataHopsAreKeptOnlyOnWorkers() throws {
         let hops = "instanceMetadata: {httpPutResponseHopLimit: 3}"
         let field = "spec.instanceMetadata.httpPutResponseHopLimit"
         let plain = try Sample(master: "\(hops), nodeLabels: {kops.k8s.io/instancegroup: master}", nodes: hops).imported()
-        #expect(plain.report.lost.map { "\($0.object) \($0.field)" } == ["InstanceGroup/nodes \(field)"])
+        #expect(plain.report.lost.isEmpty && plain.spec.pools[0].metadataHopLimit == 3 && plain.spec.controlPlane.metadataHopLimit == nil)
         let granted = try Sample(cluster: "additionalPolicies: {master: a}", master: hops).imported()
         #expect(granted.list(field, of: "InstanceGroup/master") == .lost)
     }

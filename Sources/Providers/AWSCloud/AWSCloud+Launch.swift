@@ -71,13 +71,15 @@ extension AWSCloud {
         let tags = AWSTags.owned(given, cluster: request.cluster, name: request.name)
         let userData = UserData(
             machine: request.name, hostKey: request.hostKey, authorizedKeys: request.authorizedKeys, toolsCheck: request.toolsCheck)
+        let template = MachineTemplate(tags: request.tags)
         let run = EC2.RunInstancesRequest(
             blockDeviceMappings: [
                 EC2.BlockDeviceMapping(
                     deviceName: image.rootDevice,
                     ebs: EC2.EbsBlockDevice(
-                        deleteOnTermination: true, encrypted: true, kmsKeyId: settings.volumeKey,
-                        volumeSize: max(settings.volumeSize, image.smallestVolume), volumeType: "gp3"))
+                        deleteOnTermination: true, encrypted: true, iops: template?.volumeIOPS, kmsKeyId: settings.volumeKey,
+                        throughput: template?.volumeThroughput, volumeSize: max(settings.volumeSize, image.smallestVolume),
+                        volumeType: "gp3"))
             ],
             clientToken: token,
             iamInstanceProfile: request.role.isNodeRole ? EC2.IamInstanceProfileSpecification(name: names.profile(request.role)) : nil,
@@ -88,7 +90,8 @@ extension AWSCloud {
             maxCount: 1,
             // An account can turn tags in the metadata on by default, and EC2 then refuses tag keys with a slash.
             metadataOptions: EC2.InstanceMetadataOptionsRequest(
-                httpEndpoint: "enabled", httpPutResponseHopLimit: 1, httpTokens: "required", instanceMetadataTags: "disabled"),
+                httpEndpoint: "enabled", httpPutResponseHopLimit: template?.metadataHopLimit ?? 1, httpTokens: "required",
+                instanceMetadataTags: "disabled"),
             minCount: 1,
             networkInterfaces: [
                 EC2.InstanceNetworkInterfaceSpecification(

@@ -113,3 +113,16 @@ def managed_addresses(call: Call) -> dict[str, object] | None:
         return None
     managed = [{"AllocationId": f"eipalloc-{n:017x}", "PublicIp": f"198.51.100.{n + 1}", "ServiceManaged": "alb"} for n in range(count)]
     return {"Addresses": [*call.ec2.addresses, *managed]}
+
+
+@after("RunInstances")
+def performance_of_volumes(call):
+    """moto ignores Iops and Throughput in a block device mapping."""
+    for instance in call.ec2.all_instances():
+        if instance.client_token != call.params.get("ClientToken"):
+            continue
+        for mapping in call.params.get("BlockDeviceMappings") or []:
+            device, wanted = instance.block_device_mapping.get(mapping["DeviceName"]), mapping.get("Ebs") or {}
+            if device and ("Iops" in wanted or "Throughput" in wanted):
+                volume = call.ec2.get_volume(device.volume_id)
+                volume.iops, volume.throughput = wanted.get("Iops", 3000), wanted.get("Throughput", 125)

@@ -132,9 +132,12 @@ public enum Tag {
     public static let role = "slipway.dev/role"
     public static let token = "slipway.dev/token"
     public static let podCIDR = "slipway.dev/pod-cidr"
-    /// The machine's image and volume size (see `MachineTemplate`).
+    /// The machine's launch settings (see `MachineTemplate`).
     public static let image = "slipway.dev/image"
     public static let volumeSize = "slipway.dev/volume-size"
+    public static let volumeIOPS = "slipway.dev/volume-iops"
+    public static let volumeThroughput = "slipway.dev/volume-throughput"
+    public static let metadataHopLimit = "slipway.dev/metadata-hop-limit"
     /// Fingerprint of the machine's SSH host key.
     public static let hostKey = "slipway.dev/host-key"
     /// On the network: `highwater.POOL` holds the highest ordinal assigned in the pool.

@@ -228,6 +228,9 @@ public struct ControlPlaneSpec: Codable, Sendable, Equatable {
     public var setupScript: String?
     public var image: AWSImage?
     public var volumeSize: Int?
+    public var volumeIOPS: Int?
+    public var volumeThroughput: Int?
+    public var metadataHopLimit: Int?
     public var tags: [String: String]?
 
     public init(count: Int, zones: [String], instanceType: String, update: ControlPlaneUpdateSpec? = nil) {
@@ -275,6 +278,8 @@ public struct PoolSpec: Codable, Sendable, Equatable {
     /// Fallback types that a spot pool tries in order when the cloud has no capacity for `instanceType`.
     public var otherInstanceTypes: [String]?
     public var update: UpdateSpec
+    /// If false, keepers don't start, restart or replace the pool's machines while they exist.
+    public var repair: Bool?
     /// The existing hosts. Hosts beyond `count` are spares. Nil on clouds that create machines.
     public var hosts: [HostSpec]?
 
@@ -284,6 +289,9 @@ public struct PoolSpec: Codable, Sendable, Equatable {
     public var setupScript: String?
     public var image: AWSImage?
     public var volumeSize: Int?
+    public var volumeIOPS: Int?
+    public var volumeThroughput: Int?
+    public var metadataHopLimit: Int?
     public var tags: [String: String]?
 
     public init(

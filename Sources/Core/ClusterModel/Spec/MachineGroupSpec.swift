@@ -9,6 +9,12 @@ public protocol MachineGroupSpec: Sendable {
     var image: AWSImage? { get set }
     /// Replaces `AWSCloudSpec.volumeSize` for these machines.
     var volumeSize: Int? { get set }
+    /// The root volume's IOPS, or nil for gp3's baseline.
+    var volumeIOPS: Int? { get set }
+    /// The root volume's throughput in MiB/s, or nil for gp3's baseline.
+    var volumeThroughput: Int? { get set }
+    /// The hop limit of the instance metadata service, or nil for 1, which keeps pods from using the machine's role.
+    var metadataHopLimit: Int? { get set }
     /// Tags for these machines, in addition to `AWSCloudSpec.tags`.
     var tags: [String: String]? { get set }
 }
@@ -47,10 +53,12 @@ extension ClusterSpec {
         pool == MachineRole.controlPlanePool ? controlPlane : pools.first { $0.name == pool }
     }
 
-    /// Returns the image and volume size of a pool's machines, or nil if the cloud offers no choice.
+    /// Returns the launch settings of a pool's machines, or nil if the cloud offers no choice.
     public func template(of pool: String) -> MachineTemplate? {
         guard let common = cloud.settings.make else { return nil }
         let own = group(pool)
-        return MachineTemplate(image: own?.image.map { "\($0)" } ?? common.image, volumeSize: own?.volumeSize ?? common.volumeSize)
+        return MachineTemplate(
+            image: own?.image.map { "\($0)" } ?? common.image, volumeSize: own?.volumeSize ?? common.volumeSize,
+            volumeIOPS: own?.volumeIOPS, volumeThroughput: own?.volumeThroughput, metadataHopLimit: own?.metadataHopLimit)
     }
 }

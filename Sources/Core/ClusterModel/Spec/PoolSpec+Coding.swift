@@ -17,6 +17,10 @@ extension PoolSpec {
         setupScript = try fields.decodeIfPresent(String.self, forKey: .setupScript)
         image = try fields.decodeIfPresent(AWSImage.self, forKey: .image)
         volumeSize = try fields.decodeIfPresent(Int.self, forKey: .volumeSize)
+        volumeIOPS = try fields.decodeIfPresent(Int.self, forKey: .volumeIOPS)
+        volumeThroughput = try fields.decodeIfPresent(Int.self, forKey: .volumeThroughput)
+        metadataHopLimit = try fields.decodeIfPresent(Int.self, forKey: .metadataHopLimit)
+        repair = try fields.decodeIfPresent(Bool.self, forKey: .repair)
         tags = try fields.decodeIfPresent([String: String].self, forKey: .tags)
     }
 
@@ -39,11 +43,15 @@ extension PoolSpec {
         try fields.encodeIfPresent(setupScript, forKey: .setupScript)
         try fields.encodeIfPresent(image, forKey: .image)
         try fields.encodeIfPresent(volumeSize, forKey: .volumeSize)
+        try fields.encodeIfPresent(volumeIOPS, forKey: .volumeIOPS)
+        try fields.encodeIfPresent(volumeThroughput, forKey: .volumeThroughput)
+        try fields.encodeIfPresent(metadataHopLimit, forKey: .metadataHopLimit)
+        try fields.encodeIfPresent(repair, forKey: .repair)
         try fields.encodeIfPresent(tags, forKey: .tags)
     }
 
     private enum CodingKeys: CodingKey {
-        case name, zones, count, min, max, instanceType, otherInstanceTypes, labels, taints, spot, update, hosts
-        case kubelet, files, setupScript, image, volumeSize, tags
+        case name, zones, count, min, max, instanceType, otherInstanceTypes, labels, taints, spot, update, repair, hosts
+        case kubelet, files, setupScript, image, volumeSize, volumeIOPS, volumeThroughput, metadataHopLimit, tags
     }
 }

@@ -21,12 +21,12 @@ extension Conversion {
         let settings = shared(by: machines) { $0.kubeletSettings(of: $1, at: "\(machines.place).kubelet") }
         var fields: [String: JSONValue] = [:]
         for setting in settings {
-            let path = setting.name.split(separator: ".").map { String($0) }
-            let own = Self.setting(setting.value, at: path, in: [:])
+            let nested = setting.name.split(separator: ".").reversed().reduce(setting.value) { .object([String($1): $0]) }
+            let own = nested.members
             if let reason = settingError(to: { $0.spec.pools[0].kubelet = own }) {
                 record(setting, .lost(reason))
             } else {
-                fields = Self.setting(setting.value, at: path, in: fields)
+                fields = JSONValue.object(fields).merging(nested).members
             }
         }
         // Slipway's time for critical pods might exceed this total, which kubelet refuses. In kops, they get none.
@@ -35,13 +35,6 @@ extension Conversion {
             ledger.choose("it is 0s, as in kops", for: group.spec["kubelet.shutdownGracePeriodCriticalPods"], of: group)
         }
         return fields.isEmpty ? nil : fields
-    }
-
-    private static func setting(_ value: JSONValue, at path: [String], in members: [String: JSONValue]) -> [String: JSONValue] {
-        guard let key = path.first else { return members }
-        var members = members
-        members[key] = path.count == 1 ? value : .object(setting(value, at: Array(path.dropFirst()), in: members[key]?.members ?? [:]))
-        return members
     }
 
     /// Returns a group's settings. As in kops, its own override those for the control plane, which override the cluster's.

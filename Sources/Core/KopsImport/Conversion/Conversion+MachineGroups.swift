@@ -40,6 +40,7 @@ extension Conversion {
         var spec = spec
         let size = convertVolumeSize(of: machines, to: hasOwnSize ? "\(machines.place).volumeSize" : "aws.volumeSize")
         if hasOwnSize { spec.volumeSize = size }
+        convertLaunchSettings(of: machines, volumeSize: size, in: &spec)
         if aws.image == nil { spec.image = convertImage(of: machines) }
         spec.tags = convertTags(of: machines)
         spec.kubelet = convertKubelet(of: machines)
@@ -138,5 +139,31 @@ extension Conversion {
             }
         }
         return size
+    }
+
+    private mutating func convertLaunchSettings<Spec: MachineGroupSpec>(of machines: MachineGroup, volumeSize: Int?, in spec: inout Spec) {
+        var trial = PoolSpec(name: "a", zones: ["us-east-1a"], count: 1, instanceType: Self.defaultType)
+        trial.volumeSize = volumeSize
+        var fields: [(old: String, name: String, path: WritableKeyPath<PoolSpec, Int?>)] = [
+            ("rootVolumeIops", "volumeIOPS", \.volumeIOPS), ("rootVolumeThroughput", "volumeThroughput", \.volumeThroughput),
+        ]
+        // kops raises the control plane's limit for its own controllers. Slipway's run on the host's network.
+        if machines.groups.allSatisfy({ $0.role == .node }) {
+            fields.append(("instanceMetadata.httpPutResponseHopLimit", "metadataHopLimit", \.metadataHopLimit))
+        }
+        for (old, name, path) in fields {
+            let settings = shared(by: machines) { _, group -> [GroupSetting<Int>] in
+                let field = group.spec[old]
+                guard let value = field.number, value > 1 else { return [] }
+                return [GroupSetting(name: name, value: value, sources: [field], verdict: .carried("\(machines.place).\(name)"))]
+            }
+            guard let setting = settings.first else { continue }
+            trial[keyPath: path] = setting.value
+            if let reason = Self.validationError(to: { $0.spec.pools = [trial] }) {
+                trial[keyPath: path] = nil
+                record(setting, .lost(reason))
+            }
+        }
+        (spec.volumeIOPS, spec.volumeThroughput, spec.metadataHopLimit) = (trial.volumeIOPS, trial.volumeThroughput, trial.metadataHopLimit)
     }
 }

@@ -331,9 +331,6 @@ enum FieldTable {
         Row(
             .changed("root volumes are encrypted, and of type gp3"),
             ["spec.rootVolumeEncryption", "spec.rootVolumeType", "spec.rootVolumeOptimization"]),
-        Row(
-            .lost("root volumes have gp3's base performance: use claims for data that needs more"),
-            ["spec.rootVolumeIops", "spec.rootVolumeThroughput"]),
         Row(.lost("machines have only a root volume: raise volumeSize, or use claims"), ["spec.volumes", "spec.volumeMounts"]),
         Row(
             .lost("pods cannot reach the metadata service: give them roles of their own through aws.issuerStore"), ["spec.instanceMetadata"]
@@ -361,7 +358,7 @@ enum FieldTable {
             unread,
             [
                 "spec.machineType", "spec.image", "spec.minSize", "spec.maxSize", "spec.rootVolumeSize", "spec.subnets", "spec.zones",
-                "spec.associatePublicIp", "spec.rootVolumeEncryptionKey",
+                "spec.associatePublicIp", "spec.rootVolumeEncryptionKey", "spec.rootVolumeIops", "spec.rootVolumeThroughput",
             ]),
     ]
 }

@@ -54,6 +54,7 @@ extension SpecRules {
                 path, "a root volume of \(size) GiB is out of range",
                 "\(AWSFormat.volumeSizes.lowerBound) to \(AWSFormat.volumeSizes.upperBound)")
         }
+        for (group, path) in groups { checkLaunchSettings(of: group, volumeSize: group.volumeSize ?? aws.volumeSize, at: path) }
         if spec.network.egress == false {
             error(
                 .egress, "machines on AWS always have internet access: the network is created with it", "set egress: true, or leave it out")
@@ -65,6 +66,19 @@ extension SpecRules {
         let count = spec.access.api.count + spec.access.ssh.count + 2
         if count > 50 {
             error(.access, "\(count) ranges exceed a security group's limit on rules", "fewer, wider ranges")
+        }
+    }
+
+    /// Checks EC2's limits. A gp3 volume has at most 500 IOPS per GiB, and 1 MiB/s per four IOPS.
+    private mutating func checkLaunchSettings(of group: any MachineGroupSpec, volumeSize: Int, at path: FieldPath) {
+        let (iops, throughput) = (MachineTemplate.baselineIOPS, MachineTemplate.baselineThroughput)
+        let limits: [(name: String, value: Int?, least: Int, most: Int, bound: String)] = [
+            ("volumeIOPS", group.volumeIOPS, iops, min(max(volumeSize, 8), 160) * 500, " for a volume of \(volumeSize) GiB"),
+            ("volumeThroughput", group.volumeThroughput, throughput, min((group.volumeIOPS ?? iops) / 4, 2000), " with these IOPS"),
+            ("metadataHopLimit", group.metadataHopLimit, 1, 64, ""),
+        ]
+        for case (let name, let value?, let least, let most, let bound) in limits where value < least || value > most {
+            error(path.field(name), "\(name) is out of range", "\(least) to \(most)\(bound)")
         }
     }
 }

@@ -8,6 +8,13 @@ extension MachineGroupSpec {
             SpecField(
                 "volumeSize", \Self.volumeSize, .integer(from: 8),
                 "On AWS: the size of these machines' root volumes, in GiB. Default: cloud.aws.volumeSize."),
+            SpecField("volumeIOPS", \Self.volumeIOPS, .integer(from: 3000), "On AWS: the IOPS of the root volumes. Default: 3000."),
+            SpecField(
+                "volumeThroughput", \Self.volumeThroughput, .integer(from: 125),
+                "On AWS: the throughput of the root volumes, in MiB/s. Default: 125."),
+            SpecField(
+                "metadataHopLimit", \Self.metadataHopLimit, .integer(from: 1),
+                "On AWS: with 2 or more, every pod on these machines can use their IAM role. Default: 1."),
             SpecField("tags", \Self.tags, .labels, "On AWS: tags for these machines, in addition to cloud.aws.tags."),
             SpecField("kubelet", \Self.kubelet, .object, "Fields of KubeletConfiguration, for example maxPods."),
             SpecField(

@@ -23,8 +23,11 @@ extension SpecRules {
             checkKubelet(group.kubelet ?? [:], at: path.field("kubelet"), rules)
             checkFiles(of: group, at: path)
             guard spec.cloud.provider != .aws else { continue }
-            for (name, isSet) in [("image", group.image != nil), ("volumeSize", group.volumeSize != nil), ("tags", group.tags != nil)]
-            where isSet {
+            let awsFields: [(String, Any?)] = [
+                ("image", group.image), ("volumeSize", group.volumeSize), ("volumeIOPS", group.volumeIOPS),
+                ("volumeThroughput", group.volumeThroughput), ("metadataHopLimit", group.metadataHopLimit), ("tags", group.tags),
+            ]
+            for (name, value) in awsFields where value != nil {
                 error(
                     path.field(name), "the cloud is \(spec.cloud.provider.rawValue): \(name) applies only on AWS", "leave it out",
                     related: [.provider])

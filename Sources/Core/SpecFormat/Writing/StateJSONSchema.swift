@@ -114,8 +114,13 @@ public enum StateJSONSchema {
 
     private static var make: JSONValue {
         SchemaBuilder.object(
-            ["image": SchemaBuilder.text("As the spec had it; absent: the default."), "volumeSize": SchemaBuilder.number("In GiB.")],
-            optional: ["image"], "The machine's image and volume size.")
+            [
+                "image": SchemaBuilder.text("As the spec had it; absent: the default."), "volumeSize": SchemaBuilder.number("In GiB."),
+                "volumeIOPS": SchemaBuilder.number("Absent: the baseline."),
+                "volumeThroughput": SchemaBuilder.number("In MiB/s; absent: the baseline."),
+                "metadataHopLimit": SchemaBuilder.number("Absent: 1."),
+            ],
+            optional: ["image", "volumeIOPS", "volumeThroughput", "metadataHopLimit"], "The machine's launch settings.")
     }
 
     private static var record: JSONValue {
