@@ -61,7 +61,7 @@ let nodeTemplates = [
     "node-kube-apiserver.service", "node-kube-proxy.service", "node-kubelet-prepare.sh", "node-kubelet-settings.sh", "node-kubelet.service",
     "node-network-gate.sh", "node-observe.sh", "node-pod-bridge.service", "node-pod-bridge.sh", "node-pod-probe.sh", "node-probe.sh",
     "node-required-programs.sh", "node-spot-notice.service", "node-spot-notice.sh", "node-apt.sh", "node-patch-check.sh",
-    "node-patch-run.sh", "node-patch-upgrade.sh", "node-setup.sh", "node-user-files.sh",
+    "node-patch-run.sh", "node-patch-upgrade.sh", "node-setup.sh", "node-user-files.sh", "node-autoscaler-relay.pl",
 ]
 
 /// Scripts and configuration of local machines, under `templates/`.

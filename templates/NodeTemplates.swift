@@ -5,6 +5,7 @@ public enum NodeTemplates {
     public static var apiProbeScript: String { text(PackageResources.node_api_probe_sh) }
     public static var apiWatchUnit: String { text(PackageResources.node_api_watch_service) }
     public static var apiWatchScript: String { text(PackageResources.node_api_watch_sh) }
+    public static var autoscalerRelayScript: String { text(PackageResources.node_autoscaler_relay_pl) }
     public static var binaryCheckScript: String { text(PackageResources.node_binary_check_sh) }
     public static var containerdUnit: String { text(PackageResources.node_containerd_service) }
     public static var containerdConfigScript: String { text(PackageResources.node_containerd_config_sh) }

@@ -13,6 +13,10 @@ struct FencedHosts: HostAccess {
         try await fence.acting(for: timeout) { try await base.upload(content, to: path, mode: mode, on: host, timeout: timeout) }
     }
 
+    func relay(_ socket: Int32, to script: String, on host: HostEndpoint, timeout: Duration) async throws -> HostResult {
+        try await fence.acting(for: timeout) { try await base.relay(socket, to: script, on: host, timeout: timeout) }
+    }
+
     func tunnel(to port: UInt16, on host: HostEndpoint) async throws -> UInt16? { try await base.tunnel(to: port, on: host) }
     func checkRoute(to port: UInt16, on host: HostEndpoint, isListening: Bool) async throws {
         try await base.checkRoute(to: port, on: host, isListening: isListening)

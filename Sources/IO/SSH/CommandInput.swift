@@ -6,6 +6,8 @@ enum CommandInput: Sendable {
     case bytes([UInt8])
     /// A local file.
     case file(path: String)
+    /// A local stream socket, which also receives the command's standard output.
+    case socket(Int32)
 }
 
 /// A local file is unreadable or doesn't have the expected content.
@@ -28,6 +30,8 @@ final class InputReader {
     private var memory: [ArraySlice<UInt8>]
     private var file: (descriptor: Int32, path: String)?
     private(set) var prologueLeft: Int
+    /// The socket that supplies the input, until its peer closes it.
+    private(set) var socket: Int32?
 
     /// - Throws: `LocalFileFailure`
     init(prologue: [UInt8], input: CommandInput) throws {
@@ -41,6 +45,8 @@ final class InputReader {
             // All properties are initialized, so `deinit` runs if this throws.
             guard descriptor >= 0 else { throw LocalFileFailure(path: path, reason: SystemErrorText.text(errno: errno)) }
             file = (descriptor, path)
+        case .socket(let descriptor):
+            socket = descriptor
         }
     }
 
@@ -49,7 +55,10 @@ final class InputReader {
         buffer.deallocate()
     }
 
-    /// Returns the next bytes to send, or nil at the end. Returns the same memory until `advance` is called.
+    /// The socket, if everything that it has supplied is sent.
+    var idleSocket: Int32? { sent == filled && memory.isEmpty ? socket : nil }
+
+    /// Returns the next bytes to send, or nil at the end and while the socket is idle. Returns the same memory until `advance`.
     /// - Throws: `LocalFileFailure`
     func pending() throws -> UnsafeRawBufferPointer? {
         if sent == filled {
@@ -74,6 +83,11 @@ final class InputReader {
             piece.withUnsafeBytes { buffer.copyMemory(from: $0) }
             memory[0] = next.dropFirst(piece.count)
             return piece.count
+        }
+        if let descriptor = socket {
+            let count = recv(descriptor, buffer.baseAddress, buffer.count, Int32(MSG_DONTWAIT))
+            if count == 0 || count < 0 && errno != EAGAIN && errno != EINTR { socket = nil }
+            return max(count, 0)
         }
         guard let open = file else { return 0 }
         let count = read(open.descriptor, buffer.baseAddress, buffer.count)

@@ -53,6 +53,12 @@ public final class SSHHosts: HostAccess {
         try upload.check(result)
     }
 
+    public func relay(_ socket: Int32, to script: String, on host: HostEndpoint, timeout: Duration) async throws -> HostResult {
+        try await perform(
+            RemoteCommand(
+                doing: "relaying a socket to \(host.address)", script: script, input: .socket(socket), host: host, timeout: timeout))
+    }
+
     public func tunnel(to port: UInt16, on host: HostEndpoint) async throws -> UInt16? {
         guard host.needsTunnel else { return nil }
         let command = RemoteCommand(

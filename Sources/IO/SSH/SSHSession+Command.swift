@@ -14,6 +14,8 @@ extension SSHSession {
         var output: MarkedStream
         var errorOutput: MarkedStream
         var channel: OpaquePointer?
+        /// The socket that receives the output, or nil to collect it.
+        private var socket: Int32?
 
         /// - Throws: `LocalFileFailure`
         init(_ command: RemoteCommand, limit: Int) throws {
@@ -23,6 +25,24 @@ extension SSHSession {
             input = try InputReader(prologue: script.prologue, input: command.input)
             output = MarkedStream(script.markers, limit: limit)
             errorOutput = MarkedStream(script.markers, limit: limit)
+            if case .socket(let descriptor) = command.input { socket = descriptor }
+        }
+
+        /// Collects or forwards standard output. Forwarded bytes can't wait to be told apart from the end marker, so that is sent too.
+        func receive(_ bytes: UnsafeRawBufferPointer, waiter: Waiter, until deadline: Deadline) throws {
+            guard let socket else { return try output.append(bytes) }
+            var rest = ArraySlice(bytes)
+            if output.leader == nil {
+                try output.append(bytes)
+                rest = output.leader == nil ? [] : output.bytes[...]
+            }
+            while !rest.isEmpty {
+                let count = rest.withUnsafeBytes { Glibc.send(socket, $0.baseAddress, $0.count, Int32(MSG_NOSIGNAL | MSG_DONTWAIT)) }
+                // If the peer is gone, the input ends too, and with it the script.
+                guard count >= 0 || errno == EAGAIN || errno == EINTR else { return }
+                rest = rest.dropFirst(max(count, 0))
+                if !rest.isEmpty { try waiter.wait(for: socket, Int16(POLLOUT), until: deadline) }
+            }
         }
 
         /// Whether the script may have started. The host runs it only after receiving its last byte.
@@ -31,8 +51,8 @@ extension SSHSession {
         var log: [String] { String(decoding: errorOutput.bytes.suffix(8 << 10), as: UTF8.self).lastLines() }
 
         var result: HostResult? {
-            guard let status = output.status, errorOutput.status != nil else { return nil }
-            return HostResult(exitStatus: status, output: output.bytes, errorOutput: errorOutput.bytes)
+            guard let status = errorOutput.status, output.status != nil || socket != nil else { return nil }
+            return HostResult(exitStatus: status, output: socket == nil ? output.bytes : [], errorOutput: errorOutput.bytes)
         }
     }
 
@@ -119,7 +139,9 @@ extension SSHSession {
             try waiter.check()
             guard Deadline.now < deadline else { throw DeadlinePassed() }
             if isInputOpen { isInputOpen = try send(running.input, to: channel, waiter, until: deadline) }
-            let outputCount = try receive(0, from: channel, buffer, waiter, until: deadline) { try running.output.append($0) }
+            let outputCount = try receive(0, from: channel, buffer, waiter, until: deadline) {
+                try running.receive($0, waiter: waiter, until: deadline)
+            }
             let errorCount = try receive(1, from: channel, buffer, waiter, until: deadline) { try running.errorOutput.append($0) }
             if let result = running.result { return result }
             guard outputCount + errorCount == 0 else { continue }
@@ -138,8 +160,9 @@ extension SSHSession {
                 throw CommandBroken(
                     reason: "the script was terminated before it reported its status\(ending(of: channel))", log: running.log)
             }
-            if isInputOpen, libssh2_channel_window_write_ex(channel, nil) > 0 { continue }
-            try waitForSocket(waiter, until: deadline)
+            let idleSocket = isInputOpen ? running.input.idleSocket : nil
+            if isInputOpen, idleSocket == nil, libssh2_channel_window_write_ex(channel, nil) > 0 { continue }
+            try waitForSocket(waiter, orInput: idleSocket, until: deadline)
         }
     }
 
@@ -163,6 +186,7 @@ extension SSHSession {
             // Return to reading, so that a long input doesn't block the output.
             if libssh2_channel_window_write_ex(channel, nil) == 0 { return true }
         }
+        guard input.socket == nil else { return true }
         _ = try completingSend(waiter, until: deadline) { Int(libssh2_channel_send_eof(channel)) }
         return false
     }

@@ -1,5 +1,6 @@
 import ClusterModel
 import Foundation
+import Glibc
 import NIOCore
 import NIOHPACK
 import NIOHTTP2
@@ -45,6 +46,25 @@ public struct RPCServer: Sendable {
         }
         channel = try await bootstrap.bind(unixDomainSocketPath: path, cleanupExistingSocketFile: true).get()
         chmod(path, 0o600)
+    }
+
+    /// Serves one connection that has no socket file, until the caller closes it.
+    /// - Returns: The client's end of the connection.
+    public static func connect(answer: @escaping Answer) async throws -> Int32 {
+        var ends: [Int32] = [-1, -1]
+        guard socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0, &ends) == 0 else {
+            throw SlipwayError(.failed, doing: "creating a socket", cause: SystemErrorText.text(errno: errno))
+        }
+        let bootstrap = ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton).channelInitializer { connection in
+            connection.eventLoop.makeCompletedFuture { try configure(connection, answer: answer) }
+        }
+        do {
+            _ = try await bootstrap.withConnectedSocket(ends[0]).get()
+        } catch {
+            Glibc.close(ends[1])
+            throw error
+        }
+        return ends[1]
     }
 
     private static func configure(_ connection: any Channel, answer: @escaping Answer) throws {

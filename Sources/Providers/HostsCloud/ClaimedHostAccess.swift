@@ -20,6 +20,10 @@ struct ClaimedHostAccess: HostAccess {
         try await cloud.logins.ssh.upload(content, to: path, mode: mode, on: root(host, timeout), timeout: timeout)
     }
 
+    func relay(_ socket: Int32, to script: String, on host: HostEndpoint, timeout: Duration) async throws -> HostResult {
+        try await cloud.logins.ssh.relay(socket, to: script, on: root(host, .seconds(60)), timeout: timeout)
+    }
+
     func tunnel(to port: UInt16, on host: HostEndpoint) async throws -> UInt16? {
         try await cloud.logins.ssh.tunnel(to: port, on: login(to: host))
     }

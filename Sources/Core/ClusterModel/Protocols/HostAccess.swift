@@ -9,6 +9,10 @@ public protocol HostAccess: Sendable {
     /// renames it. Missing parent folders are created with mode 755.
     func upload(_ content: HostFileContent, to path: String, mode: UInt16, on host: HostEndpoint, timeout: Duration) async throws
 
+    /// Runs a script like `run`, with its standard input and output connected to a local stream socket, which the caller closes. Other
+    /// calls to the same host wait until it exits.
+    func relay(_ socket: Int32, to script: String, on host: HostEndpoint, timeout: Duration) async throws -> HostResult
+
     /// Forwards a local port on 127.0.0.1 over SSH to a port on the host's 127.0.0.1. Connects on first use. The same arguments return the
     /// same port until `close`.
     /// - Returns: the local port, or nil if the host can be reached directly.
@@ -27,6 +31,10 @@ public protocol HostAccess: Sendable {
 }
 
 extension HostAccess {
+    public func relay(_ socket: Int32, to script: String, on host: HostEndpoint, timeout: Duration) async throws -> HostResult {
+        throw SlipwayError(.failed, at: Address(.host, host.machine), doing: "relaying a socket", cause: "the machine has no SSH server")
+    }
+
     public func tunnel(to port: UInt16, on host: HostEndpoint) async throws -> UInt16? { nil }
     public func checkRoute(to port: UInt16, on host: HostEndpoint, isListening: Bool) async throws {}
     public func login(to host: HostEndpoint) async throws -> HostEndpoint { host }
