@@ -66,6 +66,20 @@ struct KeeperPermissionsTests {
         #expect(try await account.listing() == before)
     }
 
+    @Test func `If the spec asks for it, the role can replace a control plane machine`() async throws {
+        let account = try await Account()
+        var spec = Self.spec
+        spec.repair = RepairSpec()
+        spec.repair?.controlPlane = true
+        _ = try await account.cloud().ensureNetwork(Sample.network(spec))
+        let inside = try await keeper(account)
+        _ = try await inside.createMachine(Sample.machine(Sample.controlPlaneNode, .controlPlane))
+        try await inside.joinEndpoint(Sample.identity, machine: Sample.controlPlaneNode)
+        try await inside.leaveEndpoint(Sample.identity, machine: Sample.controlPlaneNode)
+        try await inside.deleteMachine(Sample.identity, name: Sample.controlPlaneNode)
+        #expect(try await inside.observe(Sample.identity).machines.allSatisfy { $0.status == .terminated })
+    }
+
     @Test func `In a shared VPC the policies cover the spec's resources and fit IAM's size limit`() throws {
         func documents(_ spec: ClusterSpec) throws -> String {
             let items: [String] = try DesiredAWSNetwork(spec).permitted
@@ -74,6 +88,8 @@ struct KeeperPermissionsTests {
             return try Set(all).map { try RolePermissions.document(for: $0, cluster: Sample.identity, region: "us-east-1") }.joined()
         }
         var spec = Self.spec
+        spec.repair = RepairSpec()
+        spec.repair?.controlPlane = true
         spec.cloud.aws?.vpcID = "vpc-1"
         spec.cloud.aws?.nodeSecurityGroups = ["sg-1"]
         let withGroup: String = try documents(spec)

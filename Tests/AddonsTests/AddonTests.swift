@@ -64,10 +64,27 @@ struct AddonCase: CustomStringConvertible, Sendable {
         #expect(Array(rendered.utf8) == Array(wanted.utf8), "differs from Golden/\(name)-\(version).json")
     }
 
+    @Test func autoscalerRunsOnTheControlPlaneWithTheUsersFlagsAsText() throws {
+        var cluster = Fixtures.cluster()
+        cluster.spec.kubernetesVersion = KubernetesVersion("1.34.3")
+        cluster.spec.addons = [AddonSpec(name: "autoscaler", flags: ["balance-similar-node-groups": "false", "note": "$(A) \"é\"\n\\ ]"])]
+        let objects = try Addon.autoscaler.objects(AddonInput(cluster, for: nil))
+        let command = objects.last?["spec"]?["template"]?["spec"]?["containers"]?.elements.first?["command"]?.elements.compactMap(\.text)
+        #expect(
+            command?.filter { $0.contains("balance") || $0.contains("note") } == [
+                "--balance-similar-node-groups=false", "--note=$$(A) \"é\"\n\\ ]",
+            ])
+        #expect(cluster.spec.addonImages(on: .controlPlane).map(\.tag) == ["v1.34.5"] && cluster.spec.addonImages(on: .worker).isEmpty)
+    }
+
     /// Local volumes are folders on the host that all machines of a cluster share. AWS has no such host.
     @Test func addonsDependOnCloudAndVersion() {
-        #expect(Addon.all(on: .local).map(\.name) == ["dns", "metrics", "network-policy-enforcer", "storage", "load-balancer"])
-        #expect(Addon.all(on: .aws).map(\.name) == ["dns", "metrics", "network-policy-enforcer", "load-balancer", "storage", "snapshots"])
+        #expect(
+            Addon.all(on: .local).map(\.name) == ["dns", "metrics", "network-policy-enforcer", "storage", "load-balancer", "autoscaler"])
+        #expect(
+            Addon.all(on: .aws).map(\.name) == [
+                "dns", "metrics", "network-policy-enforcer", "load-balancer", "storage", "snapshots", "autoscaler",
+            ])
         #expect(Addon.all(on: .aws, with: KubernetesVersion("1.20.2")).map(\.name) == ["dns", "metrics"])
         #expect(Addon.all(on: .local, with: KubernetesVersion("1.20.2")).map(\.name) == ["dns", "metrics", "storage"])
     }

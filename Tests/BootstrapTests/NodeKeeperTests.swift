@@ -54,6 +54,17 @@ import Testing
         #expect(words.contains("\nRestartPreventExitStatus=65\n"))
     }
 
+    @Test func keeperWithoutPackageRunsTheCopyOfThisRelease() throws {
+        var keeper = KeeperSpec(store: "s3://all/ours")
+        keeper.exposeMetrics = true
+        let address = try Fixture.input(.controlPlane).late.address
+        let kept = try content(.controlPlane, keeper)
+        let words: String = kept.text(at: Self.unit).replacing(" \\\n    ", with: " ")
+        #expect(words.contains("ExecStart=/opt/slipway/keeper/program/slipway-\(SlipwayVersion.text)/slipway serve run demo"), "\(words)")
+        #expect(words.contains("--address=\(address) ") && kept.file(at: Self.script) == nil)
+        #expect(kept.effects(ofChanged: [Self.unit, Self.script]).starts == ["slipway-keeper.service"])
+    }
+
     @Test func onlyPackageWithMatchingDigestIsRun() async throws {
         let folder = try TemporaryFolder()
         defer { folder.remove() }

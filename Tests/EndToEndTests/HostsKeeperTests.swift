@@ -29,11 +29,11 @@ struct HostsKeeperTests {
             mock.harness.say("\(text(result.seconds))  \(result.status)  slipway \(arguments.prefix(2).joined(separator: " "))")
             try result.expect(0)
         }
-        func apply(_ verb: String, withKeeper: Bool) async throws {
+        /// - Parameter keeper: The keeper's fields besides its store, or nil for no keeper.
+        func apply(_ verb: String, keeper: String?) async throws {
             try cluster.writeSpec(workers: [.w3], count: 1)
-            if withKeeper {
-                let url = "http://\(HostsMock.jumpAddress):\(Self.filePort)/slipway.deb"
-                let line = "  keeper: {package: \"\(url)\", sha256: \"\(digest)\", store: \"\(Self.store)\"}\n"
+            if let keeper {
+                let line = "  keeper: {\(keeper), store: \"\(Self.store)\"}\n"
                 let spec = try String(contentsOfFile: cluster.specFile, encoding: .utf8) + line
                 try Data(spec.utf8).write(to: URL(filePath: cluster.specFile))
             }
@@ -42,9 +42,11 @@ struct HostsKeeperTests {
         try await placeCredentials(mock, variables: variables)
         let found = try await HostsBaseline(mock)
 
-        try await apply("create", withKeeper: true)
+        try await apply("create", keeper: "exposeMetrics: true")
         let first = try await worker(among: Host.controlPlane, in: mock)
         try await slipway("validate", "cluster", cluster.name, "--wait", "5m")
+        let metrics = try await mock.on(.w3, "curl --silent \(try await mock.on(first, Self.listener))/metrics")
+        try check(metrics.contains("slipway_keeper_pool_ready_machines"), "a worker reads these metrics: \(metrics)")
 
         try await mock.on(first, "systemctl stop slipway-keeper")
         let stopped = ContinuousClock.now
@@ -56,18 +58,22 @@ struct HostsKeeperTests {
         try check(third == second, "\(third.rawValue) has taken over from \(second.rawValue), which was healthy")
 
         // The command holds the lock while it stops the keepers.
-        try await apply("update", withKeeper: false)
+        try await apply("update", keeper: nil)
         for host in Host.controlPlane {
             let left = try await mock.on(host, Self.leftovers)
             try check(left.isEmpty, "\(host.rawValue) still has:\n\(left)")
         }
         try await slipway("validate", "cluster", cluster.name)
 
-        try await apply("update", withKeeper: true)
+        let url = "http://\(HostsMock.jumpAddress):\(Self.filePort)/slipway.deb"
+        try await apply("update", keeper: "package: \"\(url)\", sha256: \"\(digest)\"")
         _ = try await worker(among: Host.controlPlane, in: mock)
         try await slipway("delete", "cluster", cluster.name, "--yes")
         try await found.expectUnchanged(mock.hosts)
     }
+
+    /// Prints the address and port of the keeper's metrics.
+    private static let listener = "ss -Hltn 'sport = :9478' | awk '{ printf \"%s\", $4 }'"
 
     private static let leftovers = """
         find /etc/systemd/system /opt/slipway /run/slipway -name '*keeper*'
@@ -76,7 +82,7 @@ struct HostsKeeperTests {
 
     /// Waits until one of these hosts watches a healthy cluster and all others stand by, and returns that host.
     private func worker(among hosts: [Host], in mock: HostsMock) async throws -> Host {
-        let script = #"curl --silent 127.0.0.1:9478/metrics | sed -n 's/^slipway_keeper_phase.*phase="\(.*\)"} 1$/\1/p'"#
+        let script = #"curl --silent "$(\#(Self.listener))/metrics" | sed -n 's/^slipway_keeper_phase.*phase="\(.*\)"} 1$/\1/p'"#
         var phases: [String] = []
         return try await until(within: .seconds(240), every: .seconds(1), "one keeper works and the others stand by: \(phases)") {
             () async throws -> Host? in

@@ -86,12 +86,13 @@ struct KeeperTests {
                 let named = ContinuousClock.now
                 try await expectLogged("done: remove", by: keeper)
                 harness.say("from a removal request to a deleted machine: \(text(seconds(since: named)))")
+                try await cluster.expectSettled()
                 keeper.send(SIGTERM)
             }
             try served.expect(0)
             let left = try await cluster.workers()
             try check(left == first, "the workers are \(left), and were \(first)")
-            try await cluster.expectSettled()
+            try await store.slipway("validate", "cluster", TwoZoneCluster.name).expect(2)
             try await store.slipway("delete", "cluster", TwoZoneCluster.name, "--yes").expect(0)
         }
     }

@@ -15,7 +15,7 @@ import Testing
         ("kubeProxy: {enabled: false}", .changed), ("authentication: {aws: {}}", .lost), ("cloudLabels: {team: a}", .carried),
         ("api: {loadBalancer: {sslCertificate: arn}}", .lost), ("api: {loadBalancer: {accessLog: {bucket: b}}}", .lost),
         ("metricsServer: {enabled: true}", .carried), ("snapshotController: {enabled: true}", .carried),
-        ("clusterAutoscaler: {enabled: true}", .lost), ("clusterAutoscaler: {enabled: false}", .ignored),
+        ("clusterAutoscaler: {enabled: true}", .carried), ("clusterAutoscaler: {enabled: false}", .ignored),
         ("nodeTerminationHandler: {enabled: true}", .changed), ("nodeTerminationHandler: {enableRebalanceDraining: true}", .lost),
         ("awsLoadBalancerController: {enabled: true}", .lost),
         ("externalDns: {provider: external-dns}", .lost), ("addons: [{manifest: channel.yaml}]", .lost),

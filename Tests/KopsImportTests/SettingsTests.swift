@@ -6,6 +6,30 @@ import Testing
 @Suite struct SettingsTests {
     private static func lost(_ new: ImportedCluster) -> [String] { new.report.lost.map(\.field) }
 
+    // MARK: Instances and the autoscaler
+
+    @Test func volumePerformanceAndHopLimitAreCarriedWithinTheirLimits() throws {
+        let new = try Sample(nodes: "rootVolumeIops: 4000, rootVolumeThroughput: 200, instanceMetadata: {httpPutResponseHopLimit: 3}")
+            .imported()
+        #expect(
+            new.spec.template(of: new.spec.pools[0].name)?.difference(
+                from: MachineTemplate(image: nil, volumeSize: 128, volumeIOPS: 4000, volumeThroughput: 200, metadataHopLimit: 3)) == nil)
+        #expect(Self.lost(new).isEmpty)
+        let fast = try Sample(nodes: "rootVolumeThroughput: 1000").imported()
+        #expect(fast.spec.pools[0].volumeThroughput == nil && Self.lost(fast) == ["spec.rootVolumeThroughput"])
+    }
+
+    @Test(arguments: [("", "70"), (", customPriorityExpanderConfig: {'9': ['^nodes[.].*'], '5': [other]}", "9")])
+    func autoscalerBecomesTheAddonWithPrioritiesByPool(custom: String, priority: String) throws {
+        let new = try Sample(
+            cluster: "clusterAutoscaler: {enabled: true, expander: priority, scaleDownUnneededTime: 5m0s\(custom)}",
+            nodes: "autoscale: true, autoscalePriority: 70"
+        ).imported()
+        #expect(new.spec.addons == [AddonSpec(name: "autoscaler", flags: ["expander": "priority", "scale-down-unneeded-time": "5m0s"])])
+        #expect(new.spec.manifests?.first?.content.contains("\"\(priority): [^nodes$]\\n\"") == true, "\(new.spec.manifests ?? [])")
+        #expect(Self.lost(new).isEmpty)
+    }
+
     // MARK: Flags
 
     @Test func fieldsBecomeFlags() throws {

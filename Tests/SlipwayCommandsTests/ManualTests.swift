@@ -20,6 +20,17 @@ import Testing
           assets: {source: /mirror}
 
         """,
+        """
+        apiVersion: slipway.dev/v1alpha1
+        kind: Cluster
+        metadata: {name: demo}
+        spec:
+          kubernetesVersion: 1.36.3
+          cloud: {provider: local}
+          controlPlane: {zones: [local-a, local-b, local-c]}
+          assets: {source: /mirror}
+
+        """,
     ]
 
     @Test func everyCommandParses() throws {

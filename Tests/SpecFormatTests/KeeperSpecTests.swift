@@ -40,6 +40,33 @@ import Testing
         #expect(errors(try Specs.cluster()) == ["local machines cannot repair each other"])
     }
 
+    @Test func packageIsOptionalButNeedsItsDigest() throws {
+        let hosts = try HostSpecs.cluster(HostSpecs.text(more: "keeper: {store: 's3://all/ours', exposeMetrics: true}"))
+        #expect(try HostSpecs.cluster(SpecEncoder.yaml(hosts)) == hosts && hosts.spec.keeper?.package == nil)
+        #expect(errors(hosts) { $0.sha256 = nil } == ["package and sha256 go together"])
+        #expect(errors(hosts) { $0.package = nil } == ["package and sha256 go together"])
+    }
+
+    @Test func repairAndAutoscalerSettingsAreChecked() throws {
+        func paths(_ cluster: Cluster) -> [String] {
+            SpecValidation.diagnostics(for: cluster).filter { $0.severity == .error }.map { "\($0.path)" }.sorted()
+        }
+        var cluster = try HostSpecs.cluster(HostSpecs.text(more: "repair: {wait: 5m, maxPerHour: 1, maxUnhealthyPercent: 50}"))
+        #expect(try HostSpecs.cluster(SpecEncoder.yaml(cluster)) == cluster && cluster.spec.repair?.wait == Seconds(300))
+        cluster.spec.repair?.wait = Seconds(60)
+        cluster.spec.repair?.maxUnhealthyPercent = 101
+        cluster.spec.repair?.controlPlane = true
+        #expect(paths(cluster) == ["spec.repair.controlPlane", "spec.repair.maxUnhealthyPercent", "spec.repair.wait"])
+
+        var local = try Specs.cluster()
+        local.spec.kubernetesVersion = SupportedVersions.example
+        local.spec.addons = [
+            AddonSpec(name: "dns", flags: ["v": "2"]),
+            AddonSpec(name: "autoscaler", flags: ["v": "2", "--v": "2", "cloud-provider": "aws"]),
+        ]
+        #expect(paths(local).count == 3, "\(paths(local))")
+    }
+
     @Test func keeperOnAWSNeedsKMSKeyAndReachableAssets() {
         var aws = Fixtures.cluster(zones: ["eu-central-1a"])
         aws.spec.cloud = CloudSpec(provider: .aws, aws: AWSCloudSpec(region: "eu-central-1"))

@@ -190,7 +190,7 @@ extension MachineDriver {
         return try assets(state.desired.spec.assets.source, architecture)
     }
 
-    private func digests(_ paths: [String], on machine: String, state: ClusterState) async throws -> [String: String] {
+    func digests(_ paths: [String], on machine: String, state: ClusterState) async throws -> [String: String] {
         let result = try await login.run(
             FileDigests.script(paths), on: machine, state: state, doing: "reading the digests of the installed binaries",
             timeout: .seconds(120))

@@ -32,25 +32,27 @@ extension MachineDriver {
         try RollbackGuard.checkRelease(of: facts, on: machine)
         try RollbackGuard.checkIssuers(of: machine, facts, state: state)
         let change = SettingsChange(on: facts, to: input.settings, role: input.role)
-        if change != nil { try await checkFlags(of: input, on: machine, state: state) }
+        if change?.changesFlags == true { try await checkFlags(of: input, on: machine, state: state) }
+        try await copyKeeperProgram(for: input, state: state, context: context)
         // The first delivery restarts nothing.
         if facts.specDigest != nil { try await ControlPlaneGate(login: login, machine: machine, state: state).begin(context) }
         let delivery = Delivery(machine: machine, state: state, secrets: secrets, facts: facts, asked: asked, answered: answered)
         if let change { try await prepareCheckpoints(for: change, delivery) }
         do {
-            try await deliver(input, change: change, delivery, context: context)
+            try await deliver(content, of: input, change: change, delivery, context: context)
         } catch let error as SlipwayError where error.code == .failed && error.retry == .permanent {
-            guard let change else { throw error }
-            throw await revert(change, of: input, after: error, delivery, context: context)
+            guard change != nil else { throw error }
+            throw await revert(input, after: error, delivery, context: context)
         }
         return .changed
     }
 
     /// Delivers files, certificates and units in one archive and applies the changes. Writes the manifest last, to mark the delivery as
     /// complete.
-    func deliver(_ input: NodeContentInput, change: SettingsChange?, _ delivery: Delivery, context: StepContext) async throws {
+    func deliver(_ content: NodeContent, of input: NodeContentInput, change: SettingsChange?, _ delivery: Delivery, context: StepContext)
+        async throws
+    {
         let (machine, state, secrets, facts) = (delivery.machine, delivery.state, delivery.secrets, delivery.facts)
-        let content = try NodeContent.render(input, digests: digests)
         let kept = try await keptCertificates(
             content, facts: facts, secrets: secrets, on: machine, state: state, context: context)
         let keptNames = Set(kept.map(\.name))
@@ -119,8 +121,6 @@ extension MachineDriver {
             manifest.finishScript, on: machine, state: state, doing: "recording the delivered files", input: manifest.finishInput)
     }
 
-    static let restarting = "applying what changed"
-
     /// Applies the effects of changed files. Only running services are restarted.
     /// - Parameter isRisky: Whether the user's settings changed, so that the services may never have run with these files.
     private func execute(
@@ -136,8 +136,18 @@ extension MachineDriver {
         for unit in effects.starts { lines.append("systemctl restart \(unit)") }
         guard lines.count > 1 else { return }
         if !effects.restart.isEmpty { context.progress("applying: " + effects.restart.map(\.rawValue).joined(separator: ", ")) }
-        try await login.run(
-            lines.joined(separator: "\n"), on: machine, state: state, doing: Self.restarting, timeout: .seconds(300))
+        do {
+            try await login.run(
+                lines.joined(separator: "\n"), on: machine, state: state, doing: "applying what changed", timeout: .seconds(300))
+        } catch let error as SlipwayError where isRisky && error.code == .failed && error.retry == .permanent {
+            // The failure of `systemctl restart` itself names neither the service nor the reason.
+            let script = ServiceHealth.unhealthyServicesScript(effects.restart, running: true)
+            let names = try? await login.run(script, on: machine, state: state, doing: "checking its services").text
+            guard let broken = names?.split(whereSeparator: \.isWhitespace).first.flatMap({ NodeService(rawValue: String($0)) }) else {
+                throw error
+            }
+            throw await settingsFailure(of: broken, delivery)
+        }
         guard waits, !effects.restart.isEmpty else { return }
         if isRisky { try await requireStability(of: effects.restart, delivery, context: context) }
         // The next machine's change relies on this one being healthy.

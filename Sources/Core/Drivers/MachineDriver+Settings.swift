@@ -75,10 +75,14 @@ extension MachineDriver {
         {
             broken = .apiserver
         }
-        guard broken != nil || verdict == nil else { return }
-        throw SlipwayError(
-            .failed, doing: "applying the new settings", cause: "\(broken?.rawValue ?? "a service") doesn't become healthy with them",
-            log: await login.unitLog(broken ?? services[0], on: machine, state: state))
+        if verdict == nil { broken = broken ?? stability.withLock { $0.unstable } ?? services.first }
+        if let broken { throw await settingsFailure(of: broken, delivery) }
+    }
+
+    func settingsFailure(of service: NodeService, _ delivery: Delivery) async -> SlipwayError {
+        SlipwayError(
+            .failed, doing: "applying the new settings", cause: "\(service.rawValue) doesn't become healthy with them",
+            log: await login.unitLog(service, on: delivery.machine, state: delivery.state))
     }
 
     private static func correction(_ state: ClusterState) -> String {
@@ -87,22 +91,12 @@ extension MachineDriver {
 
     /// Delivers the machine's previous settings again after new ones have failed. Everything else stays as the spec has it, so this can't
     /// undo an upgrade or a key rotation.
-    /// - Returns: The failure, with the broken service's log and the outcome.
+    /// - Returns: The failure, with the outcome as its hint.
     func revert(
-        _ change: SettingsChange, of input: NodeContentInput, after failure: SlipwayError, _ delivery: Delivery, context: StepContext
+        _ input: NodeContentInput, after failure: SlipwayError, _ delivery: Delivery, context: StepContext
     ) async -> SlipwayError {
         let (machine, state) = (delivery.machine, delivery.state)
         var failure = failure
-        let script = ServiceHealth.unhealthyServicesScript(change.restarts, running: true)
-        let unhealthy = try? await login.run(script, on: machine, state: state, doing: "checking its services").text
-        // The failure of `systemctl restart` itself names neither the service nor the reason.
-        if failure.doing == Self.restarting,
-            let broken = unhealthy?.split(whereSeparator: \.isWhitespace).first.flatMap({ NodeService(rawValue: String($0)) })
-        {
-            failure.doing = "applying the new settings"
-            failure.cause = "\(broken.rawValue) doesn't become healthy with them"
-            failure.log = await login.unitLog(broken, on: machine, state: state)
-        }
         let correct = Self.correction(state)
         do {
             context.progress("restoring the previous settings")
@@ -112,7 +106,8 @@ extension MachineDriver {
             var applied = delivery.facts
             applied.settings = input.settings.summary
             try await deliver(
-                previous, change: SettingsChange(on: applied, to: previous.settings, role: input.role), delivery, context: context)
+                NodeContent.render(previous, digests: digests), of: previous,
+                change: SettingsChange(on: applied, to: previous.settings, role: input.role), delivery, context: context)
             failure.hint = "the machine has its previous settings again; \(correct)"
         } catch {
             failure.hint = "restoring the previous settings failed too (\(error)); \(correct)"

@@ -13,6 +13,8 @@ public struct MachineDriver: Driver {
     /// The load balancer in front of the API servers, if there is one.
     var endpoint: (any LoadBalancerService)? { sharesAPIAddress ? nil : cloud?.loadBalancerService }
     let digests: NodeDigests
+    /// Returns the running Slipway's executable, followed by its libraries.
+    public var program: @Sendable () async throws -> [AssetFile] = { [] }
     /// Detects that a machine has died before the login times out.
     private let watch: BootWatch?
 
@@ -143,7 +145,8 @@ public struct MachineDriver: Driver {
                 + "and is VPC Block Public Access off? if so, "
             throw SlipwayError(
                 .unreachable, doing: "logging in", cause: "no login at \(endpoint.address) within \(timeout)",
-                hint: "\(spec.cloud.provider == .aws ? firewall : "")is the machine running? slipway get machines \(state.name)",
+                hint:
+                    "\(spec.cloud.provider.traits.enforcesAccess ? firewall : "")is the machine running? slipway get machines \(state.name)",
                 log: await watch?.consoleLog(machine, of: state.identity) ?? [])
         }
         return result

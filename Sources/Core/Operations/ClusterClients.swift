@@ -65,8 +65,9 @@ struct ClusterClients: Sendable {
         forget: @escaping @Sendable () async throws -> Void = {}
     ) -> [Action.Kind: any Driver] {
         let (cloud, assets) = (infrastructure.cloud, infrastructure.assets)
-        let machines = MachineDriver(
+        var machines = MachineDriver(
             login: login, assets: assets, secretsCache: secretsCache, cloud: cloud, watchesBoots: watchesBoots, digests: digests)
+        machines.program = infrastructure.program
         return [
             .cloud: CloudDriver(
                 cloud: cloud, secretsCache: secretsCache, assets: assets, store: store, storeID: storeID, machines: plan.newMachines),

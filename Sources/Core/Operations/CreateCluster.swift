@@ -118,7 +118,9 @@ public struct CreateCluster: Sendable {
         cluster = try await context.readingMirrorVersions(of: cluster, state: nil)
         guard !cluster.spec.cloud.provider.isSimulated else { return cluster }
         if cluster.spec.network.egress == nil { cluster.spec.network.egress = await egress(infrastructure) }
-        if cluster.spec.addons == nil { cluster.spec.addons = try await addons(for: cluster, infrastructure, yes: yes) }
+        if cluster.spec.hasDefaultAddons, let defaults = try await addons(for: cluster, infrastructure, yes: yes) {
+            cluster.spec.addons = defaults + (cluster.spec.addons ?? [])
+        }
         return cluster
     }
 
@@ -170,7 +172,8 @@ public struct CreateCluster: Sendable {
         let replaced = Manifests.replacedAddons(in: cluster.spec)
         let hasOwnNetwork = cluster.spec.network.provider != .other
         let known = Addon.all(on: cluster.spec.cloud.provider).filter {
-            !replaced.contains($0.name) && $0.isConfigured(in: cluster.spec) && (hasOwnNetwork || !$0.isForOwnNetwork)
+            !AddonSpec(name: $0.name).isOptional && !replaced.contains($0.name) && $0.isConfigured(in: cluster.spec)
+                && (hasOwnNetwork || !$0.isForOwnNetwork)
         }
         for addon in known {
             guard addon.oldestMinor <= version.minor else {

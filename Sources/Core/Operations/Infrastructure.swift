@@ -13,6 +13,8 @@ public struct Infrastructure: Sendable {
     public var forInventory: (@Sendable (HostInventory) -> (cloud: any Cloud, hosts: any HostAccess))?
     /// Whether this process runs in the cluster's own network.
     public var isInside = false
+    /// Returns the running Slipway's executable, followed by its libraries. Simulated machines need none.
+    public var program: @Sendable () async throws -> [AssetFile] = { [] }
 
     public init(
         cloud: any Cloud, hosts: any HostAccess, assets: @escaping @Sendable (String, Architecture) throws -> any AssetSource,

@@ -24,10 +24,12 @@ extension Cluster {
         cluster.spec.network.egress = spec.network.egress ?? stored.spec.network.egress
         // A different pod network has its own policy enforcer.
         let changesNetwork = stored.spec.network.connectsPods && !spec.network.connectsPods
-        cluster.spec.addons = spec.addons ?? stored.spec.addons?.filter { !changesNetwork || $0.name != AddonSpec.networkPolicies }
+        if spec.hasDefaultAddons, let kept = stored.spec.addons?.filter({ !changesNetwork || $0.name != AddonSpec.networkPolicies }) {
+            cluster.spec.addons = spec.addons.map { kept.filter { !$0.isOptional } + $0 } ?? kept
+        }
         // Without a list, the load balancer comes and goes with its addresses.
         let hasAddresses = spec.cloud.hosts?.loadBalancerAddresses != nil
-        if spec.addons == nil, hasAddresses != (stored.spec.cloud.hosts?.loadBalancerAddresses != nil) {
+        if spec.hasDefaultAddons, hasAddresses != (stored.spec.cloud.hosts?.loadBalancerAddresses != nil) {
             let others = (cluster.spec.addons ?? []).filter { $0.name != AddonSpec.loadBalancer }
             cluster.spec.addons = others + (hasAddresses ? [AddonSpec(name: AddonSpec.loadBalancer)] : [])
         }

@@ -74,6 +74,7 @@ public struct ValidateCluster: Sendable {
                 report = report.after(unfinished: last.command)
             }
             report = report.with(keeper, isExpected: state.desired.spec.keeper != nil, now: asked)
+            report = report.withAutoscaler(of: state, keeper: keeper)
             if isDeep, report.isHealthy {
                 let state = state.refreshed(by: observation.cloud)
                 let seconds = DeepCheck.startTimeout.components.seconds

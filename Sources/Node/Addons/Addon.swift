@@ -10,6 +10,8 @@ public struct Addon: Sendable {
     public let oldestMinor: Int
     /// Whether its pods call the cloud's API. Such pods run on the control plane, whose machines have the permissions.
     public let usesCloud: Bool
+    /// Whether its pods run on the control plane for another reason.
+    let isOnControlPlane: Bool
     /// Whether its pods may run on any node.
     let isOnAllNodes: Bool
     /// Whether it is meant for Slipway's pod network. Other networks may have the feature built in, so there it must be listed explicitly.
@@ -22,12 +24,13 @@ public struct Addon: Sendable {
     let manifests: @Sendable (AddonInput) -> String
 
     public static let all: [Addon] = [
-        .dns, .metrics, .networkPolicies, .storage, .loadBalancer, .awsLoadBalancer, .awsStorage, .awsSnapshots,
+        .dns, .metrics, .networkPolicies, .storage, .loadBalancer, .awsLoadBalancer, .awsStorage, .awsSnapshots, .autoscaler,
     ]
 
     init(
         name: String, fits: @escaping @Sendable (CloudTraits) -> Bool = { _ in true }, oldestMinor: Int = 0,
-        usesCloud: Bool = false, isOnAllNodes: Bool = false, isForOwnNetwork: Bool = false, holdsData: Bool = false,
+        usesCloud: Bool = false, isOnControlPlane: Bool = false, isOnAllNodes: Bool = false, isForOwnNetwork: Bool = false,
+        holdsData: Bool = false,
         images: @escaping @Sendable (KubernetesVersion) -> [ContainerImage],
         manifests: @escaping @Sendable (AddonInput) -> String
     ) {
@@ -35,6 +38,7 @@ public struct Addon: Sendable {
         self.fits = fits
         self.oldestMinor = oldestMinor
         self.usesCloud = usesCloud
+        self.isOnControlPlane = isOnControlPlane
         self.isOnAllNodes = isOnAllNodes
         self.isForOwnNetwork = isForOwnNetwork
         self.holdsData = holdsData
@@ -98,6 +102,7 @@ public struct AddonInput: Sendable {
     /// Whether the machines are existing hosts, which share no disk.
     var isOnHosts = false
     var loadBalancerAddresses: IPv4Range?
+    var autoscalerFlags: [String: String] = [:]
     /// The machine range and cluster UID. Both are nil when manifests are only compared, because a cloud may pick the range after planning.
     public var machineRange: IPv4CIDR?
     public var clusterUID: String?
@@ -124,6 +129,7 @@ public struct AddonInput: Sendable {
         clusterName = cluster.name
         isOnHosts = spec.cloud.provider.traits.usesExistingHosts
         loadBalancerAddresses = spec.cloud.hosts?.loadBalancerAddresses
+        autoscalerFlags = spec.autoscaler?.flags ?? [:]
         imageTags = spec.assets.versions(for: version).images
         region = spec.cloud.place.region
         cloudTags = spec.cloud.settings.tags ?? [:]
@@ -172,7 +178,7 @@ extension ClusterSpec {
         guard let version = version ?? kubernetesVersion else { return [] }
         let place: MachineRole = pools.contains { $0.count > 0 } ? .worker : .controlPlane
         let takesPods = role == place || role == .controlPlane && controlPlane.runsWorkloads
-        let isThere = addon.isOnAllNodes ? role.isNodeRole : addon.usesCloud ? role == .controlPlane : takesPods
+        let isThere = addon.isOnAllNodes ? role.isNodeRole : addon.usesCloud || addon.isOnControlPlane ? role == .controlPlane : takesPods
         return isThere ? addon.images(version, tags: assets.versions(for: version).images) : []
     }
 }

@@ -44,14 +44,14 @@ public enum Manifests {
     /// Maps the objects of the spec's built-in add-ons to the add-ons' names. Without an `addons` list, all available ones count.
     public static func owners(in spec: ClusterSpec) -> [AddonRecord.Reference: String] {
         // Hosts once had no storage add-on, so their specs may bring the same provisioner.
-        let yieldsStorage = spec.addons == nil && spec.cloud.provider.traits.usesExistingHosts
+        let yieldsStorage = spec.hasDefaultAddons && spec.cloud.provider.traits.usesExistingHosts
         return possibleOwners(in: spec).filter { !yieldsStorage || $0.value != Addon.storage.name }
     }
 
     private static func possibleOwners(in spec: ClusterSpec) -> [AddonRecord.Reference: String] {
         var owners: [AddonRecord.Reference: String] = [:]
         for (addon, objects) in builtInObjects where addon.fits(spec.cloud.provider.traits) && addon.isConfigured(in: spec) {
-            guard spec.addons?.contains(where: { $0.name == addon.name }) ?? true else { continue }
+            guard spec.hasDefaultAddons || spec.addons?.contains(where: { $0.name == addon.name }) == true else { continue }
             for object in objects { owners[object] = addon.name }
         }
         return owners

@@ -27,6 +27,11 @@ public struct SettingsChange: Sendable {
         wanted.setupScript != nil && names.contains { $0 == NodeSettings.scriptName || $0.hasPrefix(NodeSettings.filePrefix) }
     }
 
+    /// Whether a command line changes.
+    public var changesFlags: Bool {
+        names.contains { $0 != NodeSettings.scriptName && !$0.hasPrefix(NodeSettings.filePrefix) && !$0.hasPrefix("kubelet.") }
+    }
+
     /// The changed policies that kubelet records in a checkpoint, along with what it assigned to running pods. It doesn't start with others.
     public var checkpointedPolicies: [String] { names.filter { ["kubelet.cpuManagerPolicy", "kubelet.memoryManagerPolicy"].contains($0) } }
 

@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// The keeper's subset of a run's permissions. It may change only resources with the cluster's uid, and no machines except workers.
+/// The keeper's subset of a run's permissions. It may change only resources with the cluster's uid, and by default only workers.
 extension RolePermissions {
     /// Returns the policy statements for a keeper permission, or nil for any other permission.
     /// - Parameter arn: the ARN prefix of the region's partition.
@@ -25,6 +25,10 @@ extension RolePermissions {
             return [launching, allow(routing, on: ec2(["route-table"], arn), where: inside)]
         case .record:
             return [allow(["route53:ListHostedZonesByName", "route53:ListResourceRecordSets"])]
+        case .controlPlane:
+            let targets = ["DeregisterTargets", "ModifyTargetGroupAttributes", "RegisterTargets"].map { "elasticloadbalancing:\($0)" }
+            return managing(.controlPlane, of: cluster, arn: arn)
+                + [allow(targets, where: equal(["aws:ResourceTag/\(Tag.clusterUID)": cluster.uid]))]
         }
     }
 
@@ -52,25 +56,33 @@ extension RolePermissions {
         ]
     }
 
-    private static func repairing(_ cluster: ClusterIdentity, arn: String) -> [JSONValue] {
-        func worker(_ source: String) -> JSONValue {
-            equal(["\(source)/\(Tag.clusterUID)": cluster.uid, "\(source)/\(Tag.role)": MachineRole.worker.rawValue])
+    /// Returns the statements for launching, changing and terminating the machines of one role.
+    private static func managing(_ role: MachineRole, of cluster: ClusterIdentity, arn: String) -> [JSONValue] {
+        func tagged(_ source: String) -> JSONValue {
+            // Access to the control plane is access to all of the cluster, and IAM limits the size of a role's policies.
+            let roles: [String: String] = role == .controlPlane ? [:] : ["\(source)/\(Tag.role)": role.rawValue]
+            return equal(roles.merging(["\(source)/\(Tag.clusterUID)": cluster.uid]) { $1 })
         }
-        let own: JSONValue = equal(["aws:ResourceTag/\(Tag.clusterUID)": cluster.uid])
         let changing: [String] = [
             "ec2:CreateTags", "ec2:GetConsoleOutput", "ec2:ModifyInstanceAttribute", "ec2:StartInstances", "ec2:StopInstances",
             "ec2:TerminateInstances",
         ]
-        let throughEC2: JSONValue = ["StringLike": ["kms:ViaService": "ec2.*.amazonaws.com"]]
         return [
-            allow(["ec2:RunInstances"], on: ec2(["instance", "network-interface", "volume"], arn), where: worker("aws:RequestTag")),
+            allow(["ec2:RunInstances"], on: ec2(["instance", "network-interface", "volume"], arn), where: tagged("aws:RequestTag")),
+            allow(changing, where: tagged("aws:ResourceTag")),
+            allow(["iam:PassRole"], on: "\(arn):iam::*:role/*\(AWSNames(cluster: cluster).profile(role))"),
+        ]
+    }
+
+    private static func repairing(_ cluster: ClusterIdentity, arn: String) -> [JSONValue] {
+        let own: JSONValue = equal(["aws:ResourceTag/\(Tag.clusterUID)": cluster.uid])
+        let throughEC2: JSONValue = ["StringLike": ["kms:ViaService": "ec2.*.amazonaws.com"]]
+        return managing(.worker, of: cluster, arn: arn) + [
             allow(["ec2:RunInstances"], on: ec2(["image", "spot-instances-request"], arn)),
             // The network's tags store the highest machine ordinals.
             allow(["ec2:CreateTags", "ec2:RunInstances"], on: ec2(["security-group", "subnet", "vpc"], arn), where: own),
             allow(["ec2:CreateTags"], where: equal(["ec2:CreateAction": "RunInstances"])),
-            allow(changing, where: worker("aws:ResourceTag")),
             allow(routing, where: own),
-            allow(["iam:PassRole"], on: "\(arn):iam::*:role/*\(AWSNames(cluster: cluster).profile(.worker))"),
             allow(["iam:CreateServiceLinkedRole"], where: equal(["iam:AWSServiceName": "spot.amazonaws.com"])),
             allow(AWSCloud.keyActions, where: throughEC2),
         ]

@@ -46,7 +46,7 @@ struct NodeFootprint {
         ]
         let controlPlane = [
             "/usr/local/bin/etcdctl", "/usr/local/bin/etcdutl", NodePaths.etcdData, "/var/lib/slipway/etcd-*",
-            "/var/lib/systemd/timers/stamp-slipway-*", "/run/slipway/api-restarts", "/run/slipway/keeper",
+            "/var/lib/systemd/timers/stamp-slipway-*", "/run/slipway/api-restarts", "/run/slipway/keeper", "/run/slipway/autoscaler",
             "\(NodePaths.units)/kubelet.service.d/slipway-keeper.conf*",
         ]
         return unitFiles + node + (role == .controlPlane ? controlPlane : [])

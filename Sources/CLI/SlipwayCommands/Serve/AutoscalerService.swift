@@ -9,11 +9,13 @@ struct AutoscalerService: Sendable {
 
     let scaler: PoolScaler
 
-    func listen(at path: String) async throws -> RPCServer {
-        try await RPCServer(path: path) { path, request in
-            guard path.hasPrefix(Self.service) else { return nil }
-            return try answer(String(path.dropFirst(Self.service.count)), request)
-        }
+    func listen(at path: String) async throws -> RPCServer { try await RPCServer(path: path) { try route($0, $1) } }
+
+    /// Returns the client's socket of a new connection.
+    func connect() async throws -> Int32 { try await RPCServer.connect { try route($0, $1) } }
+
+    private func route(_ path: String, _ request: ProtobufMessage) throws -> ProtobufMessage? {
+        path.hasPrefix(Self.service) ? try answer(String(path.dropFirst(Self.service.count)), request) : nil
     }
 
     private func answer(_ method: String, _ request: ProtobufMessage) throws -> ProtobufMessage? {

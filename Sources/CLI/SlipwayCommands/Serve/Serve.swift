@@ -9,9 +9,9 @@ struct Serve: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         abstract: "Continuously watch clusters, repair their workers and scale their pools.",
         discussion: """
-            The keeper starts stopped workers, replaces missing ones immediately, and replaces hung ones after ten minutes. It \
-            never applies a spec or resumes your commands, and yields to any command that needs the lock. Without --yes it only logs \
-            what it would do.
+            The keeper starts stopped workers, replaces missing ones, and restarts or replaces those whose nodes stay down, within the \
+            limits of spec.repair. It resizes pools for the autoscaler add-on. It never applies a spec or resumes your commands, and \
+            yields to any command that needs the lock. Without --yes it only logs what it would do.
 
             Examples:
               slipway serve                    # watches all clusters in the store
@@ -31,7 +31,8 @@ struct ServeRun: AsyncParsableCommand {
     @Argument(help: "The clusters. Default: all, including future ones.", completion: NameCompletion.clusters) var names: [String] = []
     @Flag(name: .long, help: "Make repairs instead of only logging them.") var yes = false
     @Option(name: .long, help: "Serve /healthz and /metrics on this port of 127.0.0.1; 0 picks a free one.") var port: Int?
-    @Option(name: .long, help: ArgumentHelp("Serve cluster-autoscaler at NAME.sock in this folder.", valueName: "folder"))
+    @Option(name: .long, help: "Serve --port on this IPv4 address instead; 0.0.0.0 for all.") var address: String?
+    @Option(name: .long, help: ArgumentHelp("Serve your own cluster-autoscaler at NAME.sock in this folder.", valueName: "folder"))
     var sockets: String?
     @Flag(name: .long, help: "Reach machines at their addresses in the cluster's network.") var inside = false
     @Option(name: .shortAndLong, help: "Format of the log on standard error: table or json.") var output: LogFormat = .table
@@ -40,6 +41,9 @@ struct ServeRun: AsyncParsableCommand {
 
     mutating func validate() throws {
         guard (0...65535).contains(port ?? 0) else { throw ValidationError("--port must be between 0 and 65535") }
+        guard address.map({ IPv4Address($0) != nil && port != nil }) != false else {
+            throw ValidationError("--address needs an IPv4 address, and --port")
+        }
         guard sockets == nil || yes else {
             throw ValidationError("--sockets needs --yes: otherwise cluster-autoscaler would drain nodes in a dry run")
         }
@@ -81,6 +85,7 @@ struct ServeRun: AsyncParsableCommand {
             return Keeper.ConnectionScope(context) { await connections.close() }
         }
         keeper.isInside = isInside
+        keeper.connect = { try await AutoscalerService(scaler: $0).connect() }
         if let sockets {
             keeper.listen = { cluster, scaler in
                 let path = "\(sockets)/\(cluster).sock"
@@ -90,8 +95,9 @@ struct ServeRun: AsyncParsableCommand {
         }
         var server: StatusServer?
         if let port {
-            let started = try await StatusServer(port: port, board: keeper.board)
-            console.say("serving /healthz and /metrics at http://127.0.0.1:\(started.port)")
+            let address = address ?? "127.0.0.1"
+            let started = try await StatusServer(address: address, port: port, board: keeper.board)
+            console.say("serving /healthz and /metrics at http://\(address):\(started.port)")
             server = started
         }
         defer { server?.close() }

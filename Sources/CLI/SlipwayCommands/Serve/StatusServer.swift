@@ -4,12 +4,12 @@ import NIOHTTP1
 import NIOPosix
 import Operations
 
-/// Serves a keeper's `/healthz` and `/metrics`. There is no authentication, so it listens only on loopback.
+/// Serves a keeper's `/healthz` and `/metrics`. There is no authentication.
 struct StatusServer: Sendable {
     private let channel: any Channel
 
     /// - Throws: `.failed` if the port can't be bound.
-    init(port: Int, board: KeeperBoard) async throws {
+    init(address: String = "127.0.0.1", port: Int, board: KeeperBoard) async throws {
         let bootstrap = ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
             .serverChannelOption(ChannelOptions.socketOption(.so_reuseaddr), value: 1)
             .childChannelInitializer { channel in
@@ -21,9 +21,10 @@ struct StatusServer: Sendable {
                 }
             }
         do {
-            channel = try await bootstrap.bind(host: "127.0.0.1", port: port).get()
+            channel = try await bootstrap.bind(host: address, port: port).get()
         } catch {
-            throw SlipwayError(.failed, doing: "listening at 127.0.0.1:\(port)", cause: "\(error)", hint: "choose another --port")
+            throw SlipwayError(
+                .failed, doing: "listening at \(address):\(port)", cause: "\(error)", hint: "choose another --port or --address")
         }
     }
 

@@ -34,6 +34,7 @@ extension Infrastructure {
             connect: { try KubernetesClient(endpoint: $0) },
             mirrors: { MirrorFolder.known() })
         infrastructure.forInventory = forInventory
+        infrastructure.program = { try await RunningProgram.files() }
         return infrastructure
     }
 

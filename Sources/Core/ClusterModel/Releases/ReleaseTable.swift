@@ -47,6 +47,11 @@ public enum ReleaseTable {
         row(37, etcd: version(3, 6, 16), pause: "3.10.2", coreDNS: "1.14.6", awsCloudController: "1.37.0"),
     ]
 
+    /// Returns the version of cluster-autoscaler. It embeds the scheduler, so it should have the cluster's minor version. 1.37 has none yet.
+    public static func autoscaler(for release: KubernetesVersion) -> String {
+        [33: "1.33.6", 34: "1.34.5", 35: "1.35.2"][release.minor] ?? "1.36.1"
+    }
+
     /// One version serves all releases: it uses version 1 of kubelet's credential provider protocol, and never calls the API.
     public static let ecrCredentialProvider = NodeBinary(.ecrCredentialProvider, "1.36.2", "ecr-credential-provider")
 

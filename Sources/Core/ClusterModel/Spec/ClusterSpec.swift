@@ -46,6 +46,8 @@ public struct ClusterSpec: Codable, Sendable, Equatable {
     public var images: [ImageSpec]?
     /// If nil, no keeper runs on the control plane.
     public var keeper: KeeperSpec?
+    /// If nil, the defaults of `RepairSpec` apply.
+    public var repair: RepairSpec?
 
     public init(
         kubernetesVersion: KubernetesVersion?, cloud: CloudSpec, access: AccessSpec, controlPlane: ControlPlaneSpec, pools: [PoolSpec],
@@ -71,6 +73,11 @@ extension ClusterSpec {
     public var dnsAddress: IPv4Address? {
         (addons ?? []).contains { $0.name == AddonSpec.dns } ? network.dnsAddress : nil
     }
+
+    public var autoscaler: AddonSpec? { addons?.first { $0.name == AddonSpec.autoscaler } }
+
+    /// Whether the spec leaves the choice of default add-ons to Slipway. A list of only optional add-ons adds to the defaults.
+    public var hasDefaultAddons: Bool { addons.map { !$0.isEmpty && $0.allSatisfy(\.isOptional) } ?? true }
 
     /// Whether machines and pods can reach addresses outside the cluster.
     public var hasEgress: Bool { cloud.provider.traits.alwaysHasEgress || network.egress == true }
@@ -133,10 +140,20 @@ public struct AddonSpec: Codable, Sendable, Equatable {
     public static let loadBalancer = "load-balancer"
     /// The network policy add-on, which needs support from the machines' kernel.
     public static let networkPolicies = "network-policy-enforcer"
+    /// cluster-autoscaler, which a keeper serves.
+    public static let autoscaler = "autoscaler"
 
     public var name: String
+    /// The user's flags for cluster-autoscaler, by name without the leading dashes.
+    public var flags: [String: String]?
 
-    public init(name: String) { self.name = name }
+    public init(name: String, flags: [String: String]? = nil) {
+        self.name = name
+        self.flags = flags
+    }
+
+    /// Whether the add-on is installed only on request, and never by default.
+    public var isOptional: Bool { name == Self.autoscaler }
 }
 
 /// A loaded image. The state store keeps its archive, and every machine that runs pods has the image.

@@ -5,6 +5,8 @@ public enum NodePorts {
     public static let etcdPeer = 2380
     /// On 127.0.0.1 only, without TLS: `/health` and `/metrics`.
     public static let etcdMetrics = 2381
+    /// Without TLS: `/healthz` and `/metrics`. On 127.0.0.1, and on the machine's address if the spec exposes it.
+    public static let keeper = 9478
     public static let kubelet = 10250
     /// On 127.0.0.1 only, without TLS: `/healthz`.
     public static let kubeletHealth = 10248

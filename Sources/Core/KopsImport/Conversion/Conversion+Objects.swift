@@ -7,7 +7,7 @@ extension Conversion {
     /// The name of the `manifests` entry for the non-kops objects in the input.
     private static let objectsName = "from-kops"
 
-    private mutating func add(_ manifest: ManifestSpec) {
+    mutating func add(_ manifest: ManifestSpec) {
         let known = cluster.spec.manifests ?? []
         cluster.spec.manifests = known + [manifest]
     }
@@ -36,7 +36,7 @@ extension Conversion {
         if !texts.isEmpty { add(ManifestSpec(name: Self.objectsName, content: texts.joined(separator: "---\n"))) }
     }
 
-    private static func json(_ value: JSONValue) -> String? {
+    static func json(_ value: JSONValue) -> String? {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .prettyPrinted, .withoutEscapingSlashes]
         return (try? encoder.encode(value)).map { String(decoding: $0, as: UTF8.self) }

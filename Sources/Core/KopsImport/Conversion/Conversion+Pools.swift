@@ -37,7 +37,6 @@ extension Conversion {
             return (count: count, maximum: nil)
         }
         ledger.record(most, .carried("pools[].max"))
-        if group.spec["autoscale"].flag == true { ledger.record(group.spec["autoscale"], .carried("pools[].max")) }
         if keepsAddons(group) {
             ledger.record(least, .changed("min is 1: some pool must keep a machine for the add-ons"))
             return (count: 1, maximum: maximum)
@@ -59,7 +58,7 @@ extension Conversion {
     }
 
     /// Returns whether kops' cluster-autoscaler manages the group. If not, the group keeps its size regardless of `maxSize`.
-    private func isAutoscaled(_ group: KopsObject) -> Bool {
+    func isAutoscaled(_ group: KopsObject) -> Bool {
         let isManaged: Bool = group.spec["manager"].text == "Karpenter"
         return old["clusterAutoscaler.enabled"].flag == true && group.spec["autoscale"].flag != false && !isManaged
     }

@@ -26,6 +26,7 @@ struct Conversion {
         convertAccountResources()
         convertTokenIssuer()
         convertManifests()
+        convertAutoscaler()
         convertPodNetwork()
         convertRegistries()
         convertMachineGroups()

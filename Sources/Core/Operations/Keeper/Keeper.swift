@@ -33,6 +33,8 @@ public struct Keeper: Sendable {
     public let board: KeeperBoard
     /// Starts serving a cluster's scaler to cluster-autoscaler.
     public var listen: (@Sendable (_ cluster: String, PoolScaler) async throws -> Listener)?
+    /// Opens a connection to a cluster's scaler, and returns the client's socket. If nil, the autoscaler add-on isn't served.
+    public var connect: (@Sendable (PoolScaler) async throws -> Int32)?
     /// Whether the keeper runs in its clusters' network, like one started by `spec.keeper`.
     public var isInside = false
     let store: any StateStore

@@ -1,3 +1,4 @@
+import ClusterModel
 public import Foundation
 import Planning
 public import StateStore
@@ -24,6 +25,11 @@ public struct KeeperStatus: Codable, Sendable, Equatable {
     var isOfSpec: Bool?
     /// The reason that cluster-autoscaler can't reach the keeper.
     var listenerProblem: String?
+    /// True if cluster-autoscaler hasn't called within `autoscalerTimeout`. Older keepers don't report it.
+    var isAutoscalerSilent: Bool?
+
+    /// The seconds without a call after which the autoscaler counts as silent. After an outage, it may wait two minutes before it redials.
+    static let autoscalerTimeout: TimeInterval = 300
 
     /// The number of seconds after which a keeper writes an unchanged status again.
     static let heartbeat: TimeInterval = 60
@@ -43,7 +49,8 @@ extension ValidationReport {
         let remedy = "read its log on a control plane machine: slipway ssh \(cluster) MACHINE -- journalctl -u slipway-keeper"
         guard let status else {
             guard isExpected else { return self }
-            return with(keeper: "none", problem: (cause: "the spec has a keeper, but none is running", remedy: remedy))
+            return with(
+                condition: "keeper", summary: "none", problem: (cause: "the spec has a keeper, but none is running", remedy: remedy))
         }
         var problem: (cause: String, remedy: String)?
         if status.isSilent(at: now) {
@@ -58,6 +65,26 @@ extension ValidationReport {
         } else if !isHealthy, status.phase == .held || status.phase == .needsPerson {
             problem = ("its keeper is not making repairs: \(status.detail)", "fix that, and the keeper continues by itself")
         }
-        return with(keeper: "\(status.keeper.who): \(status.phase.rawValue)", problem: problem)
+        return with(condition: "keeper", summary: "\(status.keeper.who): \(status.phase.rawValue)", problem: problem)
+    }
+
+    /// Adds the `autoscaler` condition if a pool can scale. It fails unless an autoscaler is calling a keeper.
+    func withAutoscaler(of state: ClusterState, keeper status: KeeperStatus?) -> ValidationReport {
+        let pools = state.desired.spec.pools.filter { $0.largestSize > $0.count }.map(\.name)
+        guard !pools.isEmpty else { return self }
+        let subject = "\(pools.count == 1 ? "pool" : "pools") \(pools.joined(separator: ", ")) cannot scale"
+        var problem: (cause: String, remedy: String)?
+        if status == nil {
+            problem = ("\(subject), because no keeper is running", "start one: slipway serve \(cluster) --yes")
+        } else if status?.isAutoscalerSilent == true {
+            problem = (
+                "\(subject), because no autoscaler has called the keeper",
+                state.desired.spec.autoscaler == nil
+                    ? "install it, then update: slipway set cluster \(cluster) 'addons=[{name: autoscaler}]'"
+                    : "it connects within two minutes of the keeper's start; if it doesn't, read the keeper's log and: "
+                        + "\(state.kubectl) logs --namespace kube-system --selector app=slipway-autoscaler"
+            )
+        }
+        return with(condition: "autoscaler", summary: problem == nil ? "connected" : "not connected", problem: problem)
     }
 }

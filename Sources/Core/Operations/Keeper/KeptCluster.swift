@@ -21,6 +21,8 @@ final class KeptCluster: Sendable {
         var verified: (digest: String, time: Date)?
         var gauges = KeeperBoard.Gauges()
         var isMissing = false
+        /// The machines on which the autoscaler add-on runs, while this keeper is the active one.
+        var autoscalerMachines: Set<String> = []
     }
 
     /// The seconds after which the keeper logs in to a healthy cluster's control plane again, to check that it could make a repair.
@@ -45,19 +47,23 @@ final class KeptCluster: Sendable {
     }
 
     var status: KeeperStatus { memory.withLock { $0.status } }
+    var autoscalerMachines: Set<String> { memory.withLock { $0.autoscalerMachines } }
     private var now: Date { keeper.run.now() }
 
     /// Runs until the keeper stops or a cluster that wasn't named is deleted.
     func keep() async {
         var listener = AutoscalerListener(cluster: name, scaler: scaler, keeper: keeper)
+        var relays = AutoscalerRelays(cluster: name, scaler: scaler, keeper: keeper)
         repeat {
             let wakeSignal = scaler.newWakeSignal()
             guard await round() else { break }
             let problem = await listener.update()
             memory.withLock { $0.status.listenerProblem = problem }
+            if keeper.connect != nil { await relays.update(to: autoscalerMachines) }
             _ = try? await wakeSignal.cancelling { await self.keeper.rest(.seconds(KeeperRules.interval)) }
         } while !keeper.stop.isRequested && !Task.isCancelled
         await listener.close()
+        await relays.update(to: [])
         try? await report(.ended)
         keeper.board.forget(name)
     }
@@ -95,7 +101,11 @@ final class KeptCluster: Sendable {
         if state.desired.spec.keeper != nil, keeper.isInside {
             memory.withLock { $0.status.isOfSpec = true }
         }
-        if keeper.acts, let other = try await claim(state, context) {
+        let other = keeper.acts ? try await claim(state, context) : nil
+        let servesAddon: Bool = keeper.acts && other == nil && state.desired.spec.autoscaler != nil
+        let machines = servesAddon ? state.machines.controlPlane.filter { !$0.hasNeverServed }.map(\.name) : []
+        memory.withLock { $0.autoscalerMachines = Set(machines) }
+        if let other {
             try await reportWithoutObserving(.standingBy, "\(other.who) keeps it")
         } else if let end = try await files.pause(uid: state.uid, at: now) {
             try await reportWithoutObserving(.paused, "until \(end.formatted(.iso8601))")
@@ -114,6 +124,7 @@ final class KeptCluster: Sendable {
     /// - Returns: whether to wait for the cluster to return.
     private func attendMissingCluster() async throws -> Bool {
         scaler.forgetPools()
+        memory.withLock { $0.autoscalerMachines = [] }
         // Only once, because a cluster that is being created or moved here writes such files, too.
         if keeper.acts, !memory.withLock({ $0.isMissing }) { try await files.removeAll() }
         memory.withLock { $0.isMissing = true }
@@ -371,8 +382,10 @@ final class KeptCluster: Sendable {
     /// Writes the status to the store: immediately if it changed, and otherwise once per heartbeat.
     private func beat() async throws {
         let time = now
+        let hasAutoscalerCalled: Bool = scaler.lastCall.map { time.timeIntervalSince($0) < KeeperStatus.autoscalerTimeout } ?? false
         let known = memory.withLock { memory -> Memory in
             memory.status.time = time
+            memory.status.isAutoscalerSilent = hasAutoscalerCalled ? nil : true
             return memory
         }
         var gauges = known.gauges
@@ -380,7 +393,9 @@ final class KeptCluster: Sendable {
         if known.status.listenerProblem != nil { gauges.needsAttention = true }
         keeper.board.track(known.status, gauges: gauges, of: name)
         guard known.leads else { return }
-        if let stored = known.stored, stored.text == known.status.text, abs(time.timeIntervalSince(stored.time)) < KeeperStatus.heartbeat {
+        if let stored = known.stored, stored.text == known.status.text, stored.isAutoscalerSilent == known.status.isAutoscalerSilent,
+            abs(time.timeIntervalSince(stored.time)) < KeeperStatus.heartbeat
+        {
             return
         }
         try await files.save(known.status)

@@ -106,7 +106,7 @@ extension OperationContext {
         ]
     }
 
-    private func keeperClients(_ state: ClusterState) async throws -> ClusterClients {
+    func keeperClients(_ state: ClusterState) async throws -> ClusterClients {
         let secrets = try await store.readSecrets(state.name)
         return ClusterClients(try infrastructure(state.place), secrets: secrets, run: run)
     }

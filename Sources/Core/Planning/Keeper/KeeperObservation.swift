@@ -67,6 +67,10 @@ public struct KeeperObservation: Sendable, Equatable {
     /// For each pool that awaits a rolling update, how its first such machine differs from the spec.
     var outdated: [String: String] = [:]
     public var createsMachines = true
+    var policy = RepairSpec()
+    /// The pools that the spec exempts from repair.
+    var exemptPools: Set<String> = []
+    var controlPlaneCount = 1
     /// The `max` of each autoscaled pool.
     public var maxima: [String: Int] = [:]
     /// The pending scale requests from cluster-autoscaler.
@@ -91,7 +95,9 @@ public struct KeeperObservation: Sendable, Equatable {
 
     func scales(_ pool: String) -> Bool { maxima[pool] != nil }
     func members(of pool: String) -> [Machine] { machines.filter { $0.pool == pool } }
-    func surplus(of pool: String) -> Int { members(of: pool).count - counts[pool, default: 0] }
+    func surplus(of pool: String) -> Int {
+        members(of: pool).count - (pool == MachineRole.controlPlanePool ? controlPlaneCount : counts[pool, default: 0])
+    }
     func isSettled(_ pool: String) -> Bool {
         surplus(of: pool) == 0 && members(of: pool).allSatisfy { !$0.isNew && !$0.isFaulty }
             && !scaleRequests.contains { $0.pool == pool }
@@ -134,10 +140,14 @@ extension KeeperObservation {
             counts: Dictionary(state.desired.spec.pools.map { ($0.name, state.size(of: $0)) }, uniquingKeysWith: { first, _ in first }))
         for pool in state.desired.spec.pools { maxima[pool.name] = pool.maximum }
         self.scaleRequests = scaleRequests
+        policy = state.desired.spec.repair ?? RepairSpec()
+        exemptPools = Set(state.desired.spec.pools.filter { $0.repair == false }.map(\.name))
+        controlPlaneCount = state.desired.spec.controlPlane.count
         begun = isRotating ? "a rotation of keys" : Self.begun(state)
         createsMachines = state.desired.spec.cloud.provider.traits.createsMachines
         outdated = Self.outdatedPools(of: state.refreshed(by: seen.cloud), records: records)
-        let controlPlane: [MachineEntry] = entries.filter { $0.role == .controlPlane }
+        // A machine that is still joining has no recovery bundle yet, and doesn't count toward the majority.
+        let controlPlane: [MachineEntry] = entries.filter { $0.role == .controlPlane && !$0.hasNeverServed }
         for entry in controlPlane {
             switch seen.hosts[entry.name] {
             case .reached(let facts): if facts.recoveryKit != recoveryDigest { isSpecApplied = false }
@@ -160,6 +170,8 @@ extension KeeperObservation {
             let reasons: [Reason] = machines.filter { $0.pool == pool.name }.compactMap { Outdated.reason($0, pool, spec) }
             outdated[pool.name] = reasons.first?.description
         }
+        outdated[MachineRole.controlPlanePool] =
+            machines.filter { $0.role == .controlPlane }.compactMap { Outdated.reason($0, spec.controlPlane, spec) }.first?.description
         return outdated
     }
 
@@ -186,5 +198,5 @@ extension KeeperObservation {
 
 extension MachineEntry {
     /// Whether the machine's node has never been opened to pods.
-    var hasNeverServed: Bool { self.isNew == true || self.providerID == nil }
+    public var hasNeverServed: Bool { self.isNew == true || self.providerID == nil }
 }

@@ -73,8 +73,9 @@ extension KeeperRules {
     private func poolFailureVerdict(_ pool: String) -> KeeperVerdict? {
         // Nothing is lost with a machine that is gone.
         let down = failing.filter { $0.pool == pool && $0.condition != .gone }
-        guard down.count >= 2, down.count * 5 > observation.counts[pool, default: 0] else { return nil }
-        return .held("more than a fifth of pool \(pool) fails at once: \(text(down)); see: \(validate)")
+        let percent = observation.policy.maxUnhealthyPercent
+        guard down.count >= 2, down.count * 100 > observation.counts[pool, default: 0] * percent else { return nil }
+        return .held("more than \(percent)% of pool \(pool) fails at once: \(text(down)); see: \(validate)")
     }
 
     /// Returns the verdict for failed hosts, which only their owner repairs.
@@ -106,7 +107,7 @@ extension KeeperRules {
         return .held("\(text(machines)), and pool \(pool) gets no more than \(count) new machines an hour")
     }
 
-    private func stoppedVerdict(_ machine: Machine) -> KeeperVerdict {
+    func stoppedVerdict(_ machine: KeeperObservation.Machine) -> KeeperVerdict {
         watch.age(of: machine) >= Self.interval ? limited(.stopped, machine, "starts") : .waiting(text([machine]))
     }
 
@@ -115,16 +116,18 @@ extension KeeperRules {
     private func downVerdict(_ machine: Machine, waits: Bool) -> KeeperVerdict {
         if let exemption = exemption(of: machine) { return exemption }
         let (age, sinceRestart) = (watch.age(of: machine), watch.timeSinceRestart(of: machine))
-        if machine.condition == .notReady, sinceRestart == nil, count(.unready, of: machine) < Self.hourlyLimit {
-            guard age >= Self.restartDelay else { return .waiting("\(text([machine])); its kubelet is restarted after five minutes") }
+        if machine.condition == .notReady, sinceRestart == nil, count(.unready, of: machine) < hourlyLimit {
+            guard age >= restartDelay else {
+                return .waiting("\(text([machine])); its kubelet is restarted after \(Seconds(Int(restartDelay)))")
+            }
             return afterBackOff(KeeperRepair(kind: .unready, pool: machine.pool, machines: [machine.name]))
         }
-        guard age >= Self.gracePeriod, sinceRestart ?? .infinity >= Self.restartDelay, !waits else {
-            return .waiting("\(text([machine])); it is replaced after ten minutes, one at a time")
+        guard age >= gracePeriod, sinceRestart ?? .infinity >= restartDelay, !waits else {
+            return .waiting("\(text([machine])); it is replaced after \(observation.policy.wait), one at a time")
         }
         let begun: [String] = history.unfinished.filter { $0.kind == .hung }.flatMap(\.machines)
-        guard replaced(.hung, in: nil).union(begun).count < Self.hourlyLimit else {
-            return .held("\(text([machine])), and \(Self.hourlyLimit) running machines were replaced within an hour")
+        guard replaced(.hung, in: nil).union(begun).count < hourlyLimit else {
+            return .held("\(text([machine])), and \(hourlyLimit) running machines were replaced within an hour")
         }
         var repair = KeeperRepair(kind: .hung, pool: machine.pool, machines: [machine.name])
         if machine.condition == .notReady { repair.acceptsLogins = true }
@@ -136,23 +139,26 @@ extension KeeperRules {
     private func limited(_ kind: KeeperRepair.Kind, _ machine: Machine, _ noun: String) -> KeeperVerdict {
         if let exemption = exemption(of: machine) { return exemption }
         let done = count(kind, of: machine)
-        guard done < Self.hourlyLimit else { return .held("\(text([machine])), after \(done) \(noun) within an hour") }
+        guard done < hourlyLimit else { return .held("\(text([machine])), after \(done) \(noun) within an hour") }
         return afterBackOff(KeeperRepair(kind: kind, pool: machine.pool, machines: [machine.name]))
     }
 
-    private func exemption(of machine: Machine) -> KeeperVerdict? {
-        guard machine.isExempt, machine.condition != .gone else { return nil }
+    func exemption(of machine: KeeperObservation.Machine) -> KeeperVerdict? {
+        guard machine.condition != .gone else { return nil }
+        if observation.exemptPools.contains(machine.pool) { return .waiting("\(text([machine])), and its pool has repair: false") }
+        guard machine.isExempt else { return nil }
         return .waiting("\(text([machine])), and its node has the annotation \(KeeperObservation.exemptionAnnotation)")
     }
 
     // MARK: Retries and limits
 
     /// Returns the verdict for the next pass of a replacement. It discards new machines that have had their attempts.
-    private func resumed(_ unfinished: KeeperRepair) -> KeeperVerdict {
+    func resumed(_ unfinished: KeeperRepair) -> KeeperVerdict {
         var repair = unfinished
         let old: [Machine] = observation.machines.filter { repair.machines.contains($0.name) }
         if let exemption = old.compactMap({ self.exemption(of: $0) }).first { return exemption }
-        if history.hasExhaustedNewMachines(of: repair) {
+        // A new control plane machine may be an etcd member already, so only an operator gives up on it.
+        if history.hasExhaustedNewMachines(of: repair), repair.pool != MachineRole.controlPlanePool {
             for machine in observation.machines where machine.isNew && unfinished.made.contains(machine.name) {
                 var discarded: [String: String] = repair.discarded ?? [:]
                 discarded[machine.name] = machine.zone
@@ -163,7 +169,7 @@ extension KeeperRules {
     }
 
     /// Returns the zones in which a new machine is unlikely to come up: most machines there are failing, or two of the repair's own didn't.
-    private func failingZones(for repair: KeeperRepair) -> [String] {
+    func failingZones(for repair: KeeperRepair) -> [String] {
         let zones: [String: [Machine]] = Dictionary(grouping: observation.machines.filter { !$0.isNew }, by: \.zone)
         let down = zones.filter { _, machines in
             let failed = machines.filter { $0.condition != .healthy }
@@ -178,15 +184,16 @@ extension KeeperRules {
     }
 
     /// Returns the machines replaced in the last hour. A machine that still exists doesn't count, however many attempts were made.
-    private func replaced(_ kind: KeeperRepair.Kind, in pool: String?) -> Set<String> {
+    func replaced(_ kind: KeeperRepair.Kind, in pool: String?) -> Set<String> {
         let names = history.recent(kind, at: now).filter { pool == nil || $0.pool == pool }.map(\.machine)
         return Set(names).subtracting(observation.machines.map(\.name))
     }
 
     /// Applies a backoff of one minute after the first failure, doubling up to an hour.
-    private func afterBackOff(_ wanted: KeeperRepair) -> KeeperVerdict {
+    func afterBackOff(_ wanted: KeeperRepair) -> KeeperVerdict {
         var repair = wanted
-        let zones: [String] = repair.kind.createsMachines ? failingZones(for: repair) : []
+        let avoidsZones: Bool = repair.kind.createsMachines && repair.pool != MachineRole.controlPlanePool
+        let zones: [String] = avoidsZones ? failingZones(for: repair) : []
         repair.avoidedZones = zones.isEmpty ? nil : zones
         guard let index = history.index(of: repair) else { return .repair(repair) }
         let tries = history.tries[index]

@@ -1,16 +1,10 @@
 import ClusterModel
 public import Foundation
 
-/// Derives a verdict from an observation, the history and the current time. `KeeperRules+Pool.swift` has the rules for one pool.
+/// Derives a verdict from an observation, the history and the current time. Its extensions have the rules for each kind of machine.
 public struct KeeperRules: Sendable {
     /// The seconds between observations. A machine counts as gone or stopped after two consecutive observations agree.
     public static let interval: TimeInterval = 15
-    /// The seconds that a node may be down before its kubelet is restarted, and again after that before its machine is replaced.
-    static let restartDelay: TimeInterval = 300
-    /// The seconds that a running machine gets to recover.
-    static let gracePeriod: TimeInterval = 600
-    /// The hourly limit for each kind of repair that keeps a machine, and for replacements of running machines across the cluster.
-    static let hourlyLimit = 3
     /// The number of failed passes after which an operator is needed.
     static let maxAttempts = 3
     /// The number of failed passes after which a replacement that never came up is discarded.
@@ -20,6 +14,12 @@ public struct KeeperRules: Sendable {
     let watch: FaultTracker
     let history: KeeperHistory
     let now: Date
+
+    /// The seconds that a running machine gets to recover.
+    var gracePeriod: TimeInterval { TimeInterval(observation.policy.wait.value) }
+    /// The seconds that a node may be down before its kubelet is restarted, and again after that before its machine is replaced.
+    var restartDelay: TimeInterval { gracePeriod / 2 }
+    var hourlyLimit: Int { observation.policy.maxPerHour }
 
     public static func assess(_ observation: KeeperObservation, watch: FaultTracker, history: KeeperHistory, now: Date) -> KeeperAssessment
     {
@@ -31,10 +31,10 @@ public struct KeeperRules: Sendable {
             for pool in observation.pools { obstacles[pool] = PoolObstacles(growth: verdict.problem, removal: verdict.problem) }
         } else {
             let outage: KeeperVerdict? = rules.controlPlaneVerdict ?? rules.massFailureVerdict
-            if let outage { verdicts.append(outage) }
+            if let verdict = rules.controlPlaneRepairVerdict ?? outage { verdicts.append(verdict) }
             for pool in observation.pools {
                 let own = rules.assess(pool, during: outage)
-                verdicts += own.verdicts
+                verdicts += own.verdicts.filter { $0 != outage }
                 obstacles[pool] = own.obstacles
             }
         }
@@ -67,7 +67,9 @@ public struct KeeperRules: Sendable {
         if let problem = observation.observationProblem {
             // Without the API, only the cloud's status is reliable.
             let known = observation.machines.filter { $0.role != .worker && ($0.condition == .gone || $0.condition == .stopped) }
-            return known.isEmpty ? .held(problem) : onlyWorkers(known)
+            // The API is briefly away when a control plane machine fails, which may yet be repaired.
+            let isRepairable: Bool = observation.policy.controlPlane && known.map(\.role) == [.controlPlane]
+            return known.isEmpty || isRepairable ? .held(problem) : onlyWorkers(known)
         }
         return observation.isSpecApplied ? nil : .needsPerson("the stored spec was not applied; see: \(update)")
     }
@@ -80,7 +82,8 @@ public struct KeeperRules: Sendable {
     }
 
     private func onlyWorkers(_ machines: [KeeperObservation.Machine]) -> KeeperVerdict {
-        .needsPerson("\(text(machines)), and the keeper repairs only workers; see: \(validate)")
+        let limit = observation.policy.controlPlane ? "only workers and one lost control plane machine" : "only workers"
+        return .needsPerson("\(text(machines)), and the keeper repairs \(limit); see: \(validate)")
     }
 
     /// The workers that count toward a mass failure.
@@ -95,7 +98,7 @@ public struct KeeperRules: Sendable {
     }
 
     /// The verdict for a mass failure, which has a common cause that no repair would remove.
-    private var massFailureVerdict: KeeperVerdict? { majorityVerdict(failing) }
+    var massFailureVerdict: KeeperVerdict? { majorityVerdict(failing) }
 
     /// Returns a hold if the machines are more than half of all workers.
     func majorityVerdict(_ machines: [KeeperObservation.Machine]) -> KeeperVerdict? {

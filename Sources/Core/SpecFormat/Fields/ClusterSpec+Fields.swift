@@ -35,8 +35,8 @@ extension ClusterSpec {
             example: "{name: docker.io/library/web:1, sha256: DIGEST}", without: nil),
         SpecField("assets", \.assets, AssetsSpec.fields, example: "{source: official}"),
         SpecField("backups", \.backups, blank: BackupSpec(), BackupSpec.fields, example: "{every: 1h, keep: 24}"),
-        SpecField(
-            "keeper", \.keeper, blank: KeeperSpec(), KeeperSpec.fields, example: "{package: URL, sha256: DIGEST, store: s3://BUCKET}"),
+        SpecField("keeper", \.keeper, blank: KeeperSpec(), KeeperSpec.fields, example: "{store: s3://BUCKET}"),
+        SpecField("repair", \.repair, blank: RepairSpec(), RepairSpec.fields, example: "{wait: 10m}"),
         SpecField("deletionProtection", \.deletionProtection, .flag, "While true, delete refuses."),
     ]
 }
@@ -123,6 +123,7 @@ extension PoolSpec {
             "otherInstanceTypes", \.otherInstanceTypes, .lines,
             "A fallback type for a spot pool, used when AWS has none of the earlier types. Must have instanceType's architecture."),
         SpecField("update", \.update, UpdateSpec.fields, example: "{maxSurge: 1}"),
+        SpecField("repair", \.repair, .flag, "If false, keepers replace only machines that the cloud no longer has. Default: true."),
         SpecField<PoolSpec>.hosts(\.hosts),
     ]
 
@@ -222,7 +223,8 @@ extension NetworkSpec {
 
 extension AddonSpec {
     fileprivate static let fields: [SpecField<AddonSpec>] = [
-        SpecField("name", \.name, .text, required: "name: dns", "One of \(Suggestion.choice(Addon.names)).")
+        SpecField("name", \.name, .text, required: "name: dns", "One of \(Suggestion.choice(Addon.names))."),
+        SpecField("flags", \.flags, .labels, "For autoscaler: flags of cluster-autoscaler, by name without the leading dashes."),
     ]
 }
 

@@ -38,7 +38,7 @@ extension SpecRules {
         for own in clusterRanges where range.overlaps(own.range) {
             error(path, "the range overlaps the range for \(own.what), \(own.range)", advice, related: [own.path])
         }
-        if spec.addons != nil, index == nil {
+        if !spec.hasDefaultAddons, index == nil {
             warning(path, "nothing uses these addresses", "add {name: \(AddonSpec.loadBalancer)} to addons", related: [.addons])
         }
     }

@@ -1,19 +1,24 @@
+import Addons
 import ClusterModel
 
-/// Rules for the keeper on the control plane machines.
+/// Rules for repairs, autoscaling and the keeper on the control plane machines.
 extension SpecRules {
     mutating func checkKeeper() {
+        if let repair = spec.repair { checkRepair(repair) }
+        checkAutoscalerFlags()
         guard let keeper = spec.keeper else { return }
         guard !cloud.sharesHost else {
             error(.keeper, "local machines cannot repair each other", "leave it out, and run slipway serve on their host")
             return
         }
-        if !Self.isPackage(keeper.package) {
+        if let package = keeper.package, !Self.isPackage(package) {
             error(
                 .keeper.field("package"), "this is neither a URL nor an absolute path",
                 "for example https://example.com/slipway.deb, without a password or a query", hidesSource: true)
         }
-        if keeper.sha256.wholeMatch(of: /[0-9a-f]{64}/) == nil {
+        if (keeper.package == nil) != (keeper.sha256 == nil) {
+            error(.keeper, "package and sha256 go together", "set both, or leave both out to use the Slipway that applies the spec")
+        } else if let digest = keeper.sha256, digest.wholeMatch(of: /[0-9a-f]{64}/) == nil {
             error(.keeper.field("sha256"), "this is not a valid SHA-256 digest", "what sha256sum prints for the package")
         }
         if keeper.folder == nil {
@@ -27,6 +32,39 @@ extension SpecRules {
             error(
                 .keeper.field("kmsKey"), "machines of this cloud have no role that could use the key",
                 "leave it out, and set SLIPWAY_KMS_KEY in /etc/slipway-keeper/environment")
+        }
+    }
+
+    private mutating func checkRepair(_ repair: RepairSpec) {
+        if repair.wait < Seconds(120) { error(.repair.field("wait"), "this is shorter than a reboot may take", "2m or more") }
+        if repair.maxPerHour < 1 { error(.repair.field("maxPerHour"), "this allows no repair", "1 or more") }
+        if !(0...100).contains(repair.maxUnhealthyPercent) {
+            error(.repair.field("maxUnhealthyPercent"), "this is not a percentage", "0 to 100")
+        }
+        guard repair.controlPlane else { return }
+        let path = FieldPath.repair.field("controlPlane")
+        if cloud.usesExistingHosts {
+            error(path, "keepers don't repair your own hosts", "leave it out", related: [.provider])
+        } else if spec.controlPlane.count < 3 {
+            error(path, "a single control plane machine leaves no quorum to rejoin", "use three", related: [.controlPlaneCount])
+        }
+    }
+
+    private mutating func checkAutoscalerFlags() {
+        for (index, addon) in (spec.addons ?? []).enumerated() {
+            guard let flags = addon.flags else { continue }
+            let path = FieldPath.addons.index(index).field("flags")
+            guard addon.name == AddonSpec.autoscaler else {
+                error(path, "only the add-on \(AddonSpec.autoscaler) has flags", "leave them out")
+                continue
+            }
+            for name in flags.keys.sorted() {
+                if name.wholeMatch(of: /[a-z][a-z0-9-]*/) == nil {
+                    error(path.key(name), "\(TerminalText.quoted(name)) is not the name of a flag", "for example scale-down-unneeded-time")
+                } else if Addon.reservedAutoscalerFlags.contains(name) {
+                    error(path.key(name), "\(name) connects the autoscaler to the cluster and its keeper", "leave it out")
+                }
+            }
         }
     }
 

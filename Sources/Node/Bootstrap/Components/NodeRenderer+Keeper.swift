@@ -23,18 +23,25 @@ enum NodeKeeper {
 
 extension NodeRenderer {
     mutating func addKeeper(_ keeper: KeeperSpec) throws {
-        addScript(NodeKeeper.name, NodeTemplates.keeperScript, effect: .nothing)
-        addScript("\(NodeKeeper.name)-fetch", NodeTemplates.fetchScript, effect: .nothing)
-        let url: String = keeper.package.hasPrefix("/") ? "file://\(keeper.package.replacing("%", with: "%25"))" : keeper.package
-        var command = CommandText(
-            NodePaths.script(NodeKeeper.name), url, keeper.sha256, "\(NodeKeeper.folder)/program", "serve", "run", input.cluster.name,
-            "--yes", "--inside")
+        var variables: [(String, String)] = [("HOME", NodeKeeper.home), ("SLIPWAY_CACHE", "\(NodeKeeper.folder)/cache")]
+        var command: CommandText
+        if let package = keeper.package, let digest = keeper.sha256 {
+            addScript(NodeKeeper.name, NodeTemplates.keeperScript, effect: .nothing)
+            addScript("\(NodeKeeper.name)-fetch", NodeTemplates.fetchScript, effect: .nothing)
+            let url: String = package.hasPrefix("/") ? "file://\(package.replacing("%", with: "%25"))" : package
+            command = CommandText(
+                NodePaths.script(NodeKeeper.name), url, digest, KeeperProgram.parent, "serve", "run", input.cluster.name, "--yes",
+                "--inside")
+        } else {
+            command = CommandText(KeeperProgram.executable, "serve", "run", input.cluster.name, "--yes", "--inside")
+            variables.append(("LD_LIBRARY_PATH", KeeperProgram.libraries))
+        }
         command.flag("state", keeper.store)
         if let key = keeper.kmsKey { command.flag("kms-key", key) }
-        command.flag("port", 9478)
+        command.flag("port", NodePorts.keeper)
+        if keeper.exposeMetrics == true { command.flag("address", input.late.address) }
         command.flag("sockets", "/run/slipway/keeper")
         command.flag("output", "json")
-        var variables: [(String, String)] = [("HOME", NodeKeeper.home), ("SLIPWAY_CACHE", "\(NodeKeeper.folder)/cache")]
         if let region = input.region { variables.append(("AWS_REGION", region)) }
         let values: [String: String] = [
             "command": command.text, "environment": environment(variables), "own": "\(NodeKeeper.home)/environment",

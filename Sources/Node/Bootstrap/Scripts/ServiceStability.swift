@@ -24,6 +24,9 @@ public struct ServiceStability: Sendable {
 
     public var script: String { Self.scriptPrefix + services.map(\.unit).joined(separator: " ") }
 
+    /// The first service that hasn't stayed up yet.
+    public var unstable: NodeService? { services.first { last[$0].map { $0.samples < Self.stableSamples } == true } }
+
     /// Records one output of `script`. Stopped services are ignored.
     public mutating func record(_ output: String) -> Verdict {
         let units = output.split(separator: "\n\n").map { block in

@@ -111,6 +111,9 @@ public struct SecurityRule: Sendable, Hashable {
             let closed: [MachineRole] = hasBastion ? [.controlPlane, .bastion] : [.controlPlane]
             rules += closed.map { allow($0, "tcp", 22, from: .group(.controlPlane), "SSH of the keeper") }
         }
+        if spec.keeper?.exposeMetrics == true {
+            rules += MachineRole.nodeRoles.map { allow(.controlPlane, "tcp", NodePorts.keeper, from: .group($0), "metrics of the keeper") }
+        }
         // A pod network that the user installs may need any tunnel, routing protocol or health check between nodes.
         if !spec.network.connectsPods {
             rules += MachineRole.nodeRoles.map { allow(.controlPlane, "-1", from: .group($0), "network of pods") }

@@ -1,0 +1,153 @@
+import ClusterModel
+import Planning
+import SimulatedCloud
+import Synchronization
+import TestSupport
+import Testing
+
+@testable import Operations
+
+/// Tests `spec.repair`, including repairs of the control plane.
+@Suite struct KeeperPolicyTests {
+    private static func spec(_ change: (inout RepairSpec) -> Void = { _ in }) -> Cluster {
+        var cluster = Fixtures.cluster(workers: 4)
+        cluster.spec.controlPlane.count = 3
+        cluster.spec.controlPlane.zones = ["local-a", "local-b", "local-c"]
+        var repair = RepairSpec()
+        repair.controlPlane = true
+        change(&repair)
+        cluster.spec.repair = repair
+        return cluster
+    }
+
+    private static let created = CreatedCluster(spec())
+    private static let second = "demo-control-plane-b-2"
+
+    private func withKeeper(_ spec: Cluster? = nil, _ body: (Harness, KeptCluster) async throws -> Void) async throws {
+        try await Self.created.copy { harness in
+            if let spec { try await harness.update(spec) }
+            let keeper = harness.keeper()
+            #expect(try await harness.runRound(keeper, after: 3600) == .watching, "\(keeper.status.detail)")
+            try await body(harness, keeper)
+        }
+    }
+
+    private func controlPlane(_ harness: Harness) async throws -> [String] {
+        try await harness.state().machines.controlPlane.map { String($0.name.dropFirst("demo-control-plane-".count)) }.sorted()
+    }
+
+    private func hang(_ machine: String, _ harness: Harness) {
+        harness.freeze(machine)
+        harness.simulator.machine(machine) { ($0.services[.etcd], $0.services[.apiserver]) = ("failed", "failed") }
+    }
+
+    // MARK: Control plane
+
+    @Test(arguments: [KeeperObservation.Condition.gone, .hung, .stopped])
+    func failedControlPlaneMachineIsRepaired(_ fault: KeeperObservation.Condition) async throws {
+        try await withKeeper { harness, keeper async throws in
+            switch fault {
+            case .gone: harness.remove(Self.second)
+            case .stopped: try await harness.halt(Self.second)
+            default:
+                hang(Self.second, harness)
+                #expect(try await harness.watch(keeper, for: 540) == .waiting, "\(keeper.status.detail)")
+            }
+            #expect(try await harness.watch(keeper, for: 120) == .watching, "\(keeper.status.detail)")
+            #expect(try await controlPlane(harness) == (fault == .stopped ? ["a-1", "b-2", "c-3"] : ["a-1", "b-4", "c-3"]))
+            #expect(try await harness.validate() == [:])
+            #expect(try await harness.update().plan.isEmpty)
+        }
+    }
+
+    @Test func controlPlaneIsLeftAloneByDefault() async throws {
+        try await withKeeper(Self.spec { $0.controlPlane = false }) { harness, keeper async throws in
+            harness.remove(Self.second)
+            #expect(try await harness.watch(keeper, for: 120) == .needsPerson)
+            #expect(try await controlPlane(harness) == ["a-1", "b-2", "c-3"])
+        }
+    }
+
+    @Test(arguments: [true, false]) func nothingIsReplacedWhileAnotherMemberIsUnhealthy(onlyEtcd: Bool) async throws {
+        try await withKeeper { harness, keeper async throws in
+            harness.remove(Self.second)
+            if onlyEtcd {
+                harness.simulator.machine("demo-control-plane-c-3") { $0.services[.etcd] = "failed" }
+            } else {
+                hang("demo-control-plane-c-3", harness)
+            }
+            #expect([.needsPerson, .held].contains(try await harness.watch(keeper, for: 720)), "\(keeper.status.detail)")
+            #expect(try await controlPlane(harness) == ["a-1", "b-2", "c-3"])
+        }
+    }
+
+    @Test func secondLossWithinAnHourIsHeld() async throws {
+        try await withKeeper { harness, keeper async throws in
+            harness.remove(Self.second)
+            try await harness.watch(keeper, for: 30)
+            harness.remove("demo-control-plane-c-3")
+            #expect(try await harness.watch(keeper, for: 120) == .held, "\(keeper.status.detail)")
+            try await harness.pass(3600)
+            #expect(try await harness.watch(keeper, for: 120) == .watching, "\(keeper.status.detail)")
+            #expect(try await controlPlane(harness) == ["a-1", "b-4", "c-5"])
+        }
+    }
+
+    /// Interrupts the repair at every fourth effect in turn, and lets a new keeper finish it.
+    @Test(arguments: [true, false]) func nextKeeperFinishesAnInterruptedReplacement(isGone: Bool) async throws {
+        var isInterrupted = true
+        var point = 0
+        while isInterrupted {
+            point += 4
+            try await Self.created.copy { harness in
+                let current = Mutex(Interrupt())
+                let effects = Mutex(0)
+                let keeper = harness.keeper { context in current.withLock { [interrupt = context.interrupt] in $0 = interrupt } }
+                try await harness.runRound(keeper, after: 3600)
+                if isGone { harness.remove(Self.second) } else { hang(Self.second, harness) }
+                try await harness.watch(keeper, for: isGone ? 0 : 590)
+                harness.simulator.fail { [point] _, isAfter in
+                    guard isAfter else { return nil }
+                    let count = effects.withLock { count in
+                        count += 1
+                        return count
+                    }
+                    if count == point { current.withLock { $0 }.request() }
+                    return nil
+                }
+                try await harness.runRound(keeper)
+                harness.simulator.fail(nil)
+                isInterrupted = effects.withLock { $0 } >= point
+                try await harness.pass(200)
+                let next = harness.keeper()
+                #expect(try await harness.watch(next, for: 720) == .watching, "at \(point): \(next.status.detail)")
+                #expect(try await controlPlane(harness) == ["a-1", "b-4", "c-3"], "at \(point)")
+                #expect(try await harness.validate() == [:], "at \(point)")
+            }
+        }
+        #expect(point > 8)
+    }
+
+    // MARK: Waits, limits and exemptions
+
+    @Test func waitAndLimitsComeFromTheSpec() async throws {
+        let spec = Self.spec { ($0.wait, $0.maxPerHour, $0.maxUnhealthyPercent) = (Seconds(180), 1, 50) }
+        try await withKeeper(spec) { harness, keeper async throws in
+            for ordinal in 1...2 { harness.freeze("demo-nodes-a-\(ordinal)") }
+            #expect(try await harness.watch(keeper, for: 170) == .waiting, "\(keeper.status.detail)")
+            #expect(try await harness.watch(keeper, for: 300) == .held, "\(keeper.status.detail)")
+            #expect(try await harness.workers.count { ["demo-nodes-a-1", "demo-nodes-a-2"].contains($0) } == 1)
+        }
+    }
+
+    @Test func exemptPoolOnlyGetsItsDeletedMachinesReplaced() async throws {
+        var spec = Self.spec()
+        spec.spec.pools[0].repair = false
+        try await withKeeper(spec) { harness, keeper async throws in
+            harness.freeze("demo-nodes-a-1")
+            harness.remove("demo-nodes-a-2")
+            #expect(try await harness.watch(keeper, for: 720) == .waiting && keeper.status.detail.contains("repair: false"))
+            #expect(try await harness.workers == [1, 3, 4, 5].map { "demo-nodes-a-\($0)" })
+        }
+    }
+}
