@@ -209,7 +209,8 @@ private struct RecoveryCluster: Sendable {
         for words in [["cluster", name], ["machines", name], ["pools", name], ["spec", name]] {
             all += try await harness.run(harness.binary, ["get"] + words + ["-o", "json"], environment: store.environment).expect(0).output
         }
-        return all
+        // The time comes from the node's lease, which kubelet may not have created yet when a create ends.
+        return all.replacing(/"joined" : .*\n */, with: "")
     }
 
     /// Waits until `describe` returns `expected`. It includes the nodes' readiness, which lags behind a restart.
@@ -223,9 +224,8 @@ private struct RecoveryCluster: Sendable {
                 }
             }
             if changes.isEmpty { return }
-            let message = "the recovered cluster differs: \(changes.joined(separator: " "))"
-            try check(ContinuousClock.now < deadline, message)
-            harness.say(message)
+            try check(ContinuousClock.now < deadline, "the recovered cluster differs: \(changes.joined(separator: " "))")
+            try await Task.sleep(for: .seconds(1))
         }
     }
 
