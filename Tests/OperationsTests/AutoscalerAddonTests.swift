@@ -1,6 +1,7 @@
 import ClusterModel
 import Planning
 import SimulatedCloud
+import StateStore
 import TestSupport
 import Testing
 
@@ -43,6 +44,10 @@ import Testing
             #expect(try await problem() == "")
             try await harness.watch(keeper, for: 300)
             #expect(try await problem().contains("no autoscaler has called"))
+            var killed = keeper.status
+            killed.keeper.pid = .max
+            try await KeeperFiles("demo", in: harness.store).save(killed)
+            #expect(try await problem().contains("has exited"))
         }
     }
 

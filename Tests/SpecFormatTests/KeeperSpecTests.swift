@@ -62,7 +62,7 @@ import Testing
         local.spec.kubernetesVersion = SupportedVersions.example
         local.spec.addons = [
             AddonSpec(name: "dns", flags: ["v": "2"]),
-            AddonSpec(name: "autoscaler", flags: ["v": "2", "--v": "2", "cloud-provider": "aws"]),
+            AddonSpec(name: "autoscaler", flags: ["v": "2", "scale-down-uneeded-time": "2m", "cloud-provider": "aws"]),
         ]
         #expect(paths(local).count == 3, "\(paths(local))")
     }

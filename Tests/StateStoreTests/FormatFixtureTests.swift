@@ -527,6 +527,10 @@ import Testing
         newer.desired.spec.controlPlane.kubelet = [:]
         newer.desired.spec.controlPlane.files = [FileSpec(path: "/etc/motd", content: "hello", mode: "0600")]
         newer.desired.spec.controlPlane.setupScript = "date"
+        newer.desired.spec.controlPlane.volumeIOPS = 4000
+        newer.desired.spec.controlPlane.volumeThroughput = 250
+        newer.desired.spec.controlPlane.metadataHopLimit = 2
+        newer.desired.spec.repair = RepairSpec()
         newer.desired.spec.assets.mirrorVersions = [
             "1.36.3": MirrorVersions(ReleaseTable.nearestRow(to: SupportedVersions.example).companions)
         ]
@@ -554,6 +558,8 @@ import Testing
         lab.desired.spec.cloud.hosts?.tunnel.encryption = .wireguard
         lab.desired.spec.backups = BackupSpec(store: "s3://all")
         lab.desired.spec.backups?.endpoint = "https://s3.example.com"
+        lab.desired.spec.keeper = KeeperSpec(store: "s3://all")
+        lab.desired.spec.keeper?.exposeMetrics = true
         let onHosts = keys(try StateCoding.decode(JSONValue.self, StateDocument(lab).bytes()))
         #expect(schemas.subtracting(written).subtracting(onHosts) == [], "in a schema and never written")
     }

@@ -24,7 +24,10 @@ enum KopsSynonyms {
         var words = movingLeadingOptions(Array(arguments.dropLast(remote.count)))
         if words.count > 1 {
             if let match = subcommands[words[0]]?.first(where: { $0.synonyms.contains(words[1]) }) { words[1] = match.word }
-            if ["create", "delete"].contains(words[0]), ["-f", "--file"].contains(split(words[1]).option) {
+            if words[0] == "status", words[1] == "cluster", words.count > 2 { words.remove(at: 1) }
+            if ["create", "delete", "plan", "update", "reconcile", "rolling-update"].contains(words[0]),
+                ["-f", "--file"].contains(split(words[1]).option)
+            {
                 words.insert("cluster", at: 1)
             }
         }

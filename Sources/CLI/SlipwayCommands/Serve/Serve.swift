@@ -41,9 +41,8 @@ struct ServeRun: AsyncParsableCommand {
 
     mutating func validate() throws {
         guard (0...65535).contains(port ?? 0) else { throw ValidationError("--port must be between 0 and 65535") }
-        guard address.map({ IPv4Address($0) != nil && port != nil }) != false else {
-            throw ValidationError("--address needs an IPv4 address, and --port")
-        }
+        guard address == nil || port != nil else { throw ValidationError("--address needs --port") }
+        guard IPv4Address(address ?? "127.0.0.1") != nil else { throw ValidationError("--address must be an IPv4 address") }
         guard sockets == nil || yes else {
             throw ValidationError("--sockets needs --yes: otherwise cluster-autoscaler would drain nodes in a dry run")
         }

@@ -23,8 +23,9 @@ struct StatusServer: Sendable {
         do {
             channel = try await bootstrap.bind(host: address, port: port).get()
         } catch {
+            let cause = (error as? IOError).map { SystemErrorText.text(errno: $0.errnoCode) } ?? "\(error)"
             throw SlipwayError(
-                .failed, doing: "listening at \(address):\(port)", cause: "\(error)", hint: "choose another --port or --address")
+                .failed, doing: "listening at \(address):\(port)", cause: cause, hint: "choose another --port or --address")
         }
     }
 

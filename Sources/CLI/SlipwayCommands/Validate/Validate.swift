@@ -60,7 +60,7 @@ struct ValidateClusterCommand: AsyncParsableCommand {
 
 struct ValidateSpecCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "spec", abstract: "Check a spec without touching anything.",
+        commandName: "spec", abstract: "Check a spec. Downloads the manifests it names, and changes nothing.",
         usage: "slipway validate spec -f <file>",
         discussion: "Prints every error with file, line and column. Exits with 65 when there is one.")
 

@@ -58,6 +58,8 @@ extension ValidationReport {
                 "its keeper \(status.who) has been silent since \(status.time.formatted(.iso8601))",
                 isExpected ? remedy : "start it again: slipway serve \(cluster) --yes; a keeper that ends by Ctrl-C or SIGTERM signs off"
             )
+        } else if status.keeper.isHolderDead {
+            problem = ("its keeper \(status.who) has exited", isExpected ? remedy : "start it again: slipway serve \(cluster) --yes")
         } else if isExpected, status.phase == .held, status.isBlind == true {
             problem = ("its keeper cannot see the cluster: \(status.detail)", remedy)
         } else if let cause = status.listenerProblem {

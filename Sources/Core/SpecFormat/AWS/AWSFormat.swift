@@ -55,6 +55,11 @@ extension SpecRules {
                 "\(AWSFormat.volumeSizes.lowerBound) to \(AWSFormat.volumeSizes.upperBound)")
         }
         for (group, path) in groups { checkLaunchSettings(of: group, volumeSize: group.volumeSize ?? aws.volumeSize, at: path) }
+        if (spec.controlPlane.metadataHopLimit ?? 1) > 1 {
+            warning(
+                .controlPlane.field("metadataHopLimit"), "every pod on the control plane can use its IAM role",
+                "leave it out: Slipway's add-ons don't need it")
+        }
         if spec.network.egress == false {
             error(
                 .egress, "machines on AWS always have internet access: the network is created with it", "set egress: true, or leave it out")
@@ -74,7 +79,10 @@ extension SpecRules {
         let (iops, throughput) = (MachineTemplate.baselineIOPS, MachineTemplate.baselineThroughput)
         let limits: [(name: String, value: Int?, least: Int, most: Int, bound: String)] = [
             ("volumeIOPS", group.volumeIOPS, iops, min(max(volumeSize, 8), 160) * 500, " for a volume of \(volumeSize) GiB"),
-            ("volumeThroughput", group.volumeThroughput, throughput, min((group.volumeIOPS ?? iops) / 4, 2000), " with these IOPS"),
+            (
+                "volumeThroughput", group.volumeThroughput, throughput, min(max(group.volumeIOPS ?? iops, iops) / 4, 2000),
+                " with these IOPS"
+            ),
             ("metadataHopLimit", group.metadataHopLimit, 1, 64, ""),
         ]
         for case (let name, let value?, let least, let most, let bound) in limits where value < least || value > most {

@@ -58,9 +58,13 @@ extension SpecRules {
                 error(path, "only the add-on \(AddonSpec.autoscaler) has flags", "leave them out")
                 continue
             }
+            let known = AutoscalerFlags.names(for: spec.kubernetesVersion)
             for name in flags.keys.sorted() {
-                if name.wholeMatch(of: /[a-z][a-z0-9-]*/) == nil {
-                    error(path.key(name), "\(TerminalText.quoted(name)) is not the name of a flag", "for example scale-down-unneeded-time")
+                if !known.contains(name) {
+                    error(
+                        path.key(name), "cluster-autoscaler has no flag \(TerminalText.quoted(name))",
+                        Suggestion.nearest(to: name, among: known).map { "did you mean '\($0)'?" } ?? "for example scale-down-unneeded-time"
+                    )
                 } else if Addon.reservedAutoscalerFlags.contains(name) {
                     error(path.key(name), "\(name) connects the autoscaler to the cluster and its keeper", "leave it out")
                 }
