@@ -20,8 +20,11 @@ struct HostsSparesTests {
                 try await harness.withKeeper(store: cluster.store, in: mock) { keeper in
                     try await HostsScaling(cluster: cluster, keeper: keeper).run(found)
                 }
-                try await cluster.expectHealthy(controlPlane: [.cp1], workers: [.w1, .w3])
                 try await cluster.expectNothingToDo()
+                // Without a keeper, a pool that can still scale fails validation.
+                try cluster.writeSpec(controlPlane: [.cp1], workers: [.w1, .w3], count: 2, maximum: 2, controlPlaneCount: 1)
+                try await cluster.update().expect(0)
+                try await cluster.expectHealthy(controlPlane: [.cp1], workers: [.w1, .w3])
                 try await cluster.slipway("delete", "cluster", cluster.name, "--yes").expect(0)
                 try await found.expectUnchanged(mock.hosts)
             }

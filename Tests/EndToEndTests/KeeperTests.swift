@@ -98,7 +98,7 @@ struct KeeperTests {
     }
 
     /// Two pods that use the same host port, so they can't share a node.
-    private static let twoPodsApart: String = ["a", "b"].map { (name: String) -> String in
+    static let twoPodsApart: String = ["a", "b"].map { (name: String) -> String in
         """
         apiVersion: v1
         kind: Pod
