@@ -32,13 +32,6 @@ fi
 put "$kept/tags.json" 600 "$TAGS"
 rm -f "$kept/stopped"
 
-# unattended-upgrades, which Ubuntu has, limits the delay of a shutdown in a file that counts after kubelet's. Kubelet would then give up
-# ending pods in order. The link leads nowhere until kubelet has written its file.
-if [ -e /usr/lib/systemd/logind.conf.d/unattended-upgrades-logind-maxdelay.conf ]; then
-    mkdir -p /etc/systemd/logind.conf.d
-    ln -sfT 99-kubelet.conf /etc/systemd/logind.conf.d/zz-slipway.conf
-fi
-
 install_missing
 
 # The private key never leaves the host.

@@ -42,6 +42,13 @@ vm/overcommit_memory 1
 vm/panic_on_oom 0
 KERNEL
 if [ -z "${OWN_KERNEL:-}" ]; then exit 0; fi
+# unattended-upgrades limits logind's shutdown delay in a file that overrides kubelet's, and kubelet then gives pods no time to stop. This
+# link sorts last. Its target appears when kubelet starts. Only tests set SYSTEM_ROOT.
+logind=systemd/logind.conf.d
+if [ -e "${SYSTEM_ROOT:-}/usr/lib/$logind/unattended-upgrades-logind-maxdelay.conf" ]; then
+    mkdir -p "${SYSTEM_ROOT:-}/etc/$logind"
+    ln -sfT 99-kubelet.conf "${SYSTEM_ROOT:-}/etc/$logind/zz-slipway.conf"
+fi
 # Each pod takes 3.4 MiB beside its own memory. Only new nodes leave that out of what they offer: kubelet would end pods of full ones.
 if [ -n "${RESERVED:-}" ] && [ ! -e "$GATE_KNOWN" ]; then
     pods=$(($(sed -n 's/^MemTotal: *\([0-9]*\) kB$/\1/p' "$MEMORY") / 131072))

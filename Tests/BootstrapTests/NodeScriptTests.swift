@@ -100,7 +100,8 @@ import Testing
     private func prepare(_ values: String = "") async throws -> ProgramResult {
         for name in Self.kernelSettings.keys where folder.read("sys/\(name)") == nil { try folder.write("0\n", to: "sys/\(name)") }
         return try await Shell.run(
-            "export KUBELET_PKI=\(folder.path) POD_RESOLV_CONF=\(folder.path)/run/resolv.conf KERNEL_SETTINGS=\(folder.path)/sys \(values)\n"
+            "export KUBELET_PKI=\(folder.path) POD_RESOLV_CONF=\(folder.path)/run/resolv.conf KERNEL_SETTINGS=\(folder.path)/sys "
+                + "SYSTEM_ROOT=\(folder.path) \(values)\n"
                 + script("slipway-kubelet-prepare"))
     }
 
@@ -134,6 +135,19 @@ import Testing
         // The network settings are missing, as in a container.
         try FileManager.default.removeItem(atPath: "\(folder.path)/sys/net")
         #expect(try await prepare("OWN_KERNEL=yes").status == 0, "kubelet starts without it")
+    }
+
+    @Test func kubeletsShutdownDelayOverridesThatOfUnattendedUpgrades() async throws {
+        defer { folder.remove() }
+        try folder.write("one", to: "kubelet-client-initial.pem")
+        for name in ["fs/inotify/max_user_instances", "fs/inotify/max_user_watches"] { try folder.write("0\n", to: "sys/\(name)") }
+        let (limit, link) = ("unattended-upgrades-logind-maxdelay.conf", "zz-slipway.conf")
+        try folder.write("InhibitDelayMaxSec=45\n", to: "etc/systemd/logind.conf.d/99-kubelet.conf")
+        #expect(try await prepare("OWN_KERNEL=yes").status == 0)
+        #expect(folder.read("etc/systemd/logind.conf.d/\(link)") == nil)
+        try folder.write("InhibitDelayMaxSec=30\n", to: "usr/lib/systemd/logind.conf.d/\(limit)")
+        for _ in 1...2 { #expect(try await prepare("OWN_KERNEL=yes").status == 0) }
+        #expect(folder.read("etc/systemd/logind.conf.d/\(link)") == "InhibitDelayMaxSec=45\n")
     }
 
     @Test(arguments: [(1_984_000, 51), (7_900_000, 204), (32_000_000, 374)])

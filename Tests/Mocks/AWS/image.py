@@ -11,7 +11,8 @@ import sys
 import host
 
 # What the local cloud's recipe lacks.
-MORE_PACKAGES = ["cloud-init", "python3"]
+# Debian's cloud images have unattended-upgrades, which limits how long kubelet can delay a shutdown.
+MORE_PACKAGES = ["cloud-init", "python3", "unattended-upgrades"]
 
 
 def _swift_list(source, name):
@@ -47,7 +48,12 @@ def recipe():
     # which a seed does not promise.
     for unit in ("cloud-init-hotplugd.socket", "cloud-init-local.service"):
         files[f"/etc/systemd/system/{unit}"] = ""
-    return release, packages, files, host.template("local-image.sh")
+    # Its daemon only waits for an upgrade at shutdown, and no timer starts one here.
+    files["/etc/systemd/system/unattended-upgrades.service"] = ""
+    # Kubelet needs logind to delay a shutdown. Local machines mask it.
+    script = host.template("local-image.sh")
+    assert " systemd-logind.service " in script, "the recipe no longer masks logind"
+    return release, packages, files, script.replace(" systemd-logind.service ", " ")
 
 
 def ensure(cache):
