@@ -58,7 +58,7 @@ import Testing
             var spec = Self.cluster(taints: taints).spec
             spec.cloud = CloudSpec(provider: .aws, aws: AWSCloudSpec(region: "us-east-1"))
             spec.controlPlane.zones = ["us-east-1a"]
-            #expect(try DesiredAWSNetwork(spec).parts.keys.contains("rule control-plane: all from \(spec.network.podCIDR)") == isOpen)
+            #expect(try DesiredAWSNetwork(spec).parts.keys.contains("rule control-plane: all from nodes") == isOpen)
         }
     }
 

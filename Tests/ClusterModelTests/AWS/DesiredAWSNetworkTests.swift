@@ -30,6 +30,7 @@ struct DesiredAWSNetworkTests {
         let rules = try DesiredAWSNetwork(spec(["eu-central-1a"])).rules
         #expect(
             rules.map(\.part).sorted() == [
+                "rule control-plane: all from 10.244.0.0/16", "rule control-plane: all from control-plane",
                 "rule control-plane: all to 0.0.0.0/0", "rule control-plane: icmp 3/4 from 0.0.0.0/0",
                 "rule control-plane: icmp from control-plane", "rule control-plane: tcp 10250 from 10.244.0.0/16",
                 "rule control-plane: tcp 10250 from control-plane", "rule control-plane: tcp 10250 from nodes",

@@ -65,7 +65,7 @@ public struct SecurityRule: Sendable, Hashable {
         SecurityRule(group: group, direction: .ingress, ipProtocol: ipProtocol, port: port, peer: peer, purpose: purpose)
     }
 
-    /// Returns all rules of a cluster. Each rule is needed by at least one test.
+    /// Returns all rules of a cluster. Narrow rules that a wider one covers remain, because keepers of older releases require them.
     static func all(_ spec: ClusterSpec, vpcCIDR: IPv4CIDR) -> [SecurityRule] {
         let pods = Peer.range(spec.network.podCIDR)
         let api = NodePorts.api
@@ -103,6 +103,9 @@ public struct SecurityRule: Sendable, Hashable {
             // A pod's packet to a node's address is masqueraded, so it arrives from the pod's worker.
             allow(.controlPlane, "tcp", NodePorts.kubelet, from: .group(.worker), "metrics of kubelets, through workers"),
             allow(.controlPlane, "icmp", from: .group(.controlPlane), "reachability of pod ranges"),
+            // These don't open a control plane machine's own address to the pods of workers, because such packets are masqueraded.
+            allow(.controlPlane, "-1", from: pods, "pods on the control plane"),
+            allow(.controlPlane, "-1", from: .group(.controlPlane), "webhooks and proxied pods on the control plane"),
             allow(.worker, "-1", from: .group(.controlPlane), "kubelets, webhooks and proxied pods"),
             allow(.worker, "-1", from: .group(.worker), "services by node port, and nodes among themselves"),
             allow(.worker, "-1", from: pods, "pods among themselves"),
