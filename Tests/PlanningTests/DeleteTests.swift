@@ -76,4 +76,16 @@ import Testing
         let plan = try Planner.delete(ClusterIdentity(name: "demo", uid: "0011aabb"), state: nil, observation: CloudObservation())
         #expect(plan.isEmpty)
     }
+
+    /// Roles are created alongside the VPC, which AWS may refuse.
+    @Test func networkIsDeletedOnAWSEvenIfItWasNeverSeen() throws {
+        var state = ModelCluster().state
+        state.desired.spec.cloud = CloudSpec(provider: .aws, aws: AWSCloudSpec(region: "us-east-1"))
+        func deletesNetwork() throws -> Bool {
+            try Planner.delete(state.identity, state: state, observation: CloudObservation()).targets(of: .deleteNetwork).count == 1
+        }
+        #expect(try !deletesNetwork(), "no run has started")
+        state.account = "the AWS account 123456789012"
+        #expect(try deletesNetwork())
+    }
 }

@@ -49,7 +49,8 @@ extension Planner {
                 builder.add(
                     Address(.network, cluster.name), .cloud(.deleteNetwork), after: deleted, guards: [.ownership],
                     reason: Reason("delete", old: "\(network.record.cidr)")))
-        } else if state?.network != nil {
+        } else if let state, state.network != nil || state.account != nil && state.desired.spec.cloud.provider.traits.machinesHaveRoles {
+            // Roles are created alongside the network, so they may exist although the cloud refused the network itself.
             deleted.append(
                 builder.add(
                     Address(.network, cluster.name), .cloud(.deleteNetwork), after: deleted, guards: [.ownership],
