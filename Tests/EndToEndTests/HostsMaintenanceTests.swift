@@ -20,7 +20,7 @@ struct HostsMaintenanceTests {
 private struct HostsMaintenance {
     typealias Host = HostsMock.Host
 
-    private static let package = "conntrack"
+    private static let package = "socat"
     /// The longest allowed API outage, in seconds. Kubernetes marks a node not ready after 40.
     private static let longestWithoutAPI = 30.0
 

@@ -43,10 +43,12 @@ public enum RequiredTools {
         let includesComponents = version.map { !$0.usesSystemPackages } ?? false
         let system: [(String, String)] = [
             ("systemctl", "systemd"), ("tar", "tar"), ("sha256sum", "coreutils"), ("ip", "iproute2"), ("iptables", "iptables"),
-            ("iptables-restore", "iptables"), ("conntrack", "conntrack"), ("socat", "socat"), ("mount", "mount"), ("ps", "procps"),
+            ("iptables-restore", "iptables"), ("socat", "socat"), ("mount", "mount"), ("ps", "procps"),
             ("ping", "iputils-ping"), ("modprobe", "kmod"), ("curl", "curl"), ("getent", "libc-bin"),
         ]
         let runtime: [(String, String)] = [
+            // Only older releases of kube-proxy run conntrack, and cloud images lack it.
+            ("conntrack", "conntrack"),
             ("/usr/bin/containerd", "containerd"), ("ctr", "containerd"), ("runc", "runc"),
             ("\(NodePaths.cniPlugins)/bridge", "containernetworking-plugins"),
             ("\(NodePaths.cniPlugins)/host-local", "containernetworking-plugins"),
