@@ -66,6 +66,15 @@ struct EnterpriseRulesTests {
         #expect(new.immutableChange(since: old, network: nil)?.field == "spec.cloud.aws.rolePath")
     }
 
+    @Test func podMTUIsValidatedAndImmutable() {
+        #expect(errors { $0.podMTU = 9001 } == [] && errors { $0.podMTU = 9002 } == ["an MTU of 9002 is out of range"])
+        let old = CloudSpec(provider: .aws, aws: AWSCloudSpec(region: "eu-central-1"))
+        var new = old
+        new.aws?.podMTU = 9001
+        #expect(old.settings.podMTU == nil && new.settings.podMTU == 9001)
+        #expect(new.settings.immutableChange(since: old, network: nil)?.field == "spec.cloud.aws.podMTU")
+    }
+
     @Test func volumeKeyIsRegionalAndImmutable() {
         let key = "arn:aws:kms:eu-central-1:123456789012:key/11111111-2222-3333-4444-555555555555"
         let fine = errors { $0.volumeKey = key }

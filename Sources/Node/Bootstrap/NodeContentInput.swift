@@ -35,7 +35,7 @@ public struct NodeContentInput: Sendable, Hashable {
     public var issuers: [String] = [TokenIssuer.inCluster]
     /// A DNS name for the API from the spec, in addition to the network's addresses.
     public var apiName: String?
-    /// The MTU for pods, or nil to use that of the machine's links.
+    /// The MTU for pods, or nil for the bridge plugin's default of 1500.
     public var podMTU: Int?
     /// Whether the cloud can reclaim the machine.
     public var isSpot = false

@@ -64,7 +64,7 @@ public protocol CloudSettings: Sendable {
     var dnsName: String? { get }
     /// The image and volume size of machines, or nil if the cloud offers no choice.
     var make: MachineTemplate? { get }
-    /// The MTU of pods, if the path between machines needs a smaller one than their links have.
+    /// The MTU of pods, or nil for 1500.
     var podMTU: Int? { get }
     /// Custom tags for every cloud resource.
     var tags: [String: String]? { get }

@@ -4,6 +4,7 @@ import ClusterModel
 struct AWSFormat: CloudFormat {
     /// The allowed sizes in GiB, from the minimum for a root volume to the maximum of gp3.
     static let volumeSizes = 8...16_384
+    static let podMTUs = 1280...9001
 
     var field: SpecField<CloudSpec> {
         SpecField("aws", \.aws, blank: AWSCloudSpec(region: ""), AWSCloudSpec.fields, example: "{region: us-east-1}")
@@ -53,6 +54,11 @@ extension SpecRules {
             error(
                 path, "a root volume of \(size) GiB is out of range",
                 "\(AWSFormat.volumeSizes.lowerBound) to \(AWSFormat.volumeSizes.upperBound)")
+        }
+        if let mtu = aws.podMTU, !AWSFormat.podMTUs.contains(mtu) {
+            error(
+                FieldPath.aws.field("podMTU"), "an MTU of \(mtu) is out of range",
+                "\(AWSFormat.podMTUs.lowerBound) to \(AWSFormat.podMTUs.upperBound)")
         }
         for (group, path) in groups { checkLaunchSettings(of: group, volumeSize: group.volumeSize ?? aws.volumeSize, at: path) }
         if (spec.controlPlane.metadataHopLimit ?? 1) > 1 {

@@ -22,6 +22,8 @@ extension AWSCloudSpec: CloudSettings {
             Self.change("topology", (old.topology ?? .public).rawValue, (topology ?? .public).rawValue),
             old.isPrivate ? Self.change("natGateways", (old.natGateways ?? .perZone).rawValue, (natGateways ?? .perZone).rawValue) : nil,
             Self.change("apiExposure", old.apiExposure.rawValue, apiExposure.rawValue),
+            // Running pods keep their MTU.
+            Self.change("podMTU", "\(old.podMTU ?? 1500)", "\(podMTU ?? 1500)"),
             // IAM can't move a role to another path.
             Self.change("rolePath", old.rolePath ?? "/", rolePath ?? "/"),
             // The key of a volume or a storage class can't be changed.

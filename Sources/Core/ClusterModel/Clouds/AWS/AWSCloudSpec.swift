@@ -51,6 +51,8 @@ public struct AWSCloudSpec: Codable, Sendable, Equatable {
     public var issuerURL: String?
     /// Whether nodes pull images from ECR with their machine's role. Off by default.
     public var pullFromECR: Bool?
+    /// The MTU of pods, or nil for 1500.
+    public var podMTU: Int?
 
     public init(
         region: String, vpcID: String? = nil, vpcCIDR: IPv4CIDR = SpecDefaults.vpcCIDR, subnets: [String: String]? = nil,
