@@ -61,6 +61,9 @@ struct SpotLifecycleTests {
         let running = AWSCloud.InstanceKind(type: "t3.medium", isSpot: true)
         let most = try await cloud.worstCaseMachines(of: spec, having: [running: 1])
         #expect(most[running] == 1 && most[AWSCloud.InstanceKind(type: "m5.24xlarge", isSpot: true)] == 1)
+        // With a fallback, the spot quota doesn't limit the pool.
+        spec.pools[0].onDemandFallback = true
+        try await cloud.preflight(Cluster(name: "demo", spec: spec))
     }
 
     @Test func `The preview names spot pools, and does not mention spot without them`() async throws {

@@ -38,6 +38,7 @@ struct AWSLongTests {
                 try await cluster.makeIssuerBucket()
                 try await cluster.createShortOfCapacity()
                 try await cluster.expectRoleForPods()
+                try await cluster.expectFallbackAndReturnToSpot()
                 try await cluster.expectNoticeMovesPods()
                 try await cluster.delete()
             }

@@ -111,4 +111,82 @@ import Testing
             #expect(names == ["demo-nodes-b-3 local.small"])
         }
     }
+
+    // MARK: On-demand fallback
+
+    private static func fallingBack(_ workers: Int) -> Cluster {
+        var cluster = spec(workers)
+        cluster.spec.pools[0].onDemandFallback = true
+        return cluster
+    }
+
+    private func sellOut(_ harness: Harness, _ types: Set<String> = Self.types) {
+        for zone in ["local-a", "local-b"] { harness.simulator.sellOut(types, in: zone) }
+    }
+
+    /// Returns the zone and market of each worker that the cloud has.
+    private func markets(_ harness: Harness) -> [String] {
+        let workers = harness.simulator.with { $0.machines.values.map(\.record) }.filter { $0.role == .worker && $0.status == .running }
+        return workers.map { "\($0.zone) \($0.market?.rawValue ?? "on-demand")" }.sorted()
+    }
+
+    @discardableResult
+    private func roll(_ harness: Harness, to spec: Cluster? = nil) async throws -> Plan {
+        try await RollCluster(harness.context)("demo", spec: spec, yes: true) { _ in }.plan
+    }
+
+    @Test func spotInAnotherZoneIsPreferredToOnDemand() async throws {
+        try await Self.made.copy { harness in
+            harness.simulator.sellOut(Self.types, in: "local-b")
+            try await harness.update(Self.fallingBack(2))
+            #expect(markets(harness) == ["local-a spot", "local-a spot"])
+        }
+    }
+
+    @Test func poolFallsBackAndReturnsToSpotInTheFirstRollWithCapacity() async throws {
+        try await Self.made.copy { harness in
+            sellOut(harness)
+            try await harness.update(Self.fallingBack(2))
+            #expect(markets(harness) == ["local-a spot", "local-b on-demand"])
+            #expect(try await harness.validate() == [:])
+            let settled = try await harness.update().plan
+            #expect(settled.isEmpty && settled.needsRoll != true)
+
+            let before = try await workers(harness)
+            try await roll(harness)
+            #expect(try await workers(harness) == before, "without capacity, the on-demand machine stays")
+
+            sellOut(harness, [])
+            try await roll(harness)
+            #expect(markets(harness) == ["local-a spot", "local-b spot"])
+            try await expectSettled(harness)
+        }
+    }
+
+    @Test(arguments: [0, 1]) func rollWithoutCapacityKeepsTheZoneAndChangesTheType(surge: Int) async throws {
+        try await Self.made.copy { harness in
+            var cluster = Self.fallingBack(1)
+            cluster.spec.pools[0].instanceType = "local.large"
+            cluster.spec.pools[0].update = UpdateSpec(maxSurge: .count(surge), maxUnavailable: .count(1 - surge))
+            sellOut(harness, Self.types.union(["local.large"]))
+            try await roll(harness, to: cluster)
+            #expect(markets(harness) == ["local-a on-demand"])
+            #expect(try await workers(harness).allSatisfy { $0.hasSuffix("local.large") })
+            #expect(try await harness.validate() == [:])
+        }
+    }
+
+    @Test func keeperFallsBackAndKeepsRepairing() async throws {
+        try await Self.made.copy { harness in
+            try await harness.update(Self.fallingBack(2))
+            let keeper = harness.keeper()
+            try await harness.runRound(keeper, after: 3600)
+            sellOut(harness)
+            for (lost, wanted) in [(Harness.worker, ["on-demand", "spot"]), ("demo-nodes-b-2", ["on-demand", "on-demand"])] {
+                harness.simulator.with { $0.machines[lost] = nil }
+                #expect(try await harness.runRound(keeper, times: 3) == .watching, "\(keeper.status.detail)")
+                #expect(markets(harness) == zip(["local-a", "local-b"], wanted).map { "\($0) \($1)" })
+            }
+        }
+    }
 }

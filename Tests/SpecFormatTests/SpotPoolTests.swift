@@ -36,4 +36,12 @@ import Testing
         let messages: [String] = SpecValidation.diagnostics(for: cluster).map(\.message)
         #expect(messages.contains("unknown instance type 'local.huge'") && messages.contains("the pool has 'local.large' twice"))
     }
+
+    @Test func onDemandFallbackNeedsSpot() throws {
+        var cluster = try Specs.cluster()
+        cluster.spec.pools[0].onDemandFallback = true
+        let pool = cluster.spec.pools[0]
+        #expect(try JSONDecoder().decode(PoolSpec.self, from: JSONEncoder().encode(pool)) == pool)
+        #expect(SpecValidation.diagnostics(for: cluster).map(\.message) == ["only a spot pool can fall back to on-demand instances"])
+    }
 }

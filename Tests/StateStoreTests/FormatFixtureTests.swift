@@ -500,6 +500,8 @@ import Testing
         (company.issuerStore, company.issuerURL) = ("s3://tokens", "https://id.example.com")
         onAWS.desired.spec.cloud.aws = company
         onAWS.desired.spec.pools[0].otherInstanceTypes = ["t3a.medium"]
+        onAWS.desired.spec.pools[0].onDemandFallback = true
+        onAWS.desired.spec.cloud.aws?.podMTU = 9001
         onAWS.desired.spec.pools[0].minimum = onAWS.desired.spec.pools[0].count
         onAWS.desired.spec.pools[0].maximum = 10
         var newer = state

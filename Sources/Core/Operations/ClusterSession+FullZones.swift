@@ -1,5 +1,6 @@
 import ClusterModel
 import Engine
+import Planning
 import StateStore
 
 /// The zones that had no capacity for any of a pool's instance types, by pool. Not persisted, so the next command tries every zone again.
@@ -12,9 +13,9 @@ actor FullZones {
 }
 
 extension ClusterSession {
-    /// Abandons the machines that the cloud had no capacity for, if their pool has another zone. A machine's name includes its zone, so the
-    /// next plan creates new machines in their place.
-    /// - Returns: whether to plan again. Replanning terminates, because each round moves a machine out of a full zone and none into one.
+    /// Abandons the machines that the cloud had no capacity for, if their pool has another zone or may fall back to on-demand machines.
+    /// The next plan creates machines with new names in their place.
+    /// - Returns: whether to plan again. Replanning terminates, because no round asks for spot capacity in a zone known to be full.
     func leaveFullZones(after failure: RunFailure, of plan: Plan, towards desired: Cluster) async throws -> Bool {
         let errors = failure.report.errors
         guard !context.interrupt.isRequested, errors.allSatisfy(\.lacksCapacity) else { return false }
@@ -26,13 +27,26 @@ extension ClusterSession {
         let full = await fullZones.byPool
         var isAnyLeft = false
         for machine in refused {
-            let zones: [String] = desired.spec.pools.first { $0.name == machine.pool }?.zones ?? []
-            guard !Set(zones).isSubset(of: full[machine.pool] ?? []) else { continue }
-            let other = onDemand.contains(machine.pool) ? "an on-demand machine" : "a machine in another zone"
-            context.say("no capacity for \(machine.name) in \(machine.zone): planning \(other)")
+            guard let pool = desired.spec.pools.first(where: { $0.name == machine.pool }) else { continue }
+            let isExhausted = Set(pool.zones).isSubset(of: full[pool.name] ?? [])
+            guard !isExhausted || pool.fallsBackToOnDemand && machine.market == .spot else { continue }
+            let next =
+                isExhausted
+                ? "pool \(pool.name) uses on-demand machines until its next rolling update"
+                : pool.spot ? "planning a machine in another zone" : "planning an on-demand machine"
+            context.say("no capacity for \(machine.name) in \(machine.zone): \(next)")
             if try await session.known().machines[machine.name] != nil { try await session.record(.machineGone(name: machine.name)) }
             isAnyLeft = true
         }
         return isAnyLeft
+    }
+}
+
+extension Cluster {
+    /// Returns the cluster with the pools that have fallen back as on-demand pools, so that the plan's price includes them.
+    func fallingBack(from fullZones: [String: Set<String>]) -> Cluster {
+        var cluster = self
+        for (index, pool) in spec.pools.enumerated() where pool.fallsBack(from: fullZones) { cluster.spec.pools[index].spot = false }
+        return cluster
     }
 }

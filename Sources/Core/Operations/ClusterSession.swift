@@ -142,7 +142,7 @@ struct ClusterSession: Sendable {
         try RollbackGuard.check(plan, seen: seen)
         // For existing machines these warnings would come too late.
         if plan.steps.contains(where: { [.createMachine, .resizeMachine].contains($0.action.name) }) {
-            plan.warnings += try await cloud.warnings(on: sized)
+            plan.warnings += try await cloud.warnings(on: sized.fallingBack(from: full))
             if let uploads = await uploadWarning(onUploadsOf: plan, for: desired.spec) { plan.warnings.append(uploads) }
         }
         for step in plan.steps where step.action.name == .applyAddon {

@@ -27,7 +27,7 @@ struct Fleet: Equatable {
 
     /// Whether any machines remain that only a rolling update can change or remove.
     var needsRoll: Bool {
-        !controlPlaneChanges.outdated.isEmpty || poolChanges.contains { !$0.outdated.isEmpty || !$0.waiting.isEmpty }
+        !controlPlaneChanges.outdated.isEmpty || poolChanges.contains { !$0.outdated.allSatisfy(\.isFallback) || !$0.waiting.isEmpty }
     }
 
     /// - Throws: `.invalidSpec` if the pod range is exhausted, or any error from `PoolChanges`.

@@ -16,6 +16,8 @@ public struct PlanningInput: Sendable {
     public var drain = DrainOverrides()
     /// The zones that just ran out of capacity, by pool.
     public var fullZones: [String: Set<String>] = [:]
+    /// Zones in which a keeper's repair creates no machine.
+    var avoidedZones: Set<String> = []
     /// Spare hosts that have just failed their checks.
     public var unfitHosts: Set<IPv4Address> = []
     /// Hosts that passed their checks but failed to join. They are tried last, in this order.

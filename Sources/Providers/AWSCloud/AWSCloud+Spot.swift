@@ -31,13 +31,15 @@ extension AWSCloud {
         return problems
     }
 
-    /// Returns the cluster's worst-case machine counts, assuming that each missing machine of a multi-type pool gets the largest type.
+    /// Returns the cluster's worst-case machine counts, assuming that each missing machine of a multi-type pool gets the largest type. Those
+    /// of a pool that may fall back aren't counted, because either quota can hold them.
     /// - Parameter own: the cluster's running machines.
     func worstCaseMachines(of spec: ClusterSpec, having own: [InstanceKind: Int]) async throws -> [InstanceKind: Int] {
         var plain = spec
-        plain.pools.removeAll { $0.instanceTypes.count > 1 }
+        func hasChoice(_ pool: PoolSpec) -> Bool { pool.instanceTypes.count > 1 || pool.fallsBackToOnDemand }
+        plain.pools.removeAll(where: hasChoice)
         var machines = Self.machines(of: plain)
-        for pool in spec.pools where pool.instanceTypes.count > 1 {
+        for pool in spec.pools where hasChoice(pool) {
             var lacking = pool.count
             for type in pool.instanceTypes {
                 let kind = InstanceKind(type: type, isSpot: pool.spot)
@@ -46,7 +48,7 @@ extension AWSCloud {
                 machines[kind, default: 0] += there
                 lacking -= there
             }
-            guard lacking > 0 else { continue }
+            guard lacking > 0, !pool.fallsBackToOnDemand else { continue }
             let sizes = try await processors(of: Set(pool.instanceTypes))
             let largest: String? = pool.instanceTypes.max { sizes[$0, default: 0] < sizes[$1, default: 0] }
             machines[InstanceKind(type: largest ?? pool.instanceType, isSpot: pool.spot), default: 0] += lacking
@@ -75,7 +77,7 @@ extension AWSError {
         case "InsufficientInstanceCapacity", "UnfulfillableCapacity", "SpotMaxPriceTooLow", "CapacityNotAvailable":
             return SlipwayError(
                 .failed, doing: doing, cause: "AWS has no \(type) to spare in \(zone) now: \(self)",
-                hint: "try again later, or give the pool otherInstanceTypes, other zones, or spot: false")
+                hint: "try again later, or give the pool otherInstanceTypes, other zones, or onDemandFallback: true")
         case "Unsupported", "InsufficientFreeAddressesInSubnet":
             return SlipwayError(
                 .failed, doing: doing, cause: "AWS cannot launch a \(type) in \(zone): \(self)",

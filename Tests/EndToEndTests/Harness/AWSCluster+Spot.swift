@@ -7,11 +7,7 @@ extension AWSCluster {
     private static let spare = "\(AWSClusterTests.name)-spare-1b-2"
 
     func createShortOfCapacity() async throws {
-        try await python(
-            """
-            home = next(v["VpcId"] for v in ec2.describe_vpcs()["Vpcs"] if v["IsDefault"])
-            ec2.create_tags(Resources=[home], Tags=[{"Key": "double/sold-out", "Value": "t3a.medium t3.large@us-east-1a"}])
-            """)
+        try await sellOut("t3a.medium t3.large@us-east-1a")
         try await create(
             """
             apiVersion: slipway.dev/v1alpha1
@@ -38,7 +34,8 @@ extension AWSCluster {
 
     /// Checks the drain with kubelet's credentials against a real API server. The mock points the unit at a local port (`image.py`).
     func expectNoticeMovesPods() async throws {
-        let steady = "\(Self.name)-steady-1a-1"
+        let machines = try await store.machines(Self.name)
+        let steady = try unwrap(machines.first { $0.name.contains("-steady-") && $0.status == "running" }, "steady has no machine").name
         try await store.kubectl(Self.name, "cordon", steady)
         try await store.kubectl(Self.name, "apply", "-f", "-", input: Self.spotWorkload)
         try await store.kubectl(Self.name, "rollout", "status", "deployment/moves", "--timeout=500s")
@@ -62,6 +59,35 @@ extension AWSCluster {
         let marks = try await spareNode(
             #"{.spec.unschedulable} {.metadata.labels.node\.kubernetes\.io/exclude-from-external-load-balancers}"#)
         try check(marks == "true spot-notice", "after an update the node has '\(marks)'")
+    }
+
+    /// Changes the on-demand pool to spot while AWS has no spot capacity at all, and rolls it again once there is some.
+    func expectFallbackAndReturnToSpot() async throws {
+        func expectMarkets(_ wanted: String) async throws {
+            let found = try await python(
+                """
+                filters = [{"Name": "tag:slipway.dev/pool", "Values": ["steady"]}, {"Name": "instance-state-name", "Values": ["running"]}]
+                found = ec2.describe_instances(Filters=filters)["Reservations"]
+                print(*(i.get("InstanceLifecycle") or "on-demand" for r in found for i in r["Instances"]), end="")
+                """)
+            try check(found == wanted, "the pool's instances are '\(found)', not '\(wanted)'")
+        }
+        try await sellOut("spot")
+        try await store.slipway("set", "cluster", Self.name, "pools.steady.spot=true", "pools.steady.onDemandFallback=true").expect(0)
+        let roll = ["rolling-update", "cluster", Self.name, "--pool", "steady", "--yes"]
+        try await store.run(harness.binary, roll).expect(0).expectErrors(contain: "uses on-demand machines")
+        try await expectMarkets("on-demand")
+        try await sellOut("")
+        try await store.run(harness.binary, roll).expect(0)
+        try await expectMarkets("spot")
+    }
+
+    private func sellOut(_ value: String) async throws {
+        try await python(
+            """
+            home = next(v["VpcId"] for v in ec2.describe_vpcs()["Vpcs"] if v["IsDefault"])
+            ec2.create_tags(Resources=[home], Tags=[{"Key": "double/sold-out", "Value": "\(value)"}])
+            """)
     }
 
     private func spareNode(_ fields: String) async throws -> String {

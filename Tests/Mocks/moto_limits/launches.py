@@ -21,10 +21,11 @@ def book(backend):
 
 
 def is_sold_out(call):
-    """The switch `sold-out` lists what AWS has none of now, with blanks between: TYPE for all zones, or TYPE@ZONE."""
+    """The switch `sold-out` lists what AWS has none of now, with blanks between: TYPE for all zones, TYPE@ZONE, or `spot` for every type of
+    spot instance."""
     kind = call.params.get("InstanceType")
     listed = switches.value(call, "sold-out").split()
-    if kind in SCARCE or kind in listed:
+    if kind in SCARCE or kind in listed or ("spot" in listed and call.params.get("InstanceMarketOptions")):
         return True
     subnets = {card.get("SubnetId") for card in call.params.get("NetworkInterfaces") or []} | {call.params.get("SubnetId")}
     return any(f"{kind}@{zone}" in listed for zone, there in call.ec2.subnets.items() if subnets & set(there))

@@ -294,6 +294,8 @@ public struct PoolSpec: Codable, Sendable, Equatable {
     public var spot: Bool
     /// Fallback types that a spot pool tries in order when the cloud has no capacity for `instanceType`.
     public var otherInstanceTypes: [String]?
+    /// Whether a spot pool gets on-demand machines when none of its zones has spot capacity. Off by default.
+    public var onDemandFallback: Bool?
     public var update: UpdateSpec
     /// If false, keepers don't start, restart or replace the pool's machines while they exist.
     public var repair: Bool?
@@ -327,6 +329,7 @@ public struct PoolSpec: Codable, Sendable, Equatable {
 
     /// The purchasing option, or nil for on-demand.
     public var market: MachineMarket? { spot ? .spot : nil }
+    public var fallsBackToOnDemand: Bool { spot && onDemandFallback == true }
     /// All instance types that the pool may use, the preferred one first.
     public var instanceTypes: [String] { [instanceType] + (otherInstanceTypes ?? []) }
 }

@@ -11,6 +11,7 @@ extension PoolSpec {
         minimum = try fields.decodeIfPresent(Int.self, forKey: .min)
         maximum = try fields.decodeIfPresent(Int.self, forKey: .max)
         otherInstanceTypes = try fields.decodeIfPresent([String].self, forKey: .otherInstanceTypes)
+        onDemandFallback = try fields.decodeIfPresent(Bool.self, forKey: .onDemandFallback)
         hosts = try fields.decodeIfPresent([HostSpec].self, forKey: .hosts)
         kubelet = try fields.decodeIfPresent([String: JSONValue].self, forKey: .kubelet)
         files = try fields.decodeIfPresent([FileSpec].self, forKey: .files)
@@ -33,6 +34,7 @@ extension PoolSpec {
         try fields.encodeIfPresent(maximum, forKey: .max)
         try fields.encode(instanceType, forKey: .instanceType)
         try fields.encodeIfPresent(otherInstanceTypes, forKey: .otherInstanceTypes)
+        try fields.encodeIfPresent(onDemandFallback, forKey: .onDemandFallback)
         try fields.encode(labels, forKey: .labels)
         try fields.encode(taints, forKey: .taints)
         if spot { try fields.encode(spot, forKey: .spot) }
@@ -52,6 +54,6 @@ extension PoolSpec {
 
     private enum CodingKeys: CodingKey {
         case name, zones, count, min, max, instanceType, otherInstanceTypes, labels, taints, spot, update, repair, hosts
-        case kubelet, files, setupScript, image, volumeSize, volumeIOPS, volumeThroughput, metadataHopLimit, tags
+        case kubelet, files, setupScript, image, volumeSize, volumeIOPS, volumeThroughput, metadataHopLimit, tags, onDemandFallback
     }
 }

@@ -167,7 +167,9 @@ extension KeeperObservation {
             .filter { $0.providerID != nil && !$0.isLost(seen: records[$0.name]) }.sorted { $0.name < $1.name }
         var outdated: [String: String] = [:]
         for pool in spec.pools {
-            let reasons: [Reason] = machines.filter { $0.pool == pool.name }.compactMap { Outdated.reason($0, pool, spec) }
+            let reasons: [Reason] = machines.filter { $0.pool == pool.name }.compactMap {
+                Outdated.reason($0, pool, spec, acceptingFallback: true)
+            }
             outdated[pool.name] = reasons.first?.description
         }
         outdated[MachineRole.controlPlanePool] =

@@ -114,11 +114,12 @@ extension PlanningInput {
             state.machines[name]?.hasNeverServed == true && seen.nodes[name]?.isServing != true
         }
         input.discarded = Set(unproven)
-        // Some zone must remain, or the plan would return to one that has no capacity.
-        let closed: Set<String> = (fullZones[repair.pool] ?? []).union(repair.avoidedZones ?? [])
-        if desired.spec.pools.contains(where: { $0.name == repair.pool && !closed.isSuperset(of: $0.zones) }) {
-            input.fullZones[repair.pool] = closed
-        }
+        guard let pool = desired.spec.pools.first(where: { $0.name == repair.pool }) else { return input }
+        let (full, avoided) = (fullZones[pool.name] ?? [], Set(repair.avoidedZones ?? []))
+        guard !avoided.isSuperset(of: pool.zones) else { return input }
+        input.avoidedZones = avoided
+        // Without a fallback some zone must remain, or the plan would return to one that has no capacity.
+        if pool.fallsBackToOnDemand || !full.union(avoided).isSuperset(of: pool.zones) { input.fullZones[pool.name] = full.union(avoided) }
         return input
     }
 

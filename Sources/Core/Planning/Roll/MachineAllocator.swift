@@ -6,7 +6,7 @@ struct MachineAllocator {
     private let pool: String
     private let role: MachineRole
     private let zones: [String]
-    /// The zones without capacity, which get no new machine unless all zones are full.
+    /// The zones that get no new machine, unless that leaves none.
     private let full: Set<String>
     private let instanceType: String
     private let market: MachineMarket?
@@ -26,7 +26,8 @@ struct MachineAllocator {
         self.pool = pool
         self.role = role
         self.zones = zones
-        full = input.fullZones[pool] ?? []
+        // A zone without spot capacity is still open to on-demand machines.
+        full = market == nil ? input.avoidedZones : input.fullZones[pool] ?? []
         self.instanceType = instanceType
         self.market = market
         let tag = input.observation.cloud.network?.tags[Tag.highWaterPrefix + pool].flatMap { Int($0) }

@@ -1,14 +1,19 @@
-import ClusterModel
+public import ClusterModel
 
 /// A machine that differs from its pool's spec.
 struct Outdated: Equatable {
     var name: String
     var reason: Reason
+    /// Whether it differs only by being the on-demand fallback of a spot pool. The spec allows that, so nothing waits for its replacement.
+    var isFallback = false
 
-    /// - Parameter cluster: The spec with the cluster-wide machine settings.
-    static func reason(_ entry: MachineEntry, _ spec: PoolSpec, _ cluster: ClusterSpec) -> Reason? {
+    /// - Parameters:
+    ///   - cluster: The spec with the cluster-wide machine settings.
+    ///   - acceptingFallback: Whether an on-demand machine is up to date in a spot pool that may fall back.
+    static func reason(_ entry: MachineEntry, _ spec: PoolSpec, _ cluster: ClusterSpec, acceptingFallback: Bool = false) -> Reason? {
+        let market: MachineMarket? = acceptingFallback && spec.fallsBackToOnDemand ? entry.market : spec.market
         let type: String = spec.instanceTypes.contains(entry.instanceType) ? entry.instanceType : spec.instanceType
-        return reason(entry, zones: spec.zones, instanceType: type, market: spec.market, cluster)
+        return reason(entry, zones: spec.zones, instanceType: type, market: market, cluster)
     }
 
     static func reason(_ entry: MachineEntry, _ spec: ControlPlaneSpec, _ cluster: ClusterSpec) -> Reason? {
@@ -66,6 +71,13 @@ struct Outdated: Equatable {
     static func surplusRank(isCreated: Bool, differs: Bool, scope: ChangeScope) -> Int {
         if case .roll = scope { return differs ? (isCreated ? 1 : 0) : 2 }
         return isCreated ? (differs ? 1 : 2) : 0
+    }
+}
+
+extension PoolSpec {
+    /// Returns whether new machines are on-demand, because this command found no spot capacity in any of the pool's zones.
+    public func fallsBack(from fullZones: [String: Set<String>]) -> Bool {
+        fallsBackToOnDemand && fullZones[name]?.isSuperset(of: zones) == true
     }
 }
 

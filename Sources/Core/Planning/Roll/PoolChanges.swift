@@ -123,7 +123,9 @@ struct PoolChanges: Equatable {
         }
 
         var names = MachineAllocator(
-            pool, role: .worker, zones: spec.zones, instanceType: spec.instanceType, market: spec.market, input: input,
+            pool, role: .worker, zones: spec.zones, instanceType: spec.instanceType,
+            market: spec.fallsBack(from: input.fullZones) ? nil : spec.market,
+            input: input,
             occupied: members.map(\.entry.zone))
         let lacking = max(0, count - members.count)
         // In an autoscaled pool, a new machine increases the size unless it replaces a lost one, from any zone, that has no replacement
@@ -150,7 +152,11 @@ struct PoolChanges: Equatable {
             design.version = input.state.heldVersion
             added.append(design)
         }
-        outdated = members.compactMap { member in member.outdated.map { Outdated(name: member.entry.name, reason: $0) } }
+        outdated = members.compactMap { member in
+            guard let reason = member.outdated else { return nil }
+            let isFallback = Outdated.reason(member.entry, spec, input.desired.spec, acceptingFallback: true) == nil
+            return Outdated(name: member.entry.name, reason: reason, isFallback: isFallback)
+        }
         guard case .roll(let selection) = scope, deferral == nil else {
             kept = members.map(\.situation.design)
             return
@@ -333,7 +339,7 @@ private struct Member {
         isHealthy = situation.willTakePods
         pods = input.seen.pods[entry.name]?.count { DrainVerdict($0, options: DrainOptions()) != .leave } ?? 0
         hasVolume = input.seen.volumeMachines.contains(entry.name)
-        outdated = spec.flatMap { Outdated.reason(entry, $0, input.desired.spec) }
+        outdated = spec.flatMap { Outdated.reason(entry, $0, input.desired.spec, acceptingFallback: $0.fallsBack(from: input.fullZones)) }
     }
 
     func retirement(_ reason: Reason, _ input: PlanningInput) -> Retirement {

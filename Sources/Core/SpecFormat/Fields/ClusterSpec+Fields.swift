@@ -122,6 +122,9 @@ extension PoolSpec {
         SpecField(
             "otherInstanceTypes", \.otherInstanceTypes, .lines,
             "A fallback type for a spot pool, used when AWS has none of the earlier types. Must have instanceType's architecture."),
+        SpecField(
+            "onDemandFallback", \.onDemandFallback, .flag,
+            "Whether a spot pool gets on-demand instances when no zone has spot capacity, until the next rolling update. Default: false."),
         SpecField("update", \.update, UpdateSpec.fields, example: "{maxSurge: 1}"),
         SpecField("repair", \.repair, .flag, "If false, keepers replace only machines that the cloud no longer has. Default: true."),
         SpecField<PoolSpec>.hosts(\.hosts),

@@ -4,6 +4,11 @@ import ClusterModel
 extension SpecRules {
     mutating func checkSpot(of pool: PoolSpec, at path: FieldPath) {
         checkOtherTypes(of: pool, at: path)
+        if pool.onDemandFallback == true, !pool.spot {
+            error(
+                path.field("onDemandFallback"), "only a spot pool can fall back to on-demand instances", "spot: true, or leave it out",
+                related: [path.field("spot")])
+        }
         guard pool.spot else { return }
         guard cloud.hasSpotInstances else {
             error(
