@@ -97,8 +97,7 @@ struct KeeperPermissionsTests {
         spec.cloud.aws?.subnets = ["us-east-1a": "subnet-1"]
         let withSubnet: String = try documents(spec)
         #expect(withSubnet.contains("subnet/subnet-1") && withSubnet.contains("route-table/*"))
-        // IAM limits the total size of a role's inline policies. Long names add about 1,100 characters.
-        #expect(withSubnet.count < 10_240 - 1_100)
+        #expect(withSubnet.count < RolePermissions.sizeLimit)
     }
 
     @Test func `In existing subnets the role can change routes only in their VPC`() async throws {

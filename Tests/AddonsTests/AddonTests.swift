@@ -21,6 +21,7 @@ struct AddonCase: CustomStringConvertible, Sendable {
         input.clusterName = "demo"
         input.region = "us-east-1"
         input.clusterUID = "0011aabb"
+        input.vpcID = "vpc-1"
         return input
     }
 
@@ -84,6 +85,7 @@ struct AddonCase: CustomStringConvertible, Sendable {
         #expect(
             Addon.all(on: .aws).map(\.name) == [
                 "dns", "metrics", "network-policy-enforcer", "load-balancer", "storage", "snapshots", "autoscaler",
+                "pod-identity-webhook", "load-balancer-controller",
             ])
         #expect(Addon.all(on: .aws, with: KubernetesVersion("1.20.2")).map(\.name) == ["dns", "metrics"])
         #expect(Addon.all(on: .local, with: KubernetesVersion("1.20.2")).map(\.name) == ["dns", "metrics", "storage"])

@@ -17,7 +17,7 @@ import Testing
         ("metricsServer: {enabled: true}", .carried), ("snapshotController: {enabled: true}", .carried),
         ("clusterAutoscaler: {enabled: true}", .carried), ("clusterAutoscaler: {enabled: false}", .ignored),
         ("nodeTerminationHandler: {enabled: true}", .changed), ("nodeTerminationHandler: {enableRebalanceDraining: true}", .lost),
-        ("awsLoadBalancerController: {enabled: true}", .lost),
+        ("awsLoadBalancerController: {enabled: true}", .changed), ("podIdentityWebhook: {enabled: true}", .lost),
         ("externalDns: {provider: external-dns}", .lost), ("addons: [{manifest: channel.yaml}]", .lost),
         ("docker: {version: a}", .ignored), ("gossipConfig: {protocol: mesh}", .ignored), ("isolateMasters: false", .ignored),
         ("etcdClusters: [{provider: Manager}]", .ignored), ("etcdClusters: [{enableEtcdTLS: true}]", .ignored),

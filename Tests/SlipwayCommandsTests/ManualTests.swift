@@ -13,6 +13,7 @@ import Testing
         kind: Cluster
         metadata: {name: demo}
         spec:
+          kubernetesVersion: 1.36.3
           cloud: {provider: aws}
           access: {api: [10.0.0.0/8], ssh: [10.0.0.0/8]}
           controlPlane: {zones: [us-east-1a]}

@@ -71,7 +71,7 @@ public struct AddonOwnership: Sendable {
             let fate: Leftover.Fate =
                 isReleased
                 ? .isReleased
-                : reference.isCustom && !Addon.isOwn(name) ? .keptUnlessListed : there.deletesClaims ? .deletedWithData : .deleted
+                : reference.isCustom && !Addon.isDefault(name) ? .keptUnlessListed : there.deletesClaims ? .deletedWithData : .deleted
             return Leftover(reference: reference, fate: fate, object: there)
         }.compactMap(\.self)
     }

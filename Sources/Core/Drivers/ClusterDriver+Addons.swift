@@ -36,7 +36,10 @@ extension ClusterDriver {
         let begun = AddonRecord(name: name, digest: "", wasInstalled: isUpgrade, objects: wanted + earlier + left)
         try await cluster.apply(begun.object(cluster: state.identity))
         try await createNamespaces(for: objects, of: name, state: state, cluster: access, context: context)
-        let own = objects.filter { ChartHook($0) == nil }
+        var own = objects.filter { ChartHook($0) == nil }
+        if state.desired.spec.lists(addon: name) {
+            own = try await addingWebhookCertificate(to: own, cluster: cluster, now: context.run.now())
+        }
         func isPrerequisite(_ object: JSONValue) -> Bool { ["Namespace", "CustomResourceDefinition"].contains(object["kind"]?.text) }
         for object in own where isPrerequisite(object) {
             try await apply(object, replacing: present, state: state, cluster: access, context: context)

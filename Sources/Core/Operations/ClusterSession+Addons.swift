@@ -37,11 +37,23 @@ extension ClusterSession {
                     "\(name): these stay in the cluster, because they may hold data, unless you pass --delete-custom-objects: "
                         + stays.joined(separator: ", "))
             }
+            if addon == nil, name == AddonSpec.loadBalancerController { plan.warnings += try await strandedLoadBalancers(access) }
             let isUpgrade = record?.wasInstalled ?? false
             let now = objects.filter { ChartHook($0)?.isFor(upgrade: isUpgrade) != false }
             plan.warnings += try await warnings(on: now, of: name, ownership: ownership, access: access)
         }
         return plan
+    }
+
+    /// Warns about the load balancers that nothing would update or delete once the Load Balancer Controller is removed.
+    private func strandedLoadBalancers(_ access: any ClusterAccess) async throws -> [String] {
+        let bindings = try await access.get(path: "/apis/elbv2.k8s.aws/v1beta1/targetgroupbindings")?["items"]?.elements ?? []
+        let services = Set(bindings.map { "\($0["metadata"]?["namespace"]?.text ?? "")/\($0["spec"]?["serviceRef"]?["name"]?.text ?? "")" })
+        guard !services.isEmpty else { return [] }
+        return [
+            "\(AddonSpec.loadBalancerController): the load balancers for these Services keep costing money, and get no new workers as "
+                + "targets, unless you first delete the Ingresses or Services that own them: \(services.sorted().joined(separator: ", "))"
+        ]
     }
 
     private func warnings(

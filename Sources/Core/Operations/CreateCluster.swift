@@ -172,7 +172,7 @@ public struct CreateCluster: Sendable {
         let replaced = Manifests.replacedAddons(in: cluster.spec)
         let hasOwnNetwork = cluster.spec.network.provider != .other
         let known = Addon.all(on: cluster.spec.cloud.provider).filter {
-            !AddonSpec(name: $0.name).isOptional && !replaced.contains($0.name) && $0.isConfigured(in: cluster.spec)
+            Addon.isDefault($0.name) && !replaced.contains($0.name) && $0.isConfigured(in: cluster.spec)
                 && (hasOwnNetwork || !$0.isForOwnNetwork)
         }
         for addon in known {

@@ -4,6 +4,13 @@ import StateStore
 
 /// Exports the data that users need to give IAM roles to pods. Read-only, and takes no lock.
 public struct PodRoles: Sendable {
+    public struct TrustPolicy: Sendable {
+        public var policy: JSONValue
+        public var region: String
+        /// Whether an annotation on the service account is all that pods need.
+        public var hasWebhook: Bool
+    }
+
     private let context: OperationContext
 
     public init(_ context: OperationContext) { self.context = context }
@@ -20,7 +27,7 @@ public struct PodRoles: Sendable {
 
     /// Returns a trust policy for the spec's issuer, even before API servers use it, so that roles can be prepared for a switch.
     /// - Throws: `.notFound` for a spec without an issuer, `.failed` while the cluster's account is not known.
-    public func trustPolicy(_ name: String, namespace: String, serviceAccount: String) async throws -> (policy: JSONValue, region: String) {
+    public func trustPolicy(_ name: String, namespace: String, serviceAccount: String) async throws -> TrustPolicy {
         let doing = "exporting the trust policy"
         let state = try await context.recoveredState(of: name)
         let issuer = try Self.issuer(of: state, doing: doing)
@@ -28,7 +35,9 @@ public struct PodRoles: Sendable {
         guard let account = state.account?.split(separator: " ").last, let region = state.desired.spec.cloud.aws?.region else {
             throw Self.notCreated(name, doing: doing)
         }
-        return (issuer.trustPolicy(namespace: namespace, serviceAccount: serviceAccount, account: String(account), region: region), region)
+        return TrustPolicy(
+            policy: issuer.trustPolicy(namespace: namespace, serviceAccount: serviceAccount, account: String(account), region: region),
+            region: region, hasWebhook: state.desired.spec.lists(addon: AddonSpec.podIdentityWebhook))
     }
 
     private static func issuer(of state: ClusterState, doing: String) throws -> TokenIssuer {

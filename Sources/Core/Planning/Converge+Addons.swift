@@ -34,7 +34,9 @@ extension Converge {
         let there = input.observation.cluster.addons ?? [:]
         // The cluster's own manifests always exist. If they weren't observed, installed add-ons may have been missed too.
         let isUnread = input.state.etcd.isInitialised && input.observation.cluster.manifestsDigest == nil
-        let known = isUnread ? Addon.all(on: input.desired.spec.cloud.provider, with: version).map(\.name) : there.keys.sorted()
+        let known =
+            isUnread
+            ? Addon.all(on: input.desired.spec.cloud.provider, with: version).map(\.name).filter(Addon.isDefault) : there.keys.sorted()
         let why = isUnread ? "if it is installed: not in the spec" : "not in the spec"
         planRemovals(of: known.filter(input.desired.spec.refuses), why: why, after: after)
     }

@@ -40,6 +40,12 @@ extension DesiredContent {
         if desired.spec.images?.isEmpty == false {
             for manifest in desired.spec.manifests ?? [] { needs[manifest.name, default: []].insert(Addon.imagesName) }
         }
+        // A pod gets its role only if the webhook runs when the pod is created.
+        if desired.spec.lists(addon: AddonSpec.podIdentityWebhook) {
+            for (name, objects) in addons where objects.contains(where: Addon.requestsRole) {
+                needs[name, default: []].insert(AddonSpec.podIdentityWebhook)
+            }
+        }
         return addons.map { name, objects in
             DesiredAddon(name: name, digest: ClusterManifests.digest(of: objects), needs: needs[name] ?? [], version: version)
         }

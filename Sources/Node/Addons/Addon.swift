@@ -25,6 +25,7 @@ public struct Addon: Sendable {
 
     public static let all: [Addon] = [
         .dns, .metrics, .networkPolicies, .storage, .loadBalancer, .awsLoadBalancer, .awsStorage, .awsSnapshots, .autoscaler,
+        .podIdentityWebhook, .loadBalancerController,
     ]
 
     init(
@@ -57,14 +58,17 @@ public struct Addon: Sendable {
         name != AddonSpec.loadBalancer || !spec.cloud.provider.traits.usesExistingHosts || spec.cloud.hosts?.loadBalancerAddresses != nil
     }
 
-    /// Returns whether Slipway uses the name itself.
-    public static func isReserved(_ name: String) -> Bool { isOwn(name) || [usersName, imagesName].contains(name) }
+    /// Returns whether manifests can never have the name. Those of optional add-ons are free, because older specs may already use them.
+    public static func isReserved(_ name: String) -> Bool { isDefault(name) || [usersName, imagesName].contains(name) }
 
     /// Returns whether a built-in add-on has this name on any cloud.
     public static func isOwn(_ name: String) -> Bool { all.contains { $0.name == name } }
 
-    /// Returns whether objects that hold data are kept when the add-on is removed. False only for built-in add-ons without user data.
-    public static func keepsData(_ name: String) -> Bool { !all.contains { $0.name == name && !$0.holdsData } }
+    /// Returns whether a new cluster may get a built-in add-on with this name without asking for it.
+    public static func isDefault(_ name: String) -> Bool { isOwn(name) && !AddonSpec.optionalNames.contains(name) }
+
+    /// Returns whether objects that hold data are kept when the add-on is removed. False only for default add-ons without user data.
+    public static func keepsData(_ name: String) -> Bool { !isDefault(name) || all.contains { $0.name == name && $0.holdsData } }
 
     /// The distinct names of the built-in add-ons across all clouds.
     public static let names = all.map(\.name).reduce(into: [String]()) { if !$0.contains($1) { $0.append($1) } }
@@ -106,6 +110,8 @@ public struct AddonInput: Sendable {
     /// The machine range and cluster UID. Both are nil when manifests are only compared, because a cloud may pick the range after planning.
     public var machineRange: IPv4CIDR?
     public var clusterUID: String?
+    /// The ID of the cluster's VPC, which is nil in the same case.
+    var vpcID: String?
 
     public init(version: KubernetesVersion, network: NetworkSpec, workers: Int, resolvesOutside: Bool) {
         self.version = version
@@ -143,9 +149,17 @@ extension AddonInput {
         try self.init(cluster, for: version)
         machineRange = state.network?.cidr
         clusterUID = state.identity.uid
+        vpcID = state.network?.ids?[AWSNetworkPart.vpc]
     }
 
-    /// Tolerations that allow the control plane only if there are no workers, because on AWS only the API port is open there.
+    /// The tags of cloud resources that add-ons create, as `KEY=VALUE,...`. The uid tells them from those of a cluster with the same name.
+    var tagList: String {
+        var tags = cloudTags
+        tags[Tag.clusterUID] = clusterUID
+        return tags.map { "\($0.key)=\($0.value)" }.sorted().joined(separator: ",")
+    }
+
+    /// Tolerations that allow the control plane only if there are no workers.
     var tolerations: String {
         let roles = workers == 0 ? ["node-role.kubernetes.io/control-plane", "node-role.kubernetes.io/master"] : []
         let own = taintsToTolerate.map { "{key: \"\($0.key)\", operator: Exists, effect: \($0.effect.rawValue)}" }
@@ -161,9 +175,9 @@ extension ClusterSpec {
             + (images?.isEmpty == false ? [.images(images ?? [])] : []) + (manifests ?? []).map(Addon.init)
     }
 
-    /// Returns whether the spec excludes an add-on. A spec without an `addons` list, as in older clusters, excludes no built-in ones.
+    /// Returns whether the spec excludes an add-on. A spec without an `addons` list, as in older clusters, excludes no default ones.
     public func refuses(addon name: String) -> Bool {
-        if addons == nil, Addon.isOwn(name) { return false }
+        if addons == nil, Addon.isDefault(name) { return false }
         return !wantedAddons.contains { $0.name == name }
     }
 

@@ -41,7 +41,7 @@ public enum Manifests {
         return Addon.all.map { ($0, ((try? $0.objects(input)) ?? []).map { AddonRecord.Reference($0).identity }) }
     }()
 
-    /// Maps the objects of the spec's built-in add-ons to the add-ons' names. Without an `addons` list, all available ones count.
+    /// Maps the objects of the spec's built-in add-ons to the add-ons' names. Without an `addons` list, all default ones count.
     public static func owners(in spec: ClusterSpec) -> [AddonRecord.Reference: String] {
         // Hosts once had no storage add-on, so their specs may bring the same provisioner.
         let yieldsStorage = spec.hasDefaultAddons && spec.cloud.provider.traits.usesExistingHosts
@@ -51,7 +51,7 @@ public enum Manifests {
     private static func possibleOwners(in spec: ClusterSpec) -> [AddonRecord.Reference: String] {
         var owners: [AddonRecord.Reference: String] = [:]
         for (addon, objects) in builtInObjects where addon.fits(spec.cloud.provider.traits) && addon.isConfigured(in: spec) {
-            guard spec.hasDefaultAddons || spec.addons?.contains(where: { $0.name == addon.name }) == true else { continue }
+            guard spec.hasDefaultAddons && Addon.isDefault(addon.name) || spec.lists(addon: addon.name) else { continue }
             for object in objects { owners[object] = addon.name }
         }
         return owners

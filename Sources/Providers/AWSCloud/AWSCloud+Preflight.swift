@@ -39,6 +39,7 @@ extension AWSCloud {
             if usable.isSuperset(of: zones) {
                 listSizes = try await prefixListSizes(spec.spec)
                 problems += try prefixListProblems(spec.spec, sizes: listSizes)
+                problems += try policySizeProblems(spec)
             }
             // Unavailable resources have no size to compare with quotas.
             if problems.isEmpty { problems = try await quotaProblems(spec, listSizes: listSizes) }
@@ -48,6 +49,17 @@ extension AWSCloud {
                     hint: "change the spec, or have it made available to the account (quotas: AWS' console, Service Quotas)")
             }
         }
+    }
+
+    private func policySizeProblems(_ cluster: Cluster) throws -> [String] {
+        // A new cluster has no uid yet, and only its length matters.
+        let identity = ClusterIdentity(name: cluster.name, uid: String(repeating: "0", count: 8))
+        let size = try RolePermissions.size(for: DesiredAWSNetwork(cluster.spec), cluster: identity, region: aws.region)
+        guard size > RolePermissions.sizeLimit else { return [] }
+        return [
+            "the control plane's role needs policies of \(size) characters, and IAM allows \(RolePermissions.sizeLimit) "
+                + "(shorten the paths of keeper.store and backups.store, or leave out an add-on)"
+        ]
     }
 
     static let maxPools = AWSCloudSpec.spareTags

@@ -121,9 +121,11 @@ struct NetworkBuilder: Sendable {
         try await updateNodePermissions()
         guard found.permitted != desired.permitted else { return }
         let name = names.profile(.controlPlane)
-        try await grant(desired.permitted.filter { !found.permitted.contains($0) }, to: name)
         let wanted = Set(desired.permitted.map(RolePermissions.name))
         try await cloud.revoke(found.permitted.filter { !wanted.contains(RolePermissions.name($0)) }, from: name)
+        // Rewrite the existing policies first. Older releases wrote longer ones, and IAM limits their total size.
+        try await grant(
+            desired.permitted.filter(found.permitted.contains) + desired.permitted.filter { !found.permitted.contains($0) }, to: name)
         // Write the tag last, because it marks the change as complete.
         _ = try await aws.send(
             IAM.TagInstanceProfileRequest(

@@ -16,6 +16,8 @@ enum RolePermissions {
         let allowed: [JSONValue]
         if permission.hasPrefix(backups) {
             allowed = sending(to: try S3Folder("s3://\(permission.dropFirst(backups.count))"), of: cluster, region: region)
+        } else if permission == AddonSpec.loadBalancerController {
+            allowed = loadBalancerControllerStatements(cluster: cluster, arn: arn)
         } else {
             allowed =
                 try keeperStatements(permission, cluster: cluster, arn: arn)
@@ -25,6 +27,14 @@ enum RolePermissions {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
         return String(decoding: try encoder.encode(policy), as: UTF8.self)
+    }
+
+    /// IAM's limit on the total size of a role's inline policies, in characters.
+    static let sizeLimit = 10_240
+
+    /// Returns the total size of the control plane role's inline policies.
+    static func size(for desired: DesiredAWSNetwork, cluster: ClusterIdentity, region: String) throws -> Int {
+        try (desired.permitted + desired.nodePermissions).map { try document(for: $0, cluster: cluster, region: region).count }.reduce(0, +)
     }
 
     private static func statements(_ addon: String, cluster: String, own: JSONValue, arn: String) -> [JSONValue] {
@@ -99,13 +109,8 @@ enum RolePermissions {
         + ["AddTags", "CreateListener", "CreateLoadBalancer", "CreateTargetGroup", "DeleteListener", "ModifyListener"].map {
             "elasticloadbalancing:\($0)"
         }
-    private static let modifyActions =
-        ["ec2:AuthorizeSecurityGroupIngress", "ec2:DeleteSecurityGroup", "ec2:RevokeSecurityGroupIngress"]
-        + [
-            "ApplySecurityGroupsToLoadBalancer", "AttachLoadBalancerToSubnets", "ConfigureHealthCheck", "CreateLoadBalancerListeners",
-            "CreateLoadBalancerPolicy", "DeleteLoadBalancer", "DeleteLoadBalancerListeners", "DeleteTargetGroup",
-            "DeregisterInstancesFromLoadBalancer", "DeregisterTargets", "DetachLoadBalancerFromSubnets", "ModifyLoadBalancerAttributes",
-            "ModifyTargetGroup", "ModifyTargetGroupAttributes", "RegisterInstancesWithLoadBalancer", "RegisterTargets",
-            "SetIpAddressType", "SetLoadBalancerPoliciesForBackendServer", "SetLoadBalancerPoliciesOfListener", "SetSecurityGroups",
-        ].map { "elasticloadbalancing:\($0)" }
+    /// Applies only to the cluster's own resources. A list of the actions on load balancers would take a tenth of a role's size limit.
+    static let modifyActions = [
+        "ec2:AuthorizeSecurityGroupIngress", "ec2:DeleteSecurityGroup", "ec2:RevokeSecurityGroupIngress", "elasticloadbalancing:*",
+    ]
 }

@@ -36,6 +36,9 @@ enum Setup {
     /// A mirror of Kubernetes 1.20, for the long tests.
     static let legacyMirror = environment["SLIPWAY_TEST_LEGACY_MIRROR"] ?? mirror
 
+    /// The archives with the images of the pod identity webhook and the Load Balancer Controller, as far as they are given.
+    static let awsAddonImages = ["SLIPWAY_TEST_POD_IDENTITY", "SLIPWAY_TEST_LB_CONTROLLER"].compactMap { environment[$0] }
+
     /// The API version of disruption budgets.
     static var budgetVersion: String { release?.isAtLeast(1, 21) == true ? "policy/v1" : "policy/v1beta1" }
 

@@ -14,6 +14,7 @@ import host
 
 ADDRESS = ("127.0.0.1", 8254)
 URL = "http://%s:%d" % ADDRESS
+TTL = "X-aws-ec2-metadata-token-ttl-seconds"
 ROLES = "/latest/meta-data/iam/security-credentials/"
 
 
@@ -35,7 +36,7 @@ class Metadata:
 
         class Handler(BaseHTTPRequestHandler):
             def do_PUT(self):
-                asks = self.path == "/latest/api/token" and self.headers.get("X-aws-ec2-metadata-token-ttl-seconds")
+                asks = self.path == "/latest/api/token" and self.headers.get(TTL)
                 self._answer(*((200, token) if asks else (400, "")))
 
             def do_GET(self):
@@ -46,6 +47,9 @@ class Metadata:
 
             def _answer(self, status, text):
                 self.send_response(status)
+                if self.command == "PUT" and status == 200:
+                    # The SDK for Go rejects a token without it.
+                    self.send_header(TTL, self.headers[TTL])
                 self.send_header("Content-Length", str(len(text)))
                 self.end_headers()
                 self.wfile.write(text.encode())

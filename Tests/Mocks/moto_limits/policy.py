@@ -107,7 +107,7 @@ def needs(call):
     if call.params.get("Tags") and call.operation.startswith("Create"):
         tagging = {"elasticloadbalancing": "AddTags", "iam": "Tag" + call.operation.removeprefix("Create")}.get(call.service)
         if tagging:
-            yield prefix + tagging, (new or [resource])[0], {}
+            yield prefix + tagging, (new or [resource])[0], {f"{prefix}CreateAction": call.operation}
     for arn in new if call.params.get("TagSpecifications") else []:
         yield "ec2:CreateTags", arn, {"ec2:CreateAction": call.operation}
     for role in passed_roles(call):

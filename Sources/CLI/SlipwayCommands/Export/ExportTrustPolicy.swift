@@ -25,9 +25,17 @@ struct ExportTrustPolicy: AsyncParsableCommand {
             try await PodRoles($0).trustPolicy(name, namespace: subject.namespace, serviceAccount: subject.name)
         }
         console.print(try Render.json(trust.policy))
+        guard !trust.hasWebhook else {
+            return console.say(
+                """
+                annotate the service account with the role's ARN, then restart its pods:
+                  kubectl annotate serviceaccount \(subject.name) --namespace \(subject.namespace) eks.amazonaws.com/role-arn=ROLE
+                """)
+        }
         console.say(
             """
-            pods in the namespace \(subject.namespace) need this in their spec, with the role's ARN:
+            without the add-on \(AddonSpec.podIdentityWebhook), pods in the namespace \(subject.namespace) need this in their spec, \
+            with the role's ARN:
               serviceAccountName: \(subject.name)
               volumes:
               - name: aws

@@ -76,6 +76,9 @@ extension ClusterSpec {
 
     public var autoscaler: AddonSpec? { addons?.first { $0.name == AddonSpec.autoscaler } }
 
+    /// Returns whether `addons` has the name.
+    public func lists(addon name: String) -> Bool { addons?.contains { $0.name == name } == true }
+
     /// Whether the spec leaves the choice of default add-ons to Slipway. A list of only optional add-ons adds to the defaults.
     public var hasDefaultAddons: Bool { addons.map { !$0.isEmpty && $0.allSatisfy(\.isOptional) } ?? true }
 
@@ -142,6 +145,12 @@ public struct AddonSpec: Codable, Sendable, Equatable {
     public static let networkPolicies = "network-policy-enforcer"
     /// cluster-autoscaler, which a keeper serves.
     public static let autoscaler = "autoscaler"
+    /// The webhook that gives pods the IAM role in their service account's annotation.
+    public static let podIdentityWebhook = "pod-identity-webhook"
+    /// The AWS Load Balancer Controller.
+    public static let loadBalancerController = "load-balancer-controller"
+    /// The add-ons that are installed only on request, and never by default.
+    public static let optionalNames = [autoscaler, podIdentityWebhook, loadBalancerController]
 
     public var name: String
     /// The user's flags for cluster-autoscaler, by name without the leading dashes.
@@ -152,8 +161,7 @@ public struct AddonSpec: Codable, Sendable, Equatable {
         self.flags = flags
     }
 
-    /// Whether the add-on is installed only on request, and never by default.
-    public var isOptional: Bool { name == Self.autoscaler }
+    public var isOptional: Bool { Self.optionalNames.contains(name) }
 }
 
 /// A loaded image. The state store keeps its archive, and every machine that runs pods has the image.

@@ -24,7 +24,7 @@ extension Conversion {
             flags[name] = value
             ledger.record(field, .carried("the flag \(name) of the add-on autoscaler"))
         }
-        cluster.spec.addons = [AddonSpec(name: AddonSpec.autoscaler, flags: flags.isEmpty ? nil : flags)]
+        add(AddonSpec(name: AddonSpec.autoscaler, flags: flags.isEmpty ? nil : flags))
         ledger.record(section["enabled"], .carried("the add-on autoscaler"))
         notes.append("pools with min and max scale only while a keeper runs: start slipway serve, or set keeper")
         for group in groups(.node) where group.spec["autoscale"].flag == true && isAutoscaled(group) {

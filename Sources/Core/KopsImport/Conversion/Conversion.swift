@@ -27,6 +27,7 @@ struct Conversion {
         convertTokenIssuer()
         convertManifests()
         convertAutoscaler()
+        convertAWSAddons()
         convertPodNetwork()
         convertRegistries()
         convertMachineGroups()

@@ -265,8 +265,9 @@ enum FieldTable {
             .lost("slipway-spot-notice only drains on a spot interruption: for more, run the handler yourself, on the host's network"),
             ["spec.nodeTerminationHandler"]),
         Row(
-            .lost("add it to manifests, with a role through aws.issuerStore. Services of type LoadBalancer work without it"),
-            ["spec.awsLoadBalancerController", "spec.externalDns"]),
+            .lost("add it to manifests, with a role through aws.issuerStore"),
+            ["spec.externalDns"]),
+        Row(.lost("the add-on load-balancer-controller has no settings: check whether you need it"), ["spec.awsLoadBalancerController"]),
         Row(.lost("it is not installed: add its objects to manifests"), ["spec.nodeProblemDetector", "spec.kubeDNS.nodeLocalDNS"]),
         Row(.lost("a kops channel cannot be applied: add the files that it lists to manifests"), ["spec.addons"]),
         Row(

@@ -9,6 +9,13 @@ extension SpecRules {
         let backups: S3Folder? = (spec.backups?.store).flatMap { try? S3Folder($0) }
         if let store = aws.issuerStore { error(FieldPath.aws.field("issuerStore"), Self.issuerStoreProblem(store, backups: backups)) }
         if let url = aws.issuerURL { error(FieldPath.aws.field("issuerURL"), Self.issuerURLProblem(url)) }
+        if aws.issuerStore == nil, aws.issuerURL == nil,
+            let index = spec.addons?.firstIndex(where: { $0.name == AddonSpec.podIdentityWebhook })
+        {
+            error(
+                FieldPath.addons.index(index).field("name"), "\(AddonSpec.podIdentityWebhook) needs an issuer whose tokens AWS accepts",
+                "set cloud.aws.issuerStore or cloud.aws.issuerURL", related: [FieldPath.aws.field("issuerStore")])
+        }
     }
 
     private static func issuerStoreProblem(_ store: String, backups: S3Folder?) -> SpecTextProblem? {

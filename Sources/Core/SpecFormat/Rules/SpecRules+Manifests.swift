@@ -14,6 +14,10 @@ extension SpecRules {
                 error(path.field("name"), problem)
             } else if Addon.isReserved(manifest.name) {
                 error(path.field("name"), "\(TerminalText.quoted(manifest.name)) is reserved by Slipway", "choose another one")
+            } else if spec.lists(addon: manifest.name) {
+                error(
+                    path.field("name"), "\(TerminalText.quoted(manifest.name)) is also the name of an add-on in the spec",
+                    "keep only one of them", related: [.addons])
             } else if !seen.insert(manifest.name).inserted {
                 error(path.field("name"), "the manifests \(TerminalText.quoted(manifest.name)) are named twice", "name each once")
             }

@@ -25,12 +25,8 @@ struct AWSStorageManifests {
     private static let node = "ebs-csi-node"
     private static let plugin = "/var/lib/kubelet/plugins/\(driver)"
 
-    /// The `--extra-tags` flag. The cluster UID distinguishes volumes from those of another cluster with the same name.
     private var tagsArgument: String {
-        var tags = input.cloudTags
-        tags[Tag.clusterUID] = input.clusterUID
-        let pairs: [String] = tags.map { "\($0.key)=\($0.value)" }
-        let argument = "--extra-tags=\(pairs.sorted().joined(separator: ","))"
+        let argument = "--extra-tags=\(input.tagList)"
         // User tags may contain colons and spaces, but not quotes.
         return input.cloudTags.isEmpty ? argument : "\"\(argument)\""
     }

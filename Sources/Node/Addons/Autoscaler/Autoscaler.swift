@@ -36,18 +36,7 @@ struct AutoscalerManifests {
             "balance-similar-node-groups": "true",
         ]
         let flags = own.merging(input.autoscalerFlags) { $1 }.sorted { $0.key < $1.key }.map { "--\($0.key)=\($0.value)" }
-        // Kubelet expands $(NAME) in a command, and reads $$ as $.
-        let words = ["/cluster-autoscaler", "--startup-taint=slipway.dev/starting"] + flags.map { $0.replacing("$", with: "$$") }
-        return "[\(words.map(Self.quoted).joined(separator: ", "))]"
-    }
-
-    private static func quoted(_ text: String) -> String {
-        let escaped = text.unicodeScalars.map { scalar -> String in
-            guard !(" "..."~").contains(scalar) || scalar == "\"" || scalar == "\\" else { return String(scalar) }
-            let digits = String(scalar.value, radix: 16)
-            return "\\U" + String(repeating: "0", count: 8 - digits.count) + digits
-        }
-        return "\"\(escaped.joined())\""
+        return YAMLLiteral.command(["/cluster-autoscaler", "--startup-taint=slipway.dev/starting"] + flags)
     }
 
     var text: String {

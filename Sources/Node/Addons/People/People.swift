@@ -29,19 +29,15 @@ extension Addon {
     }
 
     private static func binding(named name: String, to role: UserSpec.Role, subjects: [(kind: String, name: String)]) -> String {
-        let subjects = subjects.map { "{apiGroup: rbac.authorization.k8s.io, kind: \($0.kind), name: \(quoted($0.name))}" }
+        let subjects = subjects.map { "{apiGroup: rbac.authorization.k8s.io, kind: \($0.kind), name: \(YAMLLiteral.string($0.name))}" }
         return """
             apiVersion: rbac.authorization.k8s.io/v1
             kind: ClusterRoleBinding
-            metadata: {name: \(quoted("slipway:\(name)"))}
+            metadata: {name: \(YAMLLiteral.string("slipway:\(name)"))}
             roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: \(role.clusterRole)}
             subjects: [\(subjects.joined(separator: ", "))]
 
             """
-    }
-
-    private static func quoted(_ text: String) -> String {
-        "\"\(text.replacing("\\", with: "\\\\").replacing("\"", with: "\\\""))\""
     }
 }
 

@@ -76,7 +76,7 @@ public struct DesiredAWSNetwork: Sendable, Equatable {
     /// The permissions of all nodes: `ecr`, or none.
     public let nodePermissions: [String]
     public static let ecr = "ecr"
-    public static let addonsNeedingPermissions = ["load-balancer", "snapshots", "storage"]
+    public static let addonsNeedingPermissions = ["load-balancer", AddonSpec.loadBalancerController, "snapshots", "storage"]
     public static let backups = "backups"
     private static func backups(to folder: S3Folder) -> String { "\(backups):\(folder.path)" }
     /// The label that is prepended to a record's name to form the name of its TXT ownership record.

@@ -1,0 +1,94 @@
+import Addons
+import ClusterModel
+import Foundation
+import SimulatedCloud
+import SpecFormat
+import TestSupport
+import Testing
+
+@testable import Operations
+
+/// The optional add-ons of AWS, which have webhooks.
+@Suite struct AWSAddonTests {
+    private static let version = KubernetesVersion(major: 1, minor: 36, patch: 3)
+    private static let made = CreatedCluster(spec(), provider: .aws, versions: [version])
+    private static let webhook = AddonSpec.podIdentityWebhook
+
+    private static func spec(_ addons: [String] = [], manifests: [String: String] = [:]) -> Cluster {
+        var cluster = Fixtures.cluster(workers: 1)
+        cluster.spec.kubernetesVersion = version
+        var aws = AWSCloudSpec(region: "eu-central-1")
+        aws.issuerURL = "https://id.example.com"
+        cluster.spec.cloud = CloudSpec(provider: .aws, aws: aws)
+        cluster.spec.addons = addons.map { AddonSpec(name: $0) }
+        cluster.spec.manifests = manifests.isEmpty ? nil : manifests.map { ManifestSpec(name: $0, content: $1) }
+        return cluster
+    }
+
+    private func object(_ key: String, _ harness: Harness) async throws -> JSONValue? {
+        let uid = try await harness.uid
+        return harness.simulator.with { $0.networks[uid]?.objects[key] }
+    }
+
+    @Test(arguments: [(webhook, "slipway-pod-identity"), (AddonSpec.loadBalancerController, "slipway-load-balancer-controller")])
+    func webhookGetsACertificateThatIsKeptAndRestored(addon: String, name: String) async throws {
+        try await Self.made.copy { harness in
+            let secret = "Secret/kube-system/\(name)"
+            func certificate() async throws -> JSONValue {
+                let data = try #require(try await object(secret, harness)?["data"])
+                let webhooks = try await object("MutatingWebhookConfiguration/\(name)", harness)?["webhooks"]?.elements ?? []
+                let trusted: [String] = webhooks.compactMap { $0["clientConfig"]?["caBundle"]?.text }
+                #expect(trusted.count == 1 && trusted.first == data["ca.crt"]?.text)
+                return data
+            }
+            var cluster = Self.spec([addon])
+            let plan = try await harness.update(cluster).plan
+            let first = try await certificate()
+            let key = try #require(first["tls.key"]?.text)
+            #expect(!String(decoding: try JSONEncoder().encode(plan), as: UTF8.self).contains(key))
+            #expect(try await harness.update().plan.isEmpty)
+
+            // Both change the manifests of one of the add-ons.
+            cluster.spec.pools[0].count = 2
+            cluster.spec.cloud.aws?.tags = ["team": "a b"]
+            #expect(try await harness.update(cluster).plan.targets(of: .applyAddon).count == 1)
+            #expect(try await certificate() == first)
+
+            harness.simulator.network(try await harness.uid) { $0.objects[secret] = nil }
+            try await harness.update()
+            #expect(try await certificate() != first)
+
+            cluster.spec.addons = []
+            try await harness.update(cluster)
+            #expect(try await object(secret, harness) == nil)
+        }
+    }
+
+    @Test func manifestsThatRequestARoleWaitForTheWebhook() async throws {
+        try await Self.made.copy { harness in
+            let manifests = [
+                "shop": "{apiVersion: v1, kind: ServiceAccount, metadata: {name: a, annotations: {\(Addon.roleAnnotation): x}}}",
+                "network": "{apiVersion: v1, kind: ServiceAccount, metadata: {name: b}}",
+            ]
+            let steps = try await harness.update(Self.spec([Self.webhook], manifests: manifests), yes: false).plan.steps
+            #expect(steps.filter { $0.after.contains("addon/\(Self.webhook)#apply-addon") }.map(\.address.name) == ["shop"])
+        }
+    }
+
+    @Test(arguments: AddonSpec.optionalNames) func manifestsMayHaveTheNameOfAnAddonThatIsNotListed(name: String) {
+        let manifests = [name: "{apiVersion: networking.k8s.io/v1, kind: IngressClass, metadata: {name: alb}}"]
+        func problems(_ addons: [String]?) -> [String] {
+            var cluster = Self.spec(addons ?? [], manifests: manifests)
+            if addons == nil { cluster.spec.addons = nil }
+            return SpecValidation.diagnostics(for: cluster).map(\.message).filter { $0.contains(name) || $0.contains("add-on") }
+        }
+        #expect(problems(nil) == [] && Addon.keepsData(name))
+        #expect(problems([name]).contains("'\(name)' is also the name of an add-on in the spec"))
+    }
+
+    @Test func webhookNeedsAnIssuer() {
+        var cluster = Self.spec([Self.webhook])
+        cluster.spec.cloud.aws?.issuerURL = nil
+        #expect(SpecValidation.diagnostics(for: cluster).contains { $0.message.hasSuffix("needs an issuer whose tokens AWS accepts") })
+    }
+}
