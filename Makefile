@@ -1,7 +1,7 @@
 # The one entry point for people. The work itself is in scripts/.
 
 .DEFAULT_GOAL := help
-.PHONY: help install dist image package release man build assets demo test test-unit test-long test-current bench lint golden clean
+.PHONY: help install dist image package release man build assets demo test test-unit test-long test-aws test-current bench lint golden clean
 MAKEFLAGS += --no-print-directory
 PREFIX ?= /usr/local
 
@@ -50,8 +50,11 @@ test: ## set up and test everything, unit to end to end (as root)
 test-unit: ## only the tests that start no machine
 	@scripts/test --unit
 
-test-long: ## the tests that take too long for every day (as root)
-	@scripts/test --long
+test-long: ## the tests that take too long for every day (as root; SUITES="A B" for some of them)
+	@scripts/test --long $(SUITES)
+
+test-aws: ## test in your AWS account, for about 1 USD at most; asks first (OPTIONS=--help)
+	@scripts/test-aws $(OPTIONS)
 
 test-current: ## only the stories of a cluster's life, in their long form (as root; RELEASE=1.33.4 for another Kubernetes)
 	@scripts/test --current $(RELEASE)
