@@ -96,7 +96,7 @@ struct AWSAddonTests {
             image, = json.load(old.extractfile("manifest.json"))
             files = {name: old.extractfile(name).read() for name in image["Layers"]}
             config = json.load(old.extractfile(image["Config"]))
-            config["config"]["Env"] = config["config"].get("Env", []) + sys.argv[3:]
+            config["config"]["Env"] = config["config"].get("Env", []) + [word.strip() for word in sys.argv[3:]]
             text = json.dumps(config).encode()
             image["Config"] = hashlib.sha256(text).hexdigest() + ".json"
             for name, content in (files | {image["Config"]: text, "manifest.json": json.dumps([image]).encode()}).items():
