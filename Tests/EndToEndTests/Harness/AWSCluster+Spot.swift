@@ -14,7 +14,7 @@ extension AWSCluster {
             kind: Cluster
             metadata: {name: \(Self.name)}
             spec:
-              cloud: {provider: aws, aws: {issuerStore: "s3://tokens", pullFromECR: true}}
+              cloud: {provider: aws, aws: {issuerStore: "s3://tokens"}}
               access: {api: [10.0.0.0/8], ssh: [10.0.0.0/8]}
               controlPlane: {zones: [us-east-1a], count: 1}
               pools:
