@@ -82,7 +82,7 @@ struct SpotLifecycleTests {
 
 struct SpotRefusalTests {
     @Test(arguments: [
-        ("InsufficientInstanceCapacity", "AWS has no t3.medium to spare in us-east-1a now", "spot: false"),
+        ("InsufficientInstanceCapacity", "AWS has no t3.medium to spare in us-east-1a now", "onDemandFallback: true"),
         ("MaxSpotInstanceCountExceeded", "the account may not have more spot instances", "Service Quotas"),
         ("AuthFailure.ServiceLinkedRoleCreationNotPermitted", "no role for spot instances yet", "create-service-linked-role"),
     ])

@@ -283,6 +283,7 @@ import Testing
         "it suggests a spec change, whose effect is previewed": [
             "remove them first: set their pool's count to 0", "delete old machines before creating new ones",
         ],
+        "the real controller deletes a Service's load balancer in AWSAddonTests": ["first delete the Ingresses or Services"],
         "validation of the spec refuses the file first (UserSettingsTests)": ["remove it from the spec's files"],
         "it is printed when a step fails partway": [
             "delete its machines first: slipway delete cluster", "for good: slipway restore cluster",
