@@ -45,4 +45,18 @@ struct FirstRunTests {
         spec.cloud.aws?.apiExposure = .internal
         #expect(AWSCloud.accessWarnings(spec, try DesiredAWSNetwork(spec)) == [])
     }
+
+    @Test func blockPublicAccessGetsAWarningIfItCutsTheClusterOff() async throws {
+        let account = try await Account()
+        var isolated = Sample.spec()
+        isolated.cloud.aws?.topology = .private
+        isolated.cloud.aws?.apiExposure = .internal
+        for (mode, expected) in [("", [false, false]), ("block-ingress", [true, false]), ("block-bidirectional", [true, true])] {
+            try await account.setSwitch("block-public-access", to: mode)
+            for (spec, isWarned) in zip([Sample.spec(), isolated], expected) {
+                let warnings = try await account.cloud().warnings(on: Cluster(name: "demo", spec: spec))
+                #expect(warnings.contains { $0.hasPrefix("VPC Block Public Access is set to \(mode)") } == isWarned, "\(mode)")
+            }
+        }
+    }
 }

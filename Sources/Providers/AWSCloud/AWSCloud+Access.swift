@@ -1,3 +1,5 @@
+import AWSAPI
+import AWSRequests
 import ClusterModel
 
 extension AWSCloud {
@@ -20,5 +22,18 @@ extension AWSCloud {
             return "\(field) has only \(ranges.map(\.description).joined(separator: ", ")), which can't connect over the internet: "
                 + "use your public address (curl https://checkip.amazonaws.com)"
         }
+    }
+
+    /// Warns if VPC Block Public Access would cut the cluster off. It isn't an error, because the VPC or its subnets may be excluded.
+    func blockedAccessWarnings(_ spec: ClusterSpec, _ desired: DesiredAWSNetwork) async -> [String] {
+        let options = try? await aws.send(EC2.DescribeVpcBlockPublicAccessOptionsRequest()).vpcBlockPublicAccessOptions
+        guard let mode = options?.internetGatewayBlockMode, mode != "off" else { return [] }
+        // block-ingress still lets NAT gateways connect to the internet.
+        let isReachedFromInternet = !desired.isPrivate || spec.hasBastion || desired.exposure != .internal
+        guard isReachedFromInternet || (mode == "block-bidirectional" && !desired.natZones.isEmpty) else { return [] }
+        return [
+            "VPC Block Public Access is set to \(mode) in \(aws.region): the cluster works only if its VPC is excluded "
+                + "(aws ec2 create-vpc-block-public-access-exclusion)"
+        ]
     }
 }

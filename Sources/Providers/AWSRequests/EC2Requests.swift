@@ -491,6 +491,41 @@ extension EC2 {
         }
     }
 
+    /// Asks for DescribeVpcBlockPublicAccessOptions.
+    public struct DescribeVpcBlockPublicAccessOptionsRequest: AWSOperation, Equatable {
+        public var dryRun: Bool?
+
+        public init(
+            dryRun: Bool? = nil
+        ) {
+            self.dryRun = dryRun
+        }
+
+        public typealias Output = DescribeVpcBlockPublicAccessOptionsResponse
+        public static var service: AWSService { EC2.service }
+        public static let name = "DescribeVpcBlockPublicAccessOptions"
+        public static let isReadOnly = true
+
+        public func encode(into fields: inout AWSFields) {
+            fields.put("DryRun", dryRun)
+        }
+    }
+
+    /// The answer to DescribeVpcBlockPublicAccessOptions.
+    public struct DescribeVpcBlockPublicAccessOptionsResponse: Equatable, AWSDecodableShape {
+        public var vpcBlockPublicAccessOptions: VpcBlockPublicAccessOptions?
+
+        public init(
+            vpcBlockPublicAccessOptions: VpcBlockPublicAccessOptions? = nil
+        ) {
+            self.vpcBlockPublicAccessOptions = vpcBlockPublicAccessOptions
+        }
+
+        public init(_ node: AWSNode) {
+            vpcBlockPublicAccessOptions = node.read("vpcBlockPublicAccessOptions")
+        }
+    }
+
     /// Asks for CreateSubnet. 6 of its 13 members.
     public struct CreateSubnetRequest: AWSOperation, Equatable {
         public var availabilityZone: String?

@@ -2343,6 +2343,21 @@ extension EC2 {
         }
     }
 
+    /// A part of answers. 1 of its 8 members.
+    public struct VpcBlockPublicAccessOptions: Equatable, AWSDecodableShape {
+        public var internetGatewayBlockMode: String?
+
+        public init(
+            internetGatewayBlockMode: String? = nil
+        ) {
+            self.internetGatewayBlockMode = internetGatewayBlockMode
+        }
+
+        public init(_ node: AWSNode) {
+            internetGatewayBlockMode = node.read("internetGatewayBlockMode")
+        }
+    }
+
     /// A part of answers.
     public struct VpcCidrBlockAssociation: Equatable, AWSDecodableShape {
         public var associationId: String?

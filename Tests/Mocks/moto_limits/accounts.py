@@ -115,6 +115,12 @@ def managed_addresses(call: Call) -> dict[str, object] | None:
     return {"Addresses": [*call.ec2.addresses, *managed]}
 
 
+@before("DescribeVpcBlockPublicAccessOptions")
+def block_public_access(call: Call) -> dict[str, object]:
+    """`block-public-access`: the region's mode, block-ingress or block-bidirectional. The mock reports it but blocks no traffic."""
+    return {"VpcBlockPublicAccessOptions": {"InternetGatewayBlockMode": value(call, "block-public-access") or "off"}}
+
+
 @after("RunInstances")
 def performance_of_volumes(call):
     """moto ignores Iops and Throughput in a block device mapping."""
