@@ -23,6 +23,11 @@ import Testing
         }
     }
 
+    @Test func removalNamesTheFlagThatChanged() {
+        let step = Step(Address(.machine, "a"), .cloud(.deleteMachine), reason: Reason("spot", old: "false", new: "true"))
+        #expect(StepText.note(step) == " (spot: false -> true)")
+    }
+
     @Test func createOfOneControlPlaneNodeAndOneWorker() async throws {
         try await Shell.with { shell in
             try await expectGolden(

@@ -84,7 +84,8 @@ enum StepText {
             return nil
         case .deleteMachine, .deleteNetwork, .deleteVolume, .deleteRoute, .deleteNode, .leaveEtcd, .restoreEtcd, .removeAddon,
             .publishIssuer, .withdrawIssuers:
-            return " (\(old))"
+            // A flag's value means nothing without its name.
+            return Bool(old) == nil ? " (\(old))" : " (\(step.reason))"
         case .installBinaries, .installContent:
             if old == StepText.unknownValue { return " (compared once the machine is reachable)" }
             return old.hasPrefix("changed on the machine") ? " (\(old))" : " (\(step.reason))"
