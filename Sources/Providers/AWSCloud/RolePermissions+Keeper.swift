@@ -105,7 +105,7 @@ extension RolePermissions {
 
     private static func ec2(_ types: [String], _ arn: String) -> [String] { types.map { "\(arn):ec2:*:*:\($0)/*" } }
 
-    private static func equal(_ values: [String: String]) -> JSONValue {
+    static func equal(_ values: [String: String]) -> JSONValue {
         .object(["StringEquals": .object(values.mapValues { JSONValue.string($0) })])
     }
 }

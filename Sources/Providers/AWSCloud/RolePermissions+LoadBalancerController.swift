@@ -4,7 +4,7 @@ extension RolePermissions {
     /// Returns the statements for the AWS Load Balancer Controller. Upstream's policy lets it change the load balancers of every cluster and
     /// open any security group. Here it tags what it creates with the cluster's uid, and may change nothing else.
     static func loadBalancerControllerStatements(cluster: ClusterIdentity, arn: String) -> [JSONValue] {
-        func tagged(_ source: String) -> JSONValue { ["StringEquals": ["aws:\(source)/\(Tag.clusterUID)": .string(cluster.uid)]] }
+        func tagged(_ source: String) -> JSONValue { equal(["aws:\(source)/\(Tag.clusterUID)": cluster.uid]) }
         // Elastic Load Balancing makes some of these calls with the controller's permissions.
         let described: [String] = [
             "AccountAttributes", "Addresses", "AvailabilityZones", "Instances", "InternetGateways", "NetworkInterfaces", "RouteTables",

@@ -1,3 +1,4 @@
+import Addons
 import ArgumentParser
 import ClusterModel
 import Operations
@@ -29,7 +30,7 @@ struct ExportTrustPolicy: AsyncParsableCommand {
             return console.say(
                 """
                 annotate the service account with the role's ARN, then restart its pods:
-                  kubectl annotate serviceaccount \(subject.name) --namespace \(subject.namespace) eks.amazonaws.com/role-arn=ROLE
+                  kubectl annotate serviceaccount \(subject.name) --namespace \(subject.namespace) \(Addon.roleAnnotation)=ROLE
                 """)
         }
         console.say(

@@ -4,7 +4,7 @@ extension Addon {
     /// The AWS Load Balancer Controller, which provides application load balancers for Ingresses, and network load balancers for Services
     /// that ask for it.
     static let loadBalancerController = Addon(
-        name: AddonSpec.loadBalancerController, fits: { $0.cloudController == "aws" }, oldestMinor: 33, usesCloud: true, holdsData: true,
+        name: AddonSpec.loadBalancerController, fits: { $0.cloudController == "aws" }, oldestMinor: 33, usesCloud: true,
         images: { _ in [LoadBalancerControllerManifests.image] }, manifests: { LoadBalancerControllerManifests($0).text })
 }
 
@@ -50,51 +50,28 @@ struct LoadBalancerControllerManifests {
     }
 
     private var access: String {
-        let name = Self.name
-        return """
-            apiVersion: v1
-            kind: ServiceAccount
-            metadata: {name: \(name), namespace: kube-system}
-            ---
-            apiVersion: rbac.authorization.k8s.io/v1
-            kind: ClusterRole
-            metadata: {name: \(name)}
-            rules:
-              - {apiGroups: [""], resources: [endpoints, namespaces, nodes, pods, services], verbs: [get, list, watch]}
-              - {apiGroups: [""], resources: [pods/status, services, services/status], verbs: [patch, update]}
-              - {apiGroups: [""], resources: [events], verbs: [create, patch]}
-              - {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [get, list, watch]}
-              - {apiGroups: [networking.k8s.io], resources: [ingressclasses, ingresses], verbs: [get, list, watch]}
-              - {apiGroups: [networking.k8s.io], resources: [ingresses, ingresses/status], verbs: [patch, update]}
-              - {apiGroups: [\(Self.group)], resources: [ingressclassparams, targetgroupbindings], verbs: [get, list, watch]}
-              - {apiGroups: [\(Self.group)], resources: [targetgroupbindings], verbs: [create, delete, patch, update]}
-              - {apiGroups: [\(Self.group)], resources: [targetgroupbindings/status], verbs: [patch, update]}
-              # It tracks the targets of groups that several clusters share in ConfigMaps.
-              - {apiGroups: [""], resources: [configmaps], verbs: [create, delete, get, update]}
-            ---
-            apiVersion: rbac.authorization.k8s.io/v1
-            kind: ClusterRoleBinding
-            metadata: {name: \(name)}
-            roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: \(name)}
-            subjects: [{kind: ServiceAccount, name: \(name), namespace: kube-system}]
-            ---
-            apiVersion: rbac.authorization.k8s.io/v1
-            kind: Role
-            metadata: {name: \(name), namespace: kube-system}
-            rules:
-              - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
-              - apiGroups: [coordination.k8s.io]
-                resources: [leases]
-                resourceNames: [aws-load-balancer-controller-leader]
-                verbs: [get, patch, update]
-            ---
-            apiVersion: rbac.authorization.k8s.io/v1
-            kind: RoleBinding
-            metadata: {name: \(name), namespace: kube-system}
-            roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: \(name)}
-            subjects: [{kind: ServiceAccount, name: \(name), namespace: kube-system}]
-
-            """
+        ServiceAccountManifests.text(
+            Self.name,
+            clusterRules: """
+                - {apiGroups: [""], resources: [endpoints, namespaces, nodes, pods, services], verbs: [get, list, watch]}
+                - {apiGroups: [""], resources: [pods/status, services, services/status], verbs: [patch, update]}
+                - {apiGroups: [""], resources: [events], verbs: [create, patch]}
+                - {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [get, list, watch]}
+                - {apiGroups: [networking.k8s.io], resources: [ingressclasses, ingresses], verbs: [get, list, watch]}
+                - {apiGroups: [networking.k8s.io], resources: [ingresses, ingresses/status], verbs: [patch, update]}
+                - {apiGroups: [\(Self.group)], resources: [ingressclassparams, targetgroupbindings], verbs: [get, list, watch]}
+                - {apiGroups: [\(Self.group)], resources: [targetgroupbindings], verbs: [create, delete, patch, update]}
+                - {apiGroups: [\(Self.group)], resources: [targetgroupbindings/status], verbs: [patch, update]}
+                # It tracks the targets of groups that several clusters share in ConfigMaps.
+                - {apiGroups: [""], resources: [configmaps], verbs: [create, delete, get, update]}
+                """,
+            namespaceRules: """
+                - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
+                - apiGroups: [coordination.k8s.io]
+                  resources: [leases]
+                  resourceNames: [aws-load-balancer-controller-leader]
+                  verbs: [get, patch, update]
+                """)
     }
 
     private var command: String {

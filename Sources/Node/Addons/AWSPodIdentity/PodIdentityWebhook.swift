@@ -13,6 +13,9 @@ extension Addon {
     public static func requestsRole(_ object: JSONValue) -> Bool {
         object["kind"] == "ServiceAccount" && object["metadata"]?["annotations"]?[roleAnnotation] != nil
     }
+
+    /// Returns whether the object is a workload whose pods can start before there is a pod network.
+    public static func usesHostNetwork(_ object: JSONValue) -> Bool { object["spec"]?["template"]?["spec"]?["hostNetwork"] == .bool(true) }
 }
 
 /// The webhook only edits pods, so it needs no IAM permissions.
@@ -33,23 +36,8 @@ struct PodIdentityManifests {
     }
 
     private var access: String {
-        """
-        apiVersion: v1
-        kind: ServiceAccount
-        metadata: {name: \(Self.name), namespace: kube-system}
-        ---
-        apiVersion: rbac.authorization.k8s.io/v1
-        kind: ClusterRole
-        metadata: {name: \(Self.name)}
-        rules: [{apiGroups: [""], resources: [serviceaccounts], verbs: [get, list, watch]}]
-        ---
-        apiVersion: rbac.authorization.k8s.io/v1
-        kind: ClusterRoleBinding
-        metadata: {name: \(Self.name)}
-        roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: \(Self.name)}
-        subjects: [{kind: ServiceAccount, name: \(Self.name), namespace: kube-system}]
-
-        """
+        ServiceAccountManifests.text(
+            Self.name, clusterRules: #"- {apiGroups: [""], resources: [serviceaccounts], verbs: [get, list, watch]}"#)
     }
 
     private var deployment: String {

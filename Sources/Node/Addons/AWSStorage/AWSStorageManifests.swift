@@ -118,35 +118,9 @@ struct AWSStorageManifests {
     /// Returns the service account and RBAC objects of a controller, including access to leases for leader election.
     /// - Parameter rules: The RBAC rules as YAML, one per line.
     static func account(_ name: String, rules: String) -> String {
-        """
-        apiVersion: v1
-        kind: ServiceAccount
-        metadata: {name: \(name), namespace: kube-system}
-        ---
-        apiVersion: rbac.authorization.k8s.io/v1
-        kind: ClusterRole
-        metadata: {name: "slipway:\(name)"}
-        rules:
-        \(rules)
-        ---
-        apiVersion: rbac.authorization.k8s.io/v1
-        kind: ClusterRoleBinding
-        metadata: {name: "slipway:\(name)"}
-        roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "slipway:\(name)"}
-        subjects: [{kind: ServiceAccount, name: \(name), namespace: kube-system}]
-        ---
-        apiVersion: rbac.authorization.k8s.io/v1
-        kind: Role
-        metadata: {name: "slipway:\(name)", namespace: kube-system}
-        rules: [{apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, list, watch, create, update, delete]}]
-        ---
-        apiVersion: rbac.authorization.k8s.io/v1
-        kind: RoleBinding
-        metadata: {name: "slipway:\(name)", namespace: kube-system}
-        roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: "slipway:\(name)"}
-        subjects: [{kind: ServiceAccount, name: \(name), namespace: kube-system}]
-
-        """
+        ServiceAccountManifests.text(
+            name, role: "slipway:\(name)", clusterRules: rules,
+            namespaceRules: "- {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, list, watch, create, update, delete]}")
     }
 
     /// Returns a control plane DaemonSet with the driver, which calls AWS, and the sidecars that watch the Kubernetes API for it.

@@ -39,51 +39,35 @@ struct AutoscalerManifests {
         return YAMLLiteral.command(["/cluster-autoscaler", "--startup-taint=slipway.dev/starting"] + flags)
     }
 
+    private var access: String {
+        ServiceAccountManifests.text(
+            Self.name,
+            clusterRules: """
+                - apiGroups: [""]
+                  resources: [namespaces, nodes, persistentvolumeclaims, persistentvolumes, pods, replicationcontrollers, services]
+                  verbs: [get, list, watch]
+                - {apiGroups: [""], resources: [nodes], verbs: [update]}
+                - {apiGroups: [""], resources: [pods/eviction], verbs: [create]}
+                - {apiGroups: [""], resources: [events], verbs: [create, patch]}
+                - {apiGroups: [apps], resources: [daemonsets, replicasets, statefulsets], verbs: [get, list, watch]}
+                - {apiGroups: [batch], resources: [jobs], verbs: [get, list, watch]}
+                - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [get, list, watch]}
+                - {apiGroups: [resource.k8s.io], resources: [deviceclasses, resourceclaims, resourceslices], verbs: [get, list, watch]}
+                - apiGroups: [storage.k8s.io]
+                  resources: [csidrivers, csinodes, csistoragecapacities, storageclasses, volumeattachments]
+                  verbs: [get, list, watch]
+                """,
+            namespaceRules: """
+                - {apiGroups: [""], resources: [configmaps], verbs: [create, list, watch]}
+                - {apiGroups: [""], resources: [configmaps], resourceNames: [cluster-autoscaler-status], verbs: [delete, get, update]}
+                - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
+                - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [cluster-autoscaler], verbs: [get, update]}
+                """)
+    }
+
     var text: String {
         let name = Self.name
-        return """
-            apiVersion: v1
-            kind: ServiceAccount
-            metadata: {name: \(name), namespace: kube-system}
-            ---
-            apiVersion: rbac.authorization.k8s.io/v1
-            kind: ClusterRole
-            metadata: {name: \(name)}
-            rules:
-              - apiGroups: [""]
-                resources: [namespaces, nodes, persistentvolumeclaims, persistentvolumes, pods, replicationcontrollers, services]
-                verbs: [get, list, watch]
-              - {apiGroups: [""], resources: [nodes], verbs: [update]}
-              - {apiGroups: [""], resources: [pods/eviction], verbs: [create]}
-              - {apiGroups: [""], resources: [events], verbs: [create, patch]}
-              - {apiGroups: [apps], resources: [daemonsets, replicasets, statefulsets], verbs: [get, list, watch]}
-              - {apiGroups: [batch], resources: [jobs], verbs: [get, list, watch]}
-              - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [get, list, watch]}
-              - {apiGroups: [resource.k8s.io], resources: [deviceclasses, resourceclaims, resourceslices], verbs: [get, list, watch]}
-              - apiGroups: [storage.k8s.io]
-                resources: [csidrivers, csinodes, csistoragecapacities, storageclasses, volumeattachments]
-                verbs: [get, list, watch]
-            ---
-            apiVersion: rbac.authorization.k8s.io/v1
-            kind: ClusterRoleBinding
-            metadata: {name: \(name)}
-            roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: \(name)}
-            subjects: [{kind: ServiceAccount, name: \(name), namespace: kube-system}]
-            ---
-            apiVersion: rbac.authorization.k8s.io/v1
-            kind: Role
-            metadata: {name: \(name), namespace: kube-system}
-            rules:
-              - {apiGroups: [""], resources: [configmaps], verbs: [create, list, watch]}
-              - {apiGroups: [""], resources: [configmaps], resourceNames: [cluster-autoscaler-status], verbs: [delete, get, update]}
-              - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
-              - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [cluster-autoscaler], verbs: [get, update]}
-            ---
-            apiVersion: rbac.authorization.k8s.io/v1
-            kind: RoleBinding
-            metadata: {name: \(name), namespace: kube-system}
-            roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: \(name)}
-            subjects: [{kind: ServiceAccount, name: \(name), namespace: kube-system}]
+        return access + """
             ---
             apiVersion: v1
             kind: ConfigMap
