@@ -1,6 +1,7 @@
 import Addons
 import ClusterModel
 import Foundation
+import Planning
 import SimulatedCloud
 import SpecFormat
 import TestSupport
@@ -72,6 +73,18 @@ import Testing
             ]
             let steps = try await harness.update(Self.spec([Self.webhook], manifests: manifests), yes: false).plan.steps
             #expect(steps.filter { $0.after.contains("addon/\(Self.webhook)#apply-addon") }.map(\.address.name) == ["shop"])
+        }
+    }
+
+    @Test func manifestsThatInstallThePodNetworkDoNotWaitForTheWebhook() async throws {
+        let account = "{apiVersion: v1, kind: ServiceAccount, metadata: {name: NAME, annotations: {\(Addon.roleAnnotation): x}}}"
+        let agent = "{apiVersion: apps/v1, kind: DaemonSet, metadata: {name: agent}, spec: {template: {spec: {hostNetwork: true}}}}"
+        let manifests = ["shop": account.replacing("NAME", with: "a"), "network": "\(account.replacing("NAME", with: "b"))\n---\n\(agent)"]
+        var cluster = Self.spec([Self.webhook], manifests: manifests)
+        cluster.spec.network.provider = .other
+        try await Self.made.copy { harness in
+            let content = try DesiredContent(desired: cluster, state: try await harness.state(), secretsVersion: nil)
+            #expect(content.addons.filter { $0.needs.contains(Self.webhook) }.map(\.name) == ["shop"])
         }
     }
 

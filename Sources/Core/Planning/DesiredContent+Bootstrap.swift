@@ -43,6 +43,8 @@ extension DesiredContent {
         // A pod gets its role only if the webhook runs when the pod is created.
         if desired.spec.lists(addon: AddonSpec.podIdentityWebhook) {
             for (name, objects) in addons where objects.contains(where: Addon.requestsRole) {
+                // These may install the pod network, which the webhook needs.
+                if !desired.spec.network.connectsPods, objects.contains(where: Addon.usesHostNetwork) { continue }
                 needs[name, default: []].insert(AddonSpec.podIdentityWebhook)
             }
         }
