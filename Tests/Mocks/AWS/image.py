@@ -11,8 +11,9 @@ import sys
 import host
 
 # What the local cloud's recipe lacks.
-# Debian's cloud images have unattended-upgrades, which limits how long kubelet can delay a shutdown.
-MORE_PACKAGES = ["cloud-init", "python3", "unattended-upgrades"]
+# Debian's cloud images have unattended-upgrades, which limits how long kubelet can delay a shutdown, and systemd-resolved,
+# whose address pods can't reach.
+MORE_PACKAGES = ["cloud-init", "python3", "systemd-resolved", "unattended-upgrades"]
 
 
 def _swift_list(source, name):
@@ -53,6 +54,10 @@ def recipe():
     # Kubelet needs logind to delay a shutdown. Local machines mask it.
     script = host.template("local-image.sh")
     assert " systemd-logind.service " in script, "the recipe no longer masks logind"
+    # systemd-resolved links this file to one in /run, which doesn't exist until it starts.
+    emptied = ': >"$root/etc/resolv.conf"\n'
+    assert emptied in script, "the recipe no longer empties resolv.conf"
+    script = script.replace(emptied, 'ln -sf ../run/systemd/resolve/stub-resolv.conf "$root/etc/resolv.conf"\n')
     return release, packages, files, script.replace(" systemd-logind.service ", " ")
 
 

@@ -68,7 +68,8 @@ class RealMachine:
         files = {
             "/etc/hostname": f"{machine.hostname}\n",
             "/etc/hosts": f"127.0.0.1 localhost\n{machine.address} {machine.hostname}\n",
-            "/etc/resolv.conf": f"nameserver {world.vpcs[machine.vpc].resolver}\noptions timeout:1\n",
+            # On AWS, DHCP provides the resolver.
+            "/etc/systemd/resolved.conf.d/vpc.conf": f"[Resolve]\nDNS={world.vpcs[machine.vpc].resolver}\n",
             "/etc/machine-id": hashlib.sha256(machine.id.encode()).hexdigest()[:32] + "\n",
             "/etc/systemd/system/slipway-keeper.service.d/world.conf":
                 "[Service]\n" + "".join(f"Environment={name}={url}\n" for name, url in endpoints.items()),
