@@ -46,7 +46,7 @@ struct FirstRunTests {
         #expect(AWSCloud.accessWarnings(spec, try DesiredAWSNetwork(spec)) == [])
     }
 
-    @Test func blockPublicAccessGetsAWarningIfItCutsTheClusterOff() async throws {
+    @Test func blockPublicAccessGetsAWarningIfItCutsANewClusterOff() async throws {
         let account = try await Account()
         var isolated = Sample.spec()
         isolated.cloud.aws?.topology = .private
@@ -58,5 +58,11 @@ struct FirstRunTests {
                 #expect(warnings.contains { $0.hasPrefix("VPC Block Public Access is set to \(mode)") } == isWarned, "\(mode)")
             }
         }
+
+        let cloud = try account.cloud()
+        _ = try await cloud.ensureNetwork(Sample.network())
+        _ = try await cloud.createMachine(Sample.machine(Sample.worker, .worker))
+        _ = try await cloud.observe(Sample.identity)
+        #expect(try await !cloud.warnings(on: Cluster(name: "demo", spec: Sample.spec())).joined().contains("Block Public Access"))
     }
 }

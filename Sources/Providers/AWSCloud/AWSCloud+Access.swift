@@ -1,6 +1,7 @@
 import AWSAPI
 import AWSRequests
 import ClusterModel
+import Synchronization
 
 extension AWSCloud {
     /// Private, shared, link-local, loopback and documentation ranges. No connection from the internet comes from one of them.
@@ -24,12 +25,15 @@ extension AWSCloud {
         }
     }
 
-    /// Warns if VPC Block Public Access would cut the cluster off. It isn't an error, because the VPC or its subnets may be excluded.
-    func blockedAccessWarnings(_ spec: ClusterSpec, _ desired: DesiredAWSNetwork) async -> [String] {
+    /// Warns if VPC Block Public Access would cut a new cluster off. It isn't an error, because the VPC or its subnets may be excluded.
+    func blockedAccessWarnings(_ cluster: Cluster, _ desired: DesiredAWSNetwork) async -> [String] {
+        // An existing cluster would repeat the warning in every plan, and its keeper's role isn't allowed to ask.
+        let instances = known.withLock { $0.observed.values.flatMap(\.instances) }
+        guard !instances.contains(where: { Self.isOwned($0.tags, by: cluster.name) }) else { return [] }
         let options = try? await aws.send(EC2.DescribeVpcBlockPublicAccessOptionsRequest()).vpcBlockPublicAccessOptions
         guard let mode = options?.internetGatewayBlockMode, mode != "off" else { return [] }
         // block-ingress still lets NAT gateways connect to the internet.
-        let isReachedFromInternet = !desired.isPrivate || spec.hasBastion || desired.exposure != .internal
+        let isReachedFromInternet = !desired.isPrivate || cluster.spec.hasBastion || desired.exposure != .internal
         guard isReachedFromInternet || (mode == "block-bidirectional" && !desired.natZones.isEmpty) else { return [] }
         return [
             "VPC Block Public Access is set to \(mode) in \(aws.region): the cluster works only if its VPC is excluded "

@@ -153,7 +153,7 @@ extension AWSCloud {
         return (needed: counted(wanted), used: counted(others))
     }
 
-    private static func isOwned(_ tags: [EC2.Tag], by cluster: String) -> Bool {
+    static func isOwned(_ tags: [EC2.Tag], by cluster: String) -> Bool {
         AWSTags.read(tags)[AWSTags.kubernetesClusterKey(cluster)] == "owned"
     }
 
