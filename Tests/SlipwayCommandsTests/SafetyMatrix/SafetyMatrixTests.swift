@@ -29,6 +29,7 @@ import Testing
             let concernsStore = item.situation.isStale || [.onlyPreviewed, .createdAgain, .interruptedRotation].contains(item.situation)
             if concernsStore, [.rollControlPlane, .rollMachine, .rollAll].contains(item.command) { return false }
             if item.change == .none || item.situation == .healthy { return true }
+            if item.situation == .workerStopped, item.change == .sizeInPlace { return [.reconcile, .rotate].contains(item.command) }
 
             guard item.situation.isLasting || item.situation == .controlPlaneGone, [.update, .reconcile].contains(item.command) else {
                 return false
