@@ -33,7 +33,8 @@ struct UpgradeTests {
         _ = harness.uids
         let traffic = Traffic(store, cluster: Self.name, clients: clients)
         try await traffic.deploy()
-        let before = try await store.machines(Self.name).map(\.name)
+        let original = try await store.machines(Self.name)
+        let before = original.map(\.name)
         let changes = ["spec.kubernetesVersion=\(releases.new)", "spec.assets.source=\(releases.mirror)"]
         try await harness.run(harness.binary, ["set", "cluster", Self.name] + changes, environment: store.environment).expect(0)
         try await store.slipway("rolling-update", "cluster", Self.name, "--pool", "nodes", "--yes").expect(77).expectErrors(
@@ -59,6 +60,7 @@ struct UpgradeTests {
         )
         try check(gap < RollingControlPlaneTests.longestGap, "the API was unavailable for \(gap) s")
         try check(fewest >= Traffic.replicas - 1, "only \(fewest) pods were available")
+        try await expectRemovedFromServiceRules(try original.control, in: store)
         // With the budget, the pods would move one at a time.
         if !measuresPool { try await store.kubectl(Self.name, "delete", "poddisruptionbudget", "web") }
         try await store.expectHealthy(Self.name)
@@ -75,6 +77,13 @@ struct UpgradeTests {
         let host = try await HostMachines(Self.name, of: store)
         try await store.slipway("delete", "cluster", Self.name, "--yes", "--delete-backups").expect(0)
         try await EndToEndTests.expectNothing(host, harness)
+    }
+
+    /// A worker's kube-proxy learns of the change only after it notices that the API's address has moved.
+    private func expectRemovedFromServiceRules(_ old: Store.Machine, in store: Store) async throws {
+        let address = try unwrap(old.address, "\(old.name) has no address")
+        let rules = try await store.on(try await store.machines(Self.name).worker.name, of: Self.name, "iptables-save -t nat")
+        try check(rules.contains(":6443") && !rules.contains("\(address):6443"), "the worker's Service rules are stale:\n\(rules)")
     }
 
     /// Checks that the new control plane machine is removed again, and that the error's advice leads back to a settled cluster.
