@@ -22,30 +22,32 @@ struct FaultTests {
     /// duplicates.
     @Test(arguments: TestDepth.isLong ? Trial.all : Trial.daily)
     func `Converges without duplicates or leaks`(_ trial: Trial) async throws {
-        let account = try await Account()
-        let before = try await account.listing()
+        let before = try await Account().listing()
         let spec = trial.topology == .private ? PrivateNetworkTests.spec(.one) : Sample.spec()
         var struck: [String] = []
         let step = TestDepth.isLong ? 1 : trial.kind == .lost ? 12 : 24
         for number in stride(from: 0, to: 1000, by: step) {
             let faults = Faults(trial.kind, at: number)
-            try await createAndDelete(account, spec, faults)
+            try await createAndDelete(spec, faults, leaving: before)
             guard let hit = faults.hit else { break }
             struck.append(hit)
         }
         if trial.kind == .lost, !struck.contains("RunInstances") {
             // A duplicate machine is the most expensive mistake, so every sample includes this call.
             let faults = Faults(.lost, at: 0, of: "RunInstances")
-            try await createAndDelete(account, spec, faults)
+            try await createAndDelete(spec, faults, leaving: before)
             struck.append(try #require(faults.hit))
         }
         #expect(struck.count > 40 / step, "only \(struck.count) calls were made to fail")
         print("AWS, one call \(trial.testDescription): \(struck.count) of \(struck.count) calls converge")
-        #expect(try await account.listing() == before)
     }
 
     /// Creates and deletes a cluster with one control plane node and one worker. A failed step is retried as if by a new process.
-    private func createAndDelete(_ account: Account, _ spec: ClusterSpec, _ faults: Faults) async throws {
+    /// - Parameter listing: the resources of a new account, which must be all that remains.
+    private func createAndDelete(_ spec: ClusterSpec, _ faults: Faults, leaving listing: String) async throws {
+        // In a reused account, each launch would first retry the client tokens of all earlier rounds. The number of calls would then
+        // grow faster than the test advances through them.
+        let account = try await Account()
         try await retrying(account, faults) { _ = try await $0.ensureNetwork(Sample.network(spec)) }
         for (name, role, range) in [
             (Sample.controlPlaneNode, MachineRole.controlPlane, "10.244.0.0/24"), (Sample.worker, .worker, "10.244.1.0/24"),
@@ -65,6 +67,7 @@ struct FaultTests {
             try await retrying(account, faults) { try await $0.deleteMachine(Sample.identity, name: name) }
         }
         try await retrying(account, faults) { try await $0.deleteNetwork(Sample.identity) }
+        #expect(try await account.listing() == listing, "after \(faults.hit ?? "nothing") was \(faults.kind.rawValue)")
     }
 
     private func retrying(_ account: Account, _ faults: Faults, _ work: (AWSCloud) async throws -> Void) async throws {
