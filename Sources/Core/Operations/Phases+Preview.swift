@@ -17,9 +17,7 @@ extension Phases {
                 newRelease = newRelease ?? roll.newRelease
                 // An upgrade creates missing machines with the running release, and a rotation with the old keys.
                 let rolledToo = isRollPhase ? (plan.newMachines + roll.plan.newMachines).filter { $0.version != nil } : plan.newMachines
-                // Planned now, the roll resizes a stopped machine without draining it. By the time it runs, the machine is back in service.
-                let restarted = plan.targets(of: .startMachine).intersection(roll.plan.targets(of: .resizeMachine))
-                    .subtracting(plan.targets(of: .resizeMachine))
+                let restarted = Self.disruptions(ofMachinesStartedBy: plan, resizedBy: roll.plan)
                 if isRollPhase, !more.isEmpty {
                     // A roll includes everything that the phases before it do.
                     plan = roll.plan
@@ -29,7 +27,7 @@ extension Phases {
                 if run.command != .restore, rolledToo.contains(where: \.role.isNodeRole) {
                     forecast.unknown.append("the machines that are added first are rolled as well")
                 }
-                forecast.unknown += restarted.sorted().map { "\($0) is started first, and then drained and stopped for its resize" }
+                forecast.disruptions += restarted
             // Until a restore has put etcd back, nothing else can be planned, as `unplanned` says.
             case .failure where run.command == .restore: break
             case .failure(let error): forecast.unknown = ["the rolling update isn't possible yet: \(error.cause)"]
@@ -47,6 +45,13 @@ extension Phases {
             return [OperationResult(plan: plan, report: nil)]
         }
         return []
+    }
+
+    /// Planned now, the roll resizes a stopped machine without draining it. By the time it runs, the machine is back in service.
+    private static func disruptions(ofMachinesStartedBy plan: Plan, resizedBy roll: Plan) -> [Disruption] {
+        plan.targets(of: .startMachine).intersection(roll.targets(of: .resizeMachine))
+            .subtracting(plan.targets(of: .resizeMachine)).subtracting(roll.targets(of: .stopMachine))
+            .sorted().map { Disruption(machine: $0, actions: [.drainNode, .stopMachine]) }
     }
 
     /// Refuses a command whose later roll would lose pods or lacks a permission, before the command has changed anything.

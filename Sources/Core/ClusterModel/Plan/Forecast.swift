@@ -16,6 +16,11 @@ public struct Disruption: Codable, Sendable, Equatable {
     public var machine: String
     /// Any of `drain-node`, `stop-machine` and `delete-machine`, in the order of the plan.
     public var actions: [Action.Name]
+
+    public init(machine: String, actions: [Action.Name]) {
+        self.machine = machine
+        self.actions = actions
+    }
 }
 
 extension Plan {
