@@ -13,8 +13,8 @@ extension AWSCloud {
     /// Warns if SSH or the API is reached over the internet, and `access` allows no address that can come from there.
     static func accessWarnings(_ spec: ClusterSpec, _ desired: DesiredAWSNetwork) -> [String] {
         let entrances = [
-            ("access.ssh", spec.access.ssh, spec.cloud.aws?.sshPrefixLists, !desired.isPrivate || spec.hasBastion),
-            ("access.api", spec.access.api, spec.cloud.aws?.apiPrefixLists, desired.exposure != .internal),
+            ("access.ssh", spec.access.ssh, spec.cloud.aws?.sshPrefixLists, desired.hasPublicSSH),
+            ("access.api", spec.access.api, spec.cloud.aws?.apiPrefixLists, desired.hasPublicAPI),
         ]
         return entrances.compactMap { field, ranges, lists, isPublic in
             guard isPublic, (lists ?? []).isEmpty, ranges.allSatisfy({ range in unroutable.contains { $0.contains(range) } }) else {
@@ -33,11 +33,16 @@ extension AWSCloud {
         let options = try? await aws.send(EC2.DescribeVpcBlockPublicAccessOptionsRequest()).vpcBlockPublicAccessOptions
         guard let mode = options?.internetGatewayBlockMode, mode != "off" else { return [] }
         // block-ingress still lets NAT gateways connect to the internet.
-        let isReachedFromInternet = !desired.isPrivate || cluster.spec.hasBastion || desired.exposure != .internal
-        guard isReachedFromInternet || (mode == "block-bidirectional" && !desired.natZones.isEmpty) else { return [] }
+        let blocksNAT = mode == "block-bidirectional" && !desired.natZones.isEmpty
+        guard desired.hasPublicSSH || desired.hasPublicAPI || blocksNAT else { return [] }
         return [
             "VPC Block Public Access is set to \(mode) in \(aws.region): the cluster works only if its VPC is excluded "
                 + "(aws ec2 create-vpc-block-public-access-exclusion)"
         ]
     }
+}
+
+extension DesiredAWSNetwork {
+    fileprivate var hasPublicSSH: Bool { !isPrivate || roles.contains(.bastion) }
+    fileprivate var hasPublicAPI: Bool { exposure != .internal }
 }
