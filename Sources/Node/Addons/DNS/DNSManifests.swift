@@ -42,24 +42,19 @@ struct DNSManifests {
 
     private var image: String { Addon.dns.defaultImages(input.version).first.map { "\($0)" } ?? "" }
 
-    var text: String {
+    var text: String { access + workload }
+
+    private var access: String {
+        ServiceAccountManifests.text(
+            "coredns", role: "system:coredns",
+            clusterRules: """
+                - {apiGroups: [""], resources: [endpoints, services, pods, namespaces], verbs: [list, watch]}
+                - {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [list, watch]}
+                """)
+    }
+
+    private var workload: String {
         """
-        apiVersion: v1
-        kind: ServiceAccount
-        metadata: {name: coredns, namespace: kube-system}
-        ---
-        apiVersion: rbac.authorization.k8s.io/v1
-        kind: ClusterRole
-        metadata: {name: "system:coredns"}
-        rules:
-          - {apiGroups: [""], resources: [endpoints, services, pods, namespaces], verbs: [list, watch]}
-          - {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [list, watch]}
-        ---
-        apiVersion: rbac.authorization.k8s.io/v1
-        kind: ClusterRoleBinding
-        metadata: {name: "system:coredns"}
-        roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "system:coredns"}
-        subjects: [{kind: ServiceAccount, name: coredns, namespace: kube-system}]
         ---
         apiVersion: v1
         kind: ConfigMap

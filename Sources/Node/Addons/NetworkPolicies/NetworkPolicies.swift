@@ -20,24 +20,19 @@ struct NetworkPoliciesManifests {
 
     private var image: String { Addon.networkPolicies.defaultImages(input.version).first.map { "\($0)" } ?? "" }
 
-    var text: String {
+    var text: String { access + workload }
+
+    private var access: String {
+        ServiceAccountManifests.text(
+            "kube-network-policies",
+            clusterRules: """
+                - {apiGroups: [""], resources: [pods, namespaces], verbs: [list, watch]}
+                - {apiGroups: [networking.k8s.io], resources: [networkpolicies], verbs: [list, watch]}
+                """)
+    }
+
+    private var workload: String {
         """
-        apiVersion: v1
-        kind: ServiceAccount
-        metadata: {name: kube-network-policies, namespace: kube-system}
-        ---
-        apiVersion: rbac.authorization.k8s.io/v1
-        kind: ClusterRole
-        metadata: {name: kube-network-policies}
-        rules:
-          - {apiGroups: [""], resources: [pods, namespaces], verbs: [list, watch]}
-          - {apiGroups: [networking.k8s.io], resources: [networkpolicies], verbs: [list, watch]}
-        ---
-        apiVersion: rbac.authorization.k8s.io/v1
-        kind: ClusterRoleBinding
-        metadata: {name: kube-network-policies}
-        roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: kube-network-policies}
-        subjects: [{kind: ServiceAccount, name: kube-network-policies, namespace: kube-system}]
         ---
         apiVersion: apps/v1
         kind: DaemonSet
