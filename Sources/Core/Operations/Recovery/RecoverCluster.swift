@@ -391,7 +391,8 @@ public struct RecoverCluster: Sendable {
                 : isStopped && !request.mayStart
                     ? "add --yes to bring up the network and start the control plane, so that it can be read"
                     : isReached && spec == nil && hasSecrets
-                        ? "give the spec with -f FILE: the secrets are here, and the rest is in tags"
+                        ? "only the spec is missing, so pass the one that was applied last: "
+                            + "slipway update cluster \(cluster.name) --recover -f FILE"
                         : "bring the control plane back, or a copy of the store; otherwise the only option is: "
                             + LostCluster.deletion(of: cluster.name, on: cloud.provider))
     }
