@@ -1,5 +1,6 @@
 import ClusterModel
 import Foundation
+import StateStore
 import TestSupport
 
 @testable import SimulatedCloud
@@ -51,9 +52,11 @@ extension RandomScenario {
         case 4..<7:
             guard let olderStore else { return }
             log.append("the store was replaced by an older copy")
+            specInFile = try await harness.store.readState("demo")?.desired ?? specInFile
             try FileManager.default.removeItem(atPath: "\(harness.folder)/state")
             try FileManager.default.createDirectory(atPath: "\(harness.folder)/state", withIntermediateDirectories: false)
             try olderStore.write(to: "\(harness.folder)/state")
+            wasStoreReplaced = true
         default:
             let hours = Int.random(in: -48...(24 * 300), using: &generator)
             log.append("the clock jumped by \(hours) hours")

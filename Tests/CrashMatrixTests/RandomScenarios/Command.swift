@@ -55,7 +55,7 @@ enum Command: Sendable, Equatable {
     static func advised(by error: any Error) -> Command? {
         let errors = (error as? RunFailure)?.report.errors ?? [error as? SlipwayError].compactMap(\.self)
         for hint in errors.compactMap(\.hint) {
-            for match in hint.matches(of: /slipway ([a-z-]+) cluster demo((?: --[a-z-]+(?: [A-Za-z0-9][^ ;,)]*)?)*)/) {
+            for match in hint.matches(of: /slipway ([a-z-]+) cluster demo((?: --?[a-z-]+(?: [A-Za-z0-9][^ ;,)]*)?)*)/) {
                 let words = match.2.split(separator: " ").map(String.init)
                 func value(_ flag: String) -> String? { words.firstIndex(of: flag).flatMap { words.dropFirst($0 + 1).first } }
                 switch match.1 {

@@ -11,15 +11,17 @@ extension RandomScenario {
         // Power-cycle the machines that hang.
         harness.simulator.with { contents in for name in contents.machines.keys { contents.machines[name]?.hangs = false } }
         var command = try await isGone ? Command.create : .update()
+        var advisedSpec: Cluster?
         for _ in 1...12 {
             // A user waits a little before retrying.
             try await harness.clock.context.sleep(.seconds(10))
-            let spec = command == .create ? Harness.initialCluster(controlPlane: 1, on: harness.simulator.provider) : nil
+            let spec = command == .create ? Harness.initialCluster(controlPlane: 1, on: harness.simulator.provider) : advisedSpec
             let (failure, backups) = await RandomScenario.end(command, spec, harness.context())
             log.append("\(command): \(RandomScenario.text(failure))")
             try await take(backups, deletes: command.isDelete)
             if failure == nil, case .update = command { return try await problems() }
             command = try await isGone ? .create : failure.flatMap { Command.advised(by: $0) } ?? .update()
+            advisedSpec = (failure as? SlipwayError)?.hint?.contains("--recover -f FILE") == true ? specInFile : nil
         }
         return ["no update succeeded"]
     }
@@ -29,9 +31,18 @@ extension RandomScenario {
         get async throws { try await harness.store.readState("demo") == nil && harness.simulator.isEmpty }
     }
 
+    /// An older or rebuilt state may not list a lost machine, so its route stays until another machine gets the range. That is harmless,
+    /// because real providers don't report such a route and the range counts as free.
+    private var contentsWithoutDeadRoutes: Simulator.Contents {
+        var contents = harness.contents
+        let machines = contents.machines
+        for (uid, network) in contents.networks { contents.networks[uid]?.routes = network.routes.filter { machines[$0.value] != nil } }
+        return contents
+    }
+
     private func problems() async throws -> [String] {
         guard let state = try await harness.store.readState("demo") else { return ["there is no state"] }
-        let contents = harness.contents
+        let contents = wasStoreReplaced ? contentsWithoutDeadRoutes : harness.contents
         var problems = EndState.problems(contents, state)
         let lost = notes.subtracting(contents.networks.values.flatMap(\.objects.keys))
         if !lost.isEmpty { problems.append("written objects are lost: \(lost.sorted())") }

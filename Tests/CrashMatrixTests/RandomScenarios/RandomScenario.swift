@@ -19,6 +19,9 @@ struct RandomScenario {
     var notes: Set<String> = []
     /// An earlier copy of the store. It is discarded when a backup is taken, so that going back to it never loses one.
     var olderStore: FolderCopy?
+    var wasStoreReplaced = false
+    /// The spec that the store had before it was last replaced. The user still has it in a file.
+    var specInFile: Cluster?
     var backups = 0
     private var written = 0
 

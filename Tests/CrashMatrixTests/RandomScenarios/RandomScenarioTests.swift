@@ -9,6 +9,8 @@ import Testing
 /// cluster and the objects that users wrote to it.
 @Suite(.serialized) struct RandomScenarioTests {
     private static let acts = 8
+    /// Rare scenarios that the long run found. The daily run repeats them.
+    private static let rareSeeds = [622_952_286, 622_952_342, 622_952_425]
 
     /// `$SLIPWAY_TEST_LIFE=SEED` replays one scenario and prints its log. `FIRST-LAST` runs a range of seeds.
     @Test func updateRecoversFromAnyRandomScenario() async throws {
@@ -26,7 +28,8 @@ import Testing
         }
         var lived = 0
         repeat {
-            let failed = try await concurrently(seeds) { seed in
+            let batch = Array(seeds) + (TestDepth.isLong || wanted != nil ? [] : Self.rareSeeds)
+            let failed = try await concurrently(batch) { seed in
                 try await beginnings[seed % 3 / 2][seed % 2].harness { harness in
                     var scenario = RandomScenario(seed: seed, on: harness)
                     let problems = try await scenario.live(acts: Self.acts)
@@ -34,9 +37,9 @@ import Testing
                     return "seed \(seed):\n  \((scenario.log + problems.map { "WRONG: \($0)" }).joined(separator: "\n  "))"
                 }
             }.filter { !$0.isEmpty }
-            lived += seeds.count
-            let back = seeds.count - failed.count { $0.contains("WRONG: ") }
-            print("crash matrix: random scenarios: seeds \(seeds.lowerBound) to \(seeds.upperBound), \(back) recovered")
+            lived += batch.count
+            let back = batch.count - failed.count { $0.contains("WRONG: ") }
+            print("crash matrix: random scenarios: seeds \(seeds.lowerBound) to \(seeds.upperBound), \(back) of \(batch.count) recovered")
             for text in failed {
                 if text.contains("WRONG: ") { Issue.record("\(text)") } else { print(text) }
             }
