@@ -477,8 +477,10 @@ public enum Validation {
         }
 
         func routes() -> ValidationReport.Condition {
+            // Clouds don't report the route to a lost machine, and the machine is already listed as a problem.
+            let existing = Set(observation.cloud.machines.map(\.name))
             let problems = nodeEntries.compactMap { entry -> ValidationReport.Problem? in
-                guard let network = observation.cloud.network, network.isUp,
+                guard let network = observation.cloud.network, network.isUp, existing.contains(entry.name),
                     observation.cloud.routes["\(entry.podCIDR)"] != entry.name
                 else { return nil }
                 return problem(Address(.route, entry.name), "no route sends \(entry.podCIDR) to it")

@@ -175,7 +175,8 @@ extension Simulator.Contents {
         let isOnHosts = network?.isOnHosts == true
         return CloudObservation(
             network: network.map { .init(record: $0.record, isUp: $0.isUp, tags: $0.tags, parts: $0.parts) },
-            machines: machines, routes: network?.routes ?? [:],
+            // Like the real providers, keep a route to a lost machine but don't report it.
+            machines: machines, routes: network?.routes.filter { all[$0.value] != nil } ?? [:],
             endpointMachines: isOnHosts ? machines.filter { $0.role == .controlPlane }.map(\.name) : network?.endpointMachines)
     }
 }
