@@ -81,6 +81,37 @@ import Testing
         #expect(!rest.isDeferred && rest.steps.map(\.id) == ["node/\(gone)#delete-node"])
     }
 
+    /// The backup was taken after the kubelet had registered the node, and before Slipway admitted it.
+    @Test func staleNodeThatWasNeverAdmittedIsDeletedButManualNodesStay() throws {
+        var model = try converged()
+        model.observation.cluster.nodes += [
+            NodeObservation(name: "demo-nodes-a-9", taints: [DesiredNode.startupTaint]),
+            NodeObservation(name: "manual", labels: ["slipway.dev/pool": "nodes"]),
+        ]
+        let steps = try model.plan().steps.map(\.id)
+        #expect(steps == ["node/demo-nodes-a-9#delete-node"])
+    }
+
+    /// The only member is lost while the control plane grows, or no machine has data at all.
+    @Test(arguments: [true, false]) func updateSuggestsRestoreWhenNoMachineHasEtcdData(firstIsLost: Bool) throws {
+        var model = try converged()
+        for name in Self.controlPlane {
+            model.change(name) { facts in
+                facts.hasEtcdData = false
+                facts.etcd = nil
+                facts.services[.etcd] = "inactive"
+            }
+        }
+        if firstIsLost {
+            model.observation.cloud.machines.removeAll { $0.name == Self.controlPlane[0] }
+            model.observation.hosts[Self.controlPlane[0]] = nil
+        }
+        model.observation.cluster = ClusterObservation(api: APIHealth(status: .unreachable))
+        let error = try #require(throws: SlipwayError.self) { try model.plan() }
+        #expect(error.cause.contains(firstIsLost ? "only copy of its objects" : "3 of 3 members: quorum is lost"))
+        #expect(error.hint?.contains("slipway restore cluster demo") == true)
+    }
+
     /// The store was reverted to an older copy, which has no record of the restore.
     @Test func staleNodesAreDeletedWithoutARestoreRecord() throws {
         var model = try converged()

@@ -21,16 +21,17 @@ enum ControlPlaneRules {
         let cluster = input.state.name
         let members = memberNames(input)
         // Machines that haven't joined etcd or have left it don't affect the quorum.
-        let controlPlane = input.state.machines.values.filter {
+        var controlPlane = input.state.machines.values.filter {
             $0.role == .controlPlane && $0.providerID != nil && members?.contains($0.name) ?? true
         }.sorted { $0.name < $1.name }
         let lost = controlPlane.filter { isLost($0, input) }.map(\.name)
-        // A reachable machine without data has lost it, unless it was never a member and its etcd never started. An unreachable machine may
-        // still have its data.
-        let empty = controlPlane.filter { controlPlaneNode in
-            guard let facts = input.observation.hosts[controlPlaneNode.name]?.facts, !facts.hasEtcdData else { return false }
-            return members != nil || controlPlane.count == 1 || facts.services[.etcd] != "inactive"
-        }.map(\.name)
+        // An unreachable machine may still have its data.
+        let withoutData = controlPlane.map(\.name).filter { input.observation.hosts[$0]?.facts?.hasEtcdData == false }
+        // If etcd can't be asked, a machine whose etcd never started may still be waiting to join.
+        let waiting = withoutData.filter { members == nil && input.observation.hosts[$0]?.facts?.services[.etcd] == "inactive" }
+        let hasNoCopy = Set(lost + withoutData).count == controlPlane.count
+        let empty = withoutData.filter { hasNoCopy && lost.isEmpty || !waiting.contains($0) }
+        if hasNoCopy { controlPlane.removeAll { !lost.contains($0.name) && !empty.contains($0.name) } }
         let gone = Set(lost + empty)
         let count = max(controlPlane.count, 1)
         // If the state has no control plane node, no machine can have the data.

@@ -359,8 +359,10 @@ extension Simulator.Network {
             type: "Ready", status: status, message: runs ? "kubelet is posting ready status" : "kubelet stopped posting")
         guard let index = index(ofNode: name) else {
             guard runs else { return false }
+            var labels = ["kubernetes.io/hostname": name, DesiredNodes.zoneLabel: machine.record.zone]
+            labels[DesiredNodes.poolLabel] = machine.record.tags[Tag.pool]
             let node = NodeObservation(
-                name: name, providerID: machine.record.providerID, labels: ["kubernetes.io/hostname": name],
+                name: name, providerID: machine.record.providerID, labels: labels,
                 taints: [DesiredNode.startupTaint], conditions: [ready], kubeletVersion: "v\(machine.binariesVersion)",
                 addresses: ["\(machine.record.address)"], resourceVersion: "1")
             nodes.insert(node, at: position(of: name))

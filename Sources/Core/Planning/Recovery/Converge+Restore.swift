@@ -105,8 +105,9 @@ extension Converge {
 
     /// Deletes nodes that a backup brought back and whose machines no longer exist. Manually joined nodes are left alone.
     mutating func planForgottenNodes() {
+        // Until a node is admitted, the startup taint is the only sign that it is Slipway's.
         for node in input.observation.cluster.nodes
-        where node.annotations[DesiredNode.labelsAnnotation] != nil && input.state.machines[node.name] == nil
+        where (node.annotations[DesiredNode.labelsAnnotation] != nil || !node.isAdmitted) && input.state.machines[node.name] == nil
             && input.seen.machines[node.name].map({ $0.status == .terminated }) ?? true
         {
             builder.add(

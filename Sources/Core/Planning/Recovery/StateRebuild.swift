@@ -81,7 +81,10 @@ public struct StateRebuild: Sendable {
             guard let ordinal = Self.ordinal(node.name), let zone = node.labels[DesiredNodes.zoneLabel],
                 let podCIDR = node.podCIDR.flatMap({ IPv4CIDR($0) }), let providerID = node.providerID, !taken.contains(providerID)
             else {
-                warnings.append("node \(node.name) has no machine, and lacks the details needed to replace it; remove it by hand")
+                // The next update deletes a node that was never admitted.
+                if node.isAdmitted {
+                    warnings.append("node \(node.name) has no machine, and lacks the details needed to replace it; remove it by hand")
+                }
                 continue
             }
             var entry = MachineEntry(
