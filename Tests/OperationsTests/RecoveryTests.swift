@@ -146,7 +146,9 @@ import Testing
             for name in before.machines.keys { harness.simulator.machine(name) { $0.recoveryDigest = nil } }
             try lose(harness, "state.json")
             let error = try await expectError(.refused) { try await recover(harness) }
-            #expect(error.hint?.hasSuffix("applied last: slipway update cluster demo --recover -f FILE") == true)
+            #expect(
+                error.hint
+                    == "only the spec is missing, so pass the one that was applied last: slipway update cluster demo --recover -f FILE")
             #expect(error.cause.contains("the machine has no recovery bundle"))
             let plan = try await recover(harness, spec: Self.spec()).plan
             #expect(plan.steps.allSatisfy { $0.action.name == .keepRecoveryKit }, "\(plan.steps.map(\.id))")

@@ -400,7 +400,8 @@ public struct RecoverCluster: Sendable {
     private static func noKey(_ name: String, on cloud: any Cloud, _ cause: String) -> SlipwayError {
         SlipwayError(
             .refused, at: Address(.cluster, name), doing: "recovering the cluster", cause: cause,
-            hint: "bring a copy of the store back; or give the private key of one of the spec's access.sshPublicKeys with --ssh-key FILE; "
+            hint: "bring a copy of the store back; or give the private key of one of the spec's access.sshPublicKeys: "
+                + "slipway update cluster \(name) --recover --ssh-key FILE; "
                 + "otherwise the only option is: \(LostCluster.deletion(of: name, on: cloud.provider)), which finds what it owns by tags")
     }
 
