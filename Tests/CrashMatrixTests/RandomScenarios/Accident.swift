@@ -16,12 +16,13 @@ enum Accident: Sendable {
         return generator.pick([.loss(place), .loss(place), .stop(place), .hang(place), .powerFailure])
     }
 
-    func strike(_ contents: inout Simulator.Contents, hasBackup: Bool) {
+    /// - Returns: the machines that are lost.
+    func strike(_ contents: inout Simulator.Contents, hasBackup: Bool) -> [String] {
         let all = contents.machines.keys.sorted()
         switch self {
         case .loss(let place):
             let losable = all.filter { hasBackup || contents.isDispensable($0) }
-            guard !losable.isEmpty else { return }
+            guard !losable.isEmpty else { break }
             contents.machines[losable[place % losable.count]] = nil
         case .stop(let place): if !all.isEmpty { contents.machines[all[place % all.count]]?.halt() }
         case .hang(let place): if !all.isEmpty { contents.machines[all[place % all.count]]?.hangs = true }
@@ -29,6 +30,7 @@ enum Accident: Sendable {
             for uid in contents.networks.keys { contents.networks[uid]?.isUp = false }
             for name in all { contents.machines[name]?.halt() }
         }
+        return all.filter { contents.machines[$0] == nil }
     }
 }
 
@@ -48,7 +50,7 @@ extension RandomScenario {
         case 0..<4:
             let accident = Accident.any(&generator)
             log.append("\(accident)")
-            harness.simulator.with { accident.strike(&$0, hasBackup: backups > 0) }
+            lostMachines.formUnion(harness.simulator.with { accident.strike(&$0, hasBackup: backups > 0) })
         case 4..<7:
             guard let olderStore else { return }
             log.append("the store was replaced by an older copy")

@@ -7,8 +7,10 @@ import Planning
 /// A command that a user runs on the cluster demo.
 enum Command: Sendable, Equatable {
     case create, reconcile, stop, start, backup, upgrade
-    /// - Parameter ownKey: whether the user passes their own SSH key, for when no machine accepts the stored one.
-    case update(recovers: Bool = false, ownKey: Bool = false)
+    /// - Parameters:
+    ///   - ownKey: whether the user passes their own SSH key, for when no machine accepts the stored one.
+    ///   - ownSpec: whether the user passes their spec file, for when no machine has the spec.
+    case update(recovers: Bool = false, ownKey: Bool = false, ownSpec: Bool = false)
     case roll(RollSelection = .differing)
     case restore(backup: String? = nil)
     /// Starts a rotation, or finishes the one in progress.
@@ -28,7 +30,7 @@ enum Command: Sendable, Equatable {
         case .create:
             guard let wanted else { return }
             _ = try await CreateCluster(context)(wanted, yes: true, preview: preview)
-        case .update(let recovers, let ownKey):
+        case .update(let recovers, let ownKey, _):
             var context = context
             if recovers {
                 context.recovery = RecoveryRequest(
@@ -59,7 +61,9 @@ enum Command: Sendable, Equatable {
                 let words = match.2.split(separator: " ").map(String.init)
                 func value(_ flag: String) -> String? { words.firstIndex(of: flag).flatMap { words.dropFirst($0 + 1).first } }
                 switch match.1 {
-                case "update": return .update(recovers: words.contains("--recover"), ownKey: words.contains("--ssh-key"))
+                case "update":
+                    return .update(
+                        recovers: words.contains("--recover"), ownKey: words.contains("--ssh-key"), ownSpec: words.contains("-f"))
                 case "rolling-update": return .roll(value("--machine").map { .machine($0) } ?? .differing)
                 case "restore": return .restore(backup: value("--backup"))
                 case "delete": return .delete(uid: value("--uid"))

@@ -11,17 +11,20 @@ extension RandomScenario {
         // Power-cycle the machines that hang.
         harness.simulator.with { contents in for name in contents.machines.keys { contents.machines[name]?.hangs = false } }
         var command = try await isGone ? Command.create : .update()
-        var advisedSpec: Cluster?
         for _ in 1...12 {
             // A user waits a little before retrying.
             try await harness.clock.context.sleep(.seconds(10))
-            let spec = command == .create ? Harness.initialCluster(controlPlane: 1, on: harness.simulator.provider) : advisedSpec
+            let spec: Cluster? =
+                switch command {
+                case .create: Harness.initialCluster(controlPlane: 1, on: harness.simulator.provider)
+                case .update(_, _, ownSpec: true): specInFile
+                default: nil
+                }
             let (failure, backups) = await RandomScenario.end(command, spec, harness.context())
             log.append("\(command): \(RandomScenario.text(failure))")
             try await take(backups, deletes: command.isDelete)
             if failure == nil, case .update = command { return try await problems() }
             command = try await isGone ? .create : failure.flatMap { Command.advised(by: $0) } ?? .update()
-            advisedSpec = (failure as? SlipwayError)?.hint?.contains("--recover -f FILE") == true ? specInFile : nil
         }
         return ["no update succeeded"]
     }
@@ -35,8 +38,8 @@ extension RandomScenario {
     /// because real providers don't report such a route and the range counts as free.
     private var contentsWithoutDeadRoutes: Simulator.Contents {
         var contents = harness.contents
-        let machines = contents.machines
-        for (uid, network) in contents.networks { contents.networks[uid]?.routes = network.routes.filter { machines[$0.value] != nil } }
+        let lost = lostMachines.subtracting(contents.machines.keys)
+        for (uid, network) in contents.networks { contents.networks[uid]?.routes = network.routes.filter { !lost.contains($0.value) } }
         return contents
     }
 

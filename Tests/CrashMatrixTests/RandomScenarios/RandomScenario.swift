@@ -20,6 +20,8 @@ struct RandomScenario {
     /// An earlier copy of the store. It is discarded when a backup is taken, so that going back to it never loses one.
     var olderStore: FolderCopy?
     var wasStoreReplaced = false
+    /// The machines that an accident destroyed.
+    var lostMachines: Set<String> = []
     /// The spec that the store had before it was last replaced. The user still has it in a file.
     var specInFile: Cluster?
     var backups = 0
@@ -85,6 +87,7 @@ struct RandomScenario {
         let there = Mutex<Simulator?>(nil)
         var (inWorld, inStore): (Failpoints?, Failpoints?)
         var other: Command?
+        let lost = Mutex<[String]>([])
         var line = "\(command)"
         switch interference {
         case .nothing: break
@@ -99,7 +102,9 @@ struct RandomScenario {
                     passed += 1
                     return passed == moment
                 }
-                if isTime { there.withLock { $0 }?.with { accident.strike(&$0, hasBackup: backups > 0) } }
+                guard isTime, let simulator = there.withLock({ $0 }) else { return }
+                let names = simulator.with { accident.strike(&$0, hasBackup: backups > 0) }
+                lost.withLock { $0 = names }
             }
         case .fullStore(let first): inStore = Failpoints(last: first)
         case .other(let command): other = command
@@ -125,6 +130,7 @@ struct RandomScenario {
         race.reach(.firstHasLock)
         let others = await beside.value
         there.withLock { $0 = nil }
+        lostMachines.formUnion(lost.withLock { $0 })
         if let killed = [inWorld, inStore].compactMap(\.self).first(where: \.isDead) {
             line += inWorld == nil ? ", the store full" : ", killed"
             line += " at \(killed.names.count), \(killed.names.last ?? "")"
