@@ -108,8 +108,33 @@ import Testing
         }
         model.observation.cluster = ClusterObservation(api: APIHealth(status: .unreachable))
         let error = try #require(throws: SlipwayError.self) { try model.plan() }
-        #expect(error.cause.contains(firstIsLost ? "only copy of its objects" : "3 of 3 members: quorum is lost"))
+        #expect(error.cause.contains("only copy of its objects") && !error.cause.contains(Self.controlPlane[1]))
         #expect(error.hint?.contains("slipway restore cluster demo") == true)
+    }
+
+    /// Two of three members are lost, and the replacement of one has been created.
+    @Test func machineThatWaitsToJoinDoesNotHideLossOfQuorum() throws {
+        var model = try converged()
+        model.change(Self.controlPlane[0]) { $0.etcd = EtcdFacts(id: 1, leader: nil, members: []) }
+        model.change(Self.controlPlane[1]) { facts in
+            facts.hasEtcdData = false
+            facts.etcd = nil
+            facts.services[.etcd] = "inactive"
+        }
+        model.observation.cloud.machines.removeAll { $0.name == Self.controlPlane[2] }
+        model.observation.hosts[Self.controlPlane[2]] = nil
+        let error = try #require(throws: SlipwayError.self) { try model.plan() }
+        #expect(error.cause.hasSuffix("quorum is lost"))
+    }
+
+    @Test func lostLearnerIsReplacedWithoutARestore() throws {
+        var model = try converged()
+        let (voter, learner) = (Self.controlPlane[0], Self.controlPlane[1])
+        let members = [EtcdFacts.Member(id: 1, name: voter, isLearner: false), .init(id: 2, name: learner, isLearner: true)]
+        model.change(voter) { $0.etcd = EtcdFacts(id: 1, leader: 1, members: members) }
+        model.observation.cloud.machines.removeAll { $0.name == learner }
+        model.observation.hosts[learner] = nil
+        #expect(try model.plan().steps.contains { $0.id == "etcd/\(learner)#leave-etcd" })
     }
 
     /// The store was reverted to an older copy, which has no record of the restore.

@@ -158,7 +158,8 @@ struct ServiceStart {
         guard try await !hasEtcdData(machine, state: state) else { return }
         throw SlipwayError(
             .refused, doing: "starting etcd", cause: "its data (\(NodePaths.etcdData)/member) is gone, and the cluster was initialised",
-            hint: "run the same command again to get a new plan")
+            hint: "run the same command again to get a new plan; "
+                + "if most members have lost their data for good: slipway restore cluster \(state.name)")
     }
 }
 

@@ -18,35 +18,37 @@ enum ControlPlaneRules {
     /// - Throws: `.refused` if quorum is permanently lost, naming the lost machines or data.
     static func check(_ input: PlanningInput, mark: EtcdMark) throws {
         guard case .initialised = mark else { return }
-        let cluster = input.state.name
-        let members = memberNames(input)
-        // Machines that haven't joined etcd or have left it don't affect the quorum.
-        var controlPlane = input.state.machines.values.filter {
-            $0.role == .controlPlane && $0.providerID != nil && members?.contains($0.name) ?? true
+        let voters = members(input).map { Set($0.filter { !$0.isLearner }.map(\.name)) }
+        // Machines that haven't joined etcd, are still learners or have left it don't affect the quorum.
+        let controlPlane = input.state.machines.values.filter {
+            $0.role == .controlPlane && $0.providerID != nil && voters?.contains($0.name) ?? true
         }.sorted { $0.name < $1.name }
+        func facts(_ name: String) -> HostFacts? { input.observation.hosts[name]?.facts }
         let lost = controlPlane.filter { isLost($0, input) }.map(\.name)
+        let remaining = controlPlane.map(\.name).filter { !lost.contains($0) }
         // An unreachable machine may still have its data.
-        let withoutData = controlPlane.map(\.name).filter { input.observation.hosts[$0]?.facts?.hasEtcdData == false }
-        // If etcd can't be asked, a machine whose etcd never started may still be waiting to join.
-        let waiting = withoutData.filter { members == nil && input.observation.hosts[$0]?.facts?.services[.etcd] == "inactive" }
-        let hasNoCopy = Set(lost + withoutData).count == controlPlane.count
-        let empty = withoutData.filter { hasNoCopy && lost.isEmpty || !waiting.contains($0) }
-        if hasNoCopy { controlPlane.removeAll { !lost.contains($0.name) && !empty.contains($0.name) } }
-        let gone = Set(lost + empty)
-        let count = max(controlPlane.count, 1)
-        // If the state has no control plane node, no machine can have the data.
-        let left = controlPlane.isEmpty ? 0 : controlPlane.count - gone.count
-        guard left < count / 2 + 1 else { return }
+        let holders = remaining.filter { facts($0)?.hasEtcdData != false }
+        // If etcd can't be asked, a machine without data whose etcd never started may be waiting to join.
+        let waiting = remaining.filter { voters == nil && !holders.contains($0) && facts($0)?.services[.etcd] == "inactive" }
+        let empty = remaining.filter { !holders.contains($0) && !waiting.contains($0) }
+        let gone = lost.count + empty.count
+        // Waiting machines can't vote. They only make it uncertain that those gone were members, while a stopped or unreachable member
+        // may yet settle that.
+        let isUncertain = !holders.allSatisfy { facts($0)?.services[.etcd] == "active" }
+        guard holders.count + (isUncertain ? waiting.count : 0) <= gone else { return }
         var parts: [String] = []
-        if controlPlane.isEmpty { parts.append("no machine of the control plane is known") }
-        if !lost.isEmpty { parts.append("the machine \(lost.joined(separator: ", ")) is gone") }
+        if !lost.isEmpty {
+            parts.append(lost.count == 1 ? "the machine \(lost[0]) is gone" : "the machines \(lost.joined(separator: ", ")) are gone")
+        }
         if !empty.isEmpty { parts.append("etcd's data on \(empty.joined(separator: ", ")) is gone (/var/lib/etcd/member)") }
+        if parts.isEmpty {
+            parts.append(controlPlane.isEmpty ? "no machine of the control plane is known" : "etcd's data is gone (/var/lib/etcd/member)")
+        }
+        let count = gone + holders.count
         throw SlipwayError(
-            .refused, at: Address(.etcd, cluster), doing: "checking etcd's quorum",
+            .refused, at: Address(.etcd, input.state.name), doing: "checking etcd's quorum",
             cause: parts.joined(separator: " and ")
-                + (count > 1
-                    ? ", \(gone.count) of \(count) members: quorum is lost"
-                    : ", and with it the cluster's only copy of its objects"),
+                + (count > 1 ? ", \(gone) of \(count) members: quorum is lost" : ", and with it the cluster's only copy of its objects"),
             hint: restoreHint(input.state) + "; Slipway never starts an empty etcd for a cluster that was initialised")
     }
 
