@@ -14,14 +14,18 @@ public enum Validation {
     ) -> ValidationReport {
         let input = PlanningInput(desired: desired, state: state, observation: observation, hasSecrets: true, content: content, now: now)
         let isLost = (try? ControlPlaneRules.check(input, mark: ControlPlaneRules.mark(input))) == nil
-        let view = View(desired: desired, state: input.state, observation: observation, content: content, now: now, isLost: isLost)
+        let view = View(
+            desired: desired, state: input.state, observation: observation, content: content, now: now,
+            running: Set(observation.cloud.machines.filter { $0.status == .running }.map(\.name)))
         var conditions = [
             view.network(), view.machines(), view.logins(), view.services(), view.etcd(), view.files(), view.certificates(), view.api(),
             view.nodes(), view.systemPods(), view.routes(),
         ]
         if !content.addons.isEmpty || observation.cluster.addons?.isEmpty == false { conditions.append(view.addons()) }
         if view.isStopped { conditions = conditions.map(view.stopped) }
-        return ValidationReport(cluster: state.name, isHealthy: conditions.allSatisfy(\.passed), conditions: conditions)
+        let report = ValidationReport(cluster: state.name, isHealthy: conditions.allSatisfy(\.passed), conditions: conditions)
+        // An update refuses to run once etcd has permanently lost its quorum, so no other remedy works.
+        return isLost ? report.replacingRemedies(with: ControlPlaneRules.restoreHint(state)) : report
     }
 
     private struct View {
@@ -30,8 +34,8 @@ public enum Validation {
         let observation: Observation
         let content: DesiredContent
         let now: Date
-        /// Whether etcd has permanently lost its quorum, which an update can't fix.
-        let isLost: Bool
+        /// The machines that a user can log in to.
+        let running: Set<String>
 
         var update: String { "run: slipway update cluster \(state.name) --yes" }
         var entries: [MachineEntry] { state.machines.values.sorted { $0.name < $1.name } }
@@ -46,11 +50,9 @@ public enum Validation {
             ValidationReport.Problem(address: "\(address)", cause: cause, remedy: remedy ?? update)
         }
 
-        /// The remedy for a lost control plane machine or lost etcd data.
-        var replacement: String { isLost ? ControlPlaneRules.restoreHint(state) : update }
-
         func log(_ machine: String, _ service: NodeService) -> String {
-            "check the log: slipway ssh \(state.name) \(machine) -- journalctl -u \(service.rawValue) -n 50; then \(update)"
+            guard running.contains(machine) else { return update }
+            return "check the log: slipway ssh \(state.name) \(machine) -- journalctl -u \(service.rawValue) -n 50; then \(update)"
         }
 
         /// Whether every created machine is stopped, as after `slipway stop` or a host reboot.
@@ -110,8 +112,8 @@ public enum Validation {
                 problems.append(
                     problem(
                         Address(.cluster, state.name),
-                        "the control plane has \(TerminalText.counted(control, "machine")) and should have \(desired.spec.controlPlane.count)",
-                        replacement))
+                        "the control plane has \(TerminalText.counted(control, "machine")) and should have \(desired.spec.controlPlane.count)"
+                    ))
             }
             for pool in desired.spec.pools {
                 let members = entries.filter { $0.pool == pool.name }
@@ -138,8 +140,7 @@ public enum Validation {
                 switch statuses[entry.name] {
                 case .running?: break
                 case let status?: problems.append(problem(address, "the machine is \(status.rawValue)"))
-                case nil:
-                    problems.append(problem(address, "the cloud does not have it", entry.role == .controlPlane ? replacement : nil))
+                case nil: problems.append(problem(address, "the cloud does not have it"))
                 }
             }
             for machine in observation.cloud.machines where state.machines[machine.name] == nil && machine.status != .terminated {
@@ -203,7 +204,7 @@ public enum Validation {
                 }
                 if initialised, !facts.hasEtcdData {
                     // The machine can rejoin as long as the others can form a quorum.
-                    problems.append(problem(address, "its data (/var/lib/etcd/member) is gone", replacement))
+                    problems.append(problem(address, "its data (/var/lib/etcd/member) is gone"))
                 } else if facts.services[.etcd] != "active" {
                     problems.append(
                         problem(address, "the member is \(facts.services[.etcd] ?? "not installed")", log(controlPlaneNode.name, .etcd)))
