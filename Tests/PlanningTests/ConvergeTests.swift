@@ -184,6 +184,17 @@ import Testing
         #expect(actions(try model.plan()) == ["state/etcd-initialised#mark-etcd"])
     }
 
+    @Test func startNeverFormsEtcdWithoutMembers() throws {
+        var model = ModelCluster()
+        for step in try model.plan().steps.prefix(while: { $0.action.name != .markEtcd }) { model.perform(step) }
+        model.observation.cloud.machines.removeAll { $0.role == .controlPlane }
+        model.observation.hosts["demo-control-plane-a-1"] = nil
+        let error = try #require(throws: SlipwayError.self) { try Planner.start(model.input) }
+        #expect(error.hint == "finish creating it: slipway update cluster demo --yes")
+        try model.converge()
+        #expect(model.state.etcd.isInitialised)
+    }
+
     @Test func certificatesAreRenewedNinetyDaysBeforeExpiry() throws {
         var model = try converged()
         let until = Int(model.now.timeIntervalSince1970) + 91 * 86_400

@@ -68,6 +68,13 @@ struct Converge {
     ///   - removesAddons: Whether to remove add-ons that are no longer in the spec.
     mutating func build(updatesRecoveryBundles: Bool, forgetsNodes: Bool, removesAddons: Bool) throws {
         try ControlPlaneRules.check(input, mark: mark)
+        // A start creates no machines, and would otherwise form etcd without members.
+        guard mark.isInitialised || !controlPlane.isEmpty else {
+            throw SlipwayError(
+                .refused, at: Address(.cluster, name), doing: "planning",
+                cause: "the cluster was never fully created, and it has no control plane machine",
+                hint: "finish creating it: slipway update cluster \(name) --yes")
+        }
         try refuseUnknown()
         try planSecrets()
         if forgetsNodes { prerequisites += planReturnedHosts() }
