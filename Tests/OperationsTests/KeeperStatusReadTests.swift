@@ -53,6 +53,7 @@ private struct StateAfterStatus: StateStore {
     func clusters() async throws -> [String] { try await base.clusters() }
     func readSecrets(_ cluster: String) async throws -> [String: Secret]? { try await base.readSecrets(cluster) }
     func sealedSecrets(_ cluster: String) async throws -> [UInt8]? { try await base.sealedSecrets(cluster) }
+    func spareSecrets(_ cluster: String) async throws -> [UInt8]? { try await base.spareSecrets(cluster) }
     func breakLock(_ cluster: String, id: String) async throws -> BrokenLock { try await base.breakLock(cluster, id: id) }
     func history(_ cluster: String) async throws -> [HistoryEntry] { try await base.history(cluster) }
     func runs(_ cluster: String) async throws -> [String] { try await base.runs(cluster) }

@@ -235,7 +235,7 @@ import Testing
     @Test func lostSecretsAreRecovered() async throws {
         try await withCluster { harness in
             let before = try await harness.state()
-            try lose(harness, "secrets.enc")
+            try lose(harness, "secrets.enc", "backups/secrets.enc")
             let refused = try await expectError(.refused) { _ = try await harness.update() }
             #expect(refused.hint?.contains("--recover --ssh-key") == true)
             try await expectError(.refused) { try await recover(harness) }
@@ -245,13 +245,64 @@ import Testing
         }
     }
 
+    @Test func secretsAreRecoveredFromSpareCopy() async throws {
+        try await withCluster { harness in
+            let secrets = try await harness.store.readSecrets("demo")
+            try lose(harness, "secrets.enc")
+            _ = try await recover(harness)
+            #expect(try await harness.store.readSecrets("demo") == secrets)
+        }
+    }
+
+    @Test func commandsNameLostSecretsAsTheCause() async throws {
+        try await withCluster { harness in
+            _ = try await BackupCluster(harness.context)("demo")
+            try lose(harness, "secrets.enc")
+            let commands: [@Sendable (OperationContext) async throws -> Void] = [
+                { _ = try await BackupCluster($0)("demo") },
+                { _ = try await RestoreCluster($0)("demo", yes: false) { _ in } },
+                { _ = try await RotateCluster($0)("demo", Set(KeyRotation.Kind.allCases), yes: false) { _ in } },
+                { _ = try await AdminAccess($0).login("demo", machine: Harness.worker) },
+            ]
+            for command in commands {
+                let error = try await expectError(.refused) { try await command(harness.context) }
+                #expect(error.cause.contains("secrets are missing") && error.hint?.contains("--recover") == true)
+            }
+            let problems = try await ValidateCluster(harness.context)("demo").distinctProblems
+            #expect(problems.first?.cause.contains("secrets are missing") == true)
+            #expect(problems.allSatisfy { $0.remedy.contains("--recover") })
+        }
+    }
+
+    @Test func backupIsRestoredAfterLosingSecretsAndControlPlane() async throws {
+        try await withCluster { harness in
+            _ = try await BackupCluster(harness.context)("demo")
+            try lose(harness, "secrets.enc", "backups/secrets.enc")
+            harness.simulator.with { $0.machines = $0.machines.filter { $0.value.record.role != .controlPlane } }
+            let error = try await expectError(.refused) { try await recover(harness) }
+            #expect(error.hint?.contains("slipway restore cluster demo") == true)
+            _ = try await RestoreCluster(harness.context)("demo", yes: true) { _ in }
+            #expect(try await harness.validate() == [:])
+            #expect(try await harness.state().machines[Harness.worker] != nil, "the workers are kept")
+        }
+    }
+
+    @Test func rejectedSSHKeyIsNotReportedAsAnOutage() async throws {
+        try await withCluster { harness in
+            try loseStore(harness)
+            let error = try await expectError(.refused) { try await recover(harness, key: SSHKeyPair()) }
+            #expect(error.cause.hasPrefix("no control plane machine accepts the SSH key"))
+            #expect(error.hint?.contains("--recover --ssh-key FILE") == true)
+        }
+    }
+
     /// Each backup is stored with the secrets that decrypt it.
     @Test(arguments: [["secrets.enc"], ["secrets.enc", "state.json", "journal.jsonl"]])
     func secretsAreRecoveredFromBackup(_ files: [String]) async throws {
         try await withCluster { harness in
             let secrets = try await harness.store.readSecrets("demo")
             _ = try await BackupCluster(harness.context)("demo")
-            for file in files { try lose(harness, file) }
+            for file in files + ["backups/secrets.enc"] { try lose(harness, file) }
             _ = try await recover(harness)
             #expect(try await harness.store.readSecrets("demo") == secrets)
             #expect(try await harness.validate() == [:])

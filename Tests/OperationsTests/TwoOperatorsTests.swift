@@ -106,7 +106,9 @@ import Testing
     @Test func concurrentRecoveriesRecoverOnce() async throws {
         try await Harness.withCluster { harness in
             let secrets = try #require(try await harness.store.readSecrets("demo"))
-            try FileManager.default.removeItem(atPath: "\(harness.store.root)/demo/secrets.enc")
+            for file in ["secrets.enc", "backups/secrets.enc"] {
+                try FileManager.default.removeItem(atPath: "\(harness.store.root)/demo/\(file)")
+            }
             var context = harness.context
             context.lockTimeout = .seconds(600)
             context.recovery = RecoveryRequest()

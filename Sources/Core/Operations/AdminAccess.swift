@@ -136,7 +136,7 @@ public struct AdminAccess: Sendable {
 
     private func read(_ name: String) async throws -> (ClusterState, ClusterSecrets) {
         let state = try await context.recoveredState(of: name)
-        guard let stored = try await context.store.readSecrets(name) else {
+        guard let stored = try await context.secretsIfCreated(of: state, doing: "reading its secrets") else {
             throw SlipwayError(
                 .failed, at: Address(.cluster, name), doing: "reading its secrets", cause: "the secrets have not been created yet",
                 hint: "create it with: slipway update cluster \(name) --yes")

@@ -2,6 +2,7 @@ public import Bootstrap
 public import ClusterModel
 import Drivers
 import Foundation
+import Planning
 public import StateStore
 
 /// The external dependencies of an operation. The command line creates it in one place, and tests create their own.
@@ -99,5 +100,13 @@ public struct OperationContext: Sendable {
                     + "; if its state was lost: slipway update cluster \(name) --recover")
         }
         return state
+    }
+
+    /// Returns the cluster's secrets, or nil if they haven't been created yet.
+    /// - Throws: `.refused` if the store has lost them.
+    func secretsIfCreated(of state: ClusterState, doing: String) async throws -> [String: Secret]? {
+        let secrets = try await store.readSecrets(state.name)
+        if secrets == nil, state.dependsOnSecrets, !state.deleting { throw state.lostSecrets(doing: doing) }
+        return secrets
     }
 }

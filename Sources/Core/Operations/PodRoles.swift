@@ -21,7 +21,7 @@ public struct PodRoles: Sendable {
         let doing = "exporting the issuer"
         let state = try await context.recoveredState(of: name)
         let issuer = try Self.issuer(of: state, doing: doing)
-        guard let stored = try await context.store.readSecrets(name) else { throw Self.notCreated(name, doing: doing) }
+        guard let stored = try await context.secretsIfCreated(of: state, doing: doing) else { throw Self.notCreated(name, doing: doing) }
         return (issuer.url, state.uid, issuer.documents(try ClusterSecrets(decoding: stored).tokenKeys()))
     }
 

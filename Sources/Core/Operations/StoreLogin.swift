@@ -58,7 +58,7 @@ public struct StoreLogin: Sendable {
     /// Saves the login before the spec refers to it. The spec's current logins stay until the machines have the new one.
     private func save(_ login: Secret, named id: String, in session: any StateSession) async throws {
         let state = try await session.known()
-        guard let secrets = try await session.secrets() else {
+        guard let secrets = try await context.secretsIfCreated(of: state, doing: "saving the login") else {
             throw SlipwayError(
                 .notFound, at: Address(.secrets, state.name), doing: "saving the login", cause: "the cluster has no secrets yet",
                 hint: "run slipway update cluster \(state.name) --yes first")

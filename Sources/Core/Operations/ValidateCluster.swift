@@ -95,11 +95,11 @@ public struct ValidateCluster: Sendable {
         return history
     }
 
-    /// Returns the error if the store has an outdated copy of the cluster. Rereads the state, which a run may have changed since.
+    /// Returns the error if the store is outdated or has lost the secrets. Rereads the state, which a run may have changed since.
     private func older(than observation: Observation, _ name: String, in cloud: any Cloud) async throws -> SlipwayError? {
         guard let state = try await context.store.readState(name) else { return nil }
-        let secrets = try await context.store.readSecrets(name).map { try ClusterSecrets(decoding: $0) }
         do {
+            let secrets = try await context.secretsIfCreated(of: state, doing: "validating").map { try ClusterSecrets(decoding: $0) }
             try await Admission(context).check(state, secrets: secrets?.mark, seen: observation, in: cloud)
             return nil
         } catch let error as SlipwayError {

@@ -151,15 +151,7 @@ struct Converge {
 
     mutating func planSecrets() throws {
         guard !input.hasSecrets else { return }
-        if mark != .none || input.state.machines.values.contains(where: { $0.providerID != nil }) {
-            throw SlipwayError(
-                .refused, at: Address(.secrets, name), doing: "planning",
-                cause: "the cluster's secrets are missing from the store, and its machines depend on them",
-                hint:
-                    "put secrets.enc back from a copy of the store; or recover them from the control plane, with a private key that matches "
-                    + "access.sshPublicKeys: slipway update cluster \(name) --recover --ssh-key FILE; where the store has a backup of the "
-                    + "cluster, --recover alone is enough")
-        }
+        if mark != .none || input.state.dependsOnSecrets { throw input.state.lostSecrets(doing: "planning") }
         prerequisites.append(
             builder.add(
                 Address(.secrets, name), .record(.ensureSecrets),

@@ -51,6 +51,9 @@ public protocol StateStore: Sendable {
     /// Returns the cluster's secrets in their stored, encrypted form, or nil if none were saved.
     func sealedSecrets(_ cluster: String) async throws -> [UInt8]?
 
+    /// Returns the store's spare copy of the sealed secrets, which is from the last save or the one before it.
+    func spareSecrets(_ cluster: String) async throws -> [UInt8]?
+
     /// Decrypts data returned by `sealedSecrets`. Throws as `readSecrets` does.
     func openSecrets(_ sealed: [UInt8], cluster: String) async throws -> [String: Secret]
 

@@ -20,6 +20,7 @@ public struct FailpointStore: StateStore {
     public var images: any FileStorage { base.images }
     public var keepers: any FileStorage { base.keepers }
     public func sealedSecrets(_ cluster: String) async throws -> [UInt8]? { try await base.sealedSecrets(cluster) }
+    public func spareSecrets(_ cluster: String) async throws -> [UInt8]? { try await base.spareSecrets(cluster) }
     public func resealSecrets(_ sealed: [UInt8], cluster: String) async throws -> (sealed: [UInt8], key: KeyInfo) {
         try await base.resealSecrets(sealed, cluster: cluster)
     }

@@ -71,6 +71,7 @@ struct LockRaceStore: StateStore {
     func readState(_ cluster: String) async throws -> ClusterState? { try await base.readState(cluster) }
     func readSecrets(_ cluster: String) async throws -> [String: Secret]? { try await base.readSecrets(cluster) }
     func sealedSecrets(_ cluster: String) async throws -> [UInt8]? { try await base.sealedSecrets(cluster) }
+    func spareSecrets(_ cluster: String) async throws -> [UInt8]? { try await base.spareSecrets(cluster) }
     func openSecrets(_ sealed: [UInt8], cluster: String) async throws -> [String: Secret] {
         try await base.openSecrets(sealed, cluster: cluster)
     }

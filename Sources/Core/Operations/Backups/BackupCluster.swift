@@ -13,7 +13,8 @@ public struct BackupCluster: Sendable {
     /// - Throws: `.unreachable` if no etcd member responds.
     public func callAsFunction(_ name: String, keep: Int? = nil) async throws -> BackupSummary {
         let state = try await context.recoveredState(of: name)
-        guard let secrets = try await context.store.readSecrets(name), let sealed = try await context.store.sealedSecrets(name),
+        guard let secrets = try await context.secretsIfCreated(of: state, doing: "creating a backup"),
+            let sealed = try await context.store.sealedSecrets(name),
             state.etcd.isInitialised
         else {
             throw SlipwayError(

@@ -39,7 +39,7 @@ public struct RestoreCluster: Sendable {
         return try await context.locked(name, "restore") { session in
             var context = context
             let state = try await session.known()
-            let secrets = try await context.store.readSecrets(name)
+            let secrets = try await context.secretsIfCreated(of: state, doing: "planning the restore")
             let machines = try await ControlPlaneMachines(admitting: state, secrets: secrets, context: context)
             // This plan adds the other members and starts everything else. Only then is it known which nodes the backup brought back.
             var run = PlanRun(

@@ -229,10 +229,15 @@ public struct RecoverCluster: Sendable {
         return secrets.following(later)
     }
 
-    /// Returns the store's secrets or, if they are lost, those of the newest backup. Unless it was rotated since, that SSH key still opens
-    /// the machines, which hold the newer secrets.
+    /// Returns the store's secrets or, if they are lost, its spare copy or those of the newest backup. Unless it was rotated since, that
+    /// SSH key still opens the machines, which hold the newer secrets.
     private func knownSecrets(of cluster: ClusterIdentity, in session: any StateSession) async throws -> ClusterSecrets? {
         if let stored = try await session.secrets() { return try ClusterSecrets(decoding: stored) }
+        if await session.state?.uid == cluster.uid, let sealed = try await context.store.spareSecrets(cluster.name),
+            let opened = try? await context.store.openSecrets(sealed, cluster: cluster.name)
+        {
+            return try ClusterSecrets(decoding: opened)
+        }
         let backupStore = BackupStore(cluster.name, in: context.store)
         for record in try await backupStore.records(uid: cluster.uid).reversed() {
             guard let sealed = try await backupStore.secrets(of: record),
@@ -251,6 +256,11 @@ public struct RecoverCluster: Sendable {
             throw Self.noKey(state.name, on: infrastructure.cloud, "the secrets are lost, and there is no SSH key that its machines accept")
         }
         let survey = try await surveyControlPlane(state.identity, infrastructure, identities: identities)
+        // Without a control plane, there is nothing newer to find, and a restore needs these secrets.
+        if let known, !survey.seen.machines.contains(where: { $0.role == .controlPlane && $0.status != .terminated }) {
+            context.reportIfCreated(try await session.saveSecrets(try follow(known, [:], survey).encoded()))
+            return await say(["recovered the secrets of cluster \(state.name) from a copy in the store"], log: session)
+        }
         guard let bundle = newest(survey.answers), let secrets = try newestSecrets(survey.answers, nil, prefersBundles: true) else {
             try refuse(state.identity, survey, on: infrastructure.cloud, spec: nil, hasSecrets: false)
             return
@@ -378,7 +388,10 @@ public struct RecoverCluster: Sendable {
             return "\(controlPlaneNode.name): \(why)"
         }
         let isStopped = controlPlane.contains { $0.status == .stopped } || seen.network?.isUp == false
-        let isLocked = hasSecrets && !isReached && answers.values.contains { if case .locked = $0 { true } else { false } }
+        let isLocked = !isReached && answers.values.contains { if case .locked = $0 { true } else { false } }
+        if isLocked, !hasSecrets {
+            throw Self.noKey(cluster.name, on: cloud, "no control plane machine accepts the SSH key (\(each.joined(separator: "; ")))")
+        }
         throw SlipwayError(
             .refused, at: Address(.cluster, cluster.name), doing: "recovering the cluster",
             cause: (isReached
@@ -402,7 +415,7 @@ public struct RecoverCluster: Sendable {
             .refused, at: Address(.cluster, name), doing: "recovering the cluster", cause: cause,
             hint: "bring a copy of the store back; or give the private key of one of the spec's access.sshPublicKeys: "
                 + "slipway update cluster \(name) --recover --ssh-key FILE; "
-                + "otherwise the only option is: \(LostCluster.deletion(of: name, on: cloud.provider)), which finds what it owns by tags")
+                + "otherwise the only option is: \(LostCluster.deletion(of: name, on: cloud.provider))")
     }
 
     /// Prints the lines, and also writes them to a new run log.
@@ -412,9 +425,4 @@ public struct RecoverCluster: Sendable {
         for line in lines { log.append(RunEvent(time: context.run.now(), elapsed: 0, kind: .message, message: line)) }
         await log.close()
     }
-}
-
-extension ClusterState {
-    /// Whether the cluster has machines or etcd data that depend on its secrets.
-    fileprivate var dependsOnSecrets: Bool { machines.values.contains { $0.providerID != nil } || etcd != .none }
 }

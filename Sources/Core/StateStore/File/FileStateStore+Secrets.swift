@@ -7,6 +7,11 @@ extension FileStateStore {
         return try await BlockingWork.run { try files.read(folder.secrets) }
     }
 
+    public func spareSecrets(_ cluster: String) async throws -> [UInt8]? {
+        let folder = try folder(cluster)
+        return try await BlockingWork.run { try files.read(folder.secretsCopy) }
+    }
+
     public func resealSecrets(_ sealed: [UInt8], cluster: String) async throws -> (sealed: [UInt8], key: KeyInfo) {
         try await BlockingWork.run { try key.reseal(sealed, cluster: cluster, files) }
     }

@@ -5,6 +5,8 @@ import HostFiles
 extension S3StateStore {
     public func sealedSecrets(_ cluster: String) async throws -> [UInt8]? { try await objects.get(try keys(cluster).secrets)?.bytes }
 
+    public func spareSecrets(_ cluster: String) async throws -> [UInt8]? { try await objects.get(try keys(cluster).secretsCopy)?.bytes }
+
     public func resealSecrets(_ sealed: [UInt8], cluster: String) async throws -> (sealed: [UInt8], key: KeyInfo) {
         try await BlockingWork.run { [key] in try key.reseal(sealed, cluster: cluster) }
     }
