@@ -44,6 +44,15 @@ extension Simulator.Contents {
 }
 
 extension RandomScenario {
+    /// A machine that was lost before the state recorded it has left no trace, so it may be created again under the same name.
+    func forgetUnrecordedLosses() async throws {
+        guard let state = try await harness.store.readState("demo") else { return }
+        let unrecorded = lostMachines.filter { state.machines[$0].map { $0.providerID == nil } ?? false }
+        harness.simulator.with { contents in
+            contents.made = contents.made.filter { !unrecorded.contains($0) || contents.machines[$0] != nil }
+        }
+    }
+
     /// Causes a random failure between two commands.
     mutating func accident() async throws {
         switch Int.random(in: 0..<8, using: &generator) {

@@ -20,6 +20,7 @@ extension RandomScenario {
                 case .update(_, _, ownSpec: true): specInFile
                 default: nil
                 }
+            try await forgetUnrecordedLosses()
             let (failure, backups) = await RandomScenario.end(command, spec, harness.context())
             log.append("\(command): \(RandomScenario.text(failure))")
             try await take(backups, deletes: command.isDelete)
@@ -44,8 +45,12 @@ extension RandomScenario {
     }
 
     private func problems() async throws -> [String] {
-        guard let state = try await harness.store.readState("demo") else { return ["there is no state"] }
+        guard var state = try await harness.store.readState("demo") else { return ["there is no state"] }
         let contents = wasStoreReplaced ? contentsWithoutDeadRoutes : harness.contents
+        // An update with nothing to do doesn't record new public addresses, because every login reads them from the cloud.
+        for (name, machine) in contents.machines where wasStoreReplaced {
+            state.machines[name]?.accessAddress = machine.record.accessAddress
+        }
         var problems = EndState.problems(contents, state)
         let lost = notes.subtracting(contents.networks.values.flatMap(\.objects.keys))
         if !lost.isEmpty { problems.append("written objects are lost: \(lost.sorted())") }

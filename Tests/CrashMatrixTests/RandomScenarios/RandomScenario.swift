@@ -84,6 +84,7 @@ struct RandomScenario {
     }
 
     private mutating func perform(_ command: Command, spec: Cluster?, _ interference: Interference = .nothing) async throws {
+        try await forgetUnrecordedLosses()
         let there = Mutex<Simulator?>(nil)
         var (inWorld, inStore): (Failpoints?, Failpoints?)
         var other: Command?

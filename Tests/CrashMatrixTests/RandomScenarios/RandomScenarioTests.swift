@@ -10,7 +10,10 @@ import Testing
 @Suite(.serialized) struct RandomScenarioTests {
     private static let acts = 8
     /// Rare scenarios that the long run found. The daily run repeats them.
-    private static let rareSeeds = [622_952_286, 622_952_342, 622_952_425, 700_000_090, 700_000_144, 800_000_028]
+    private static let rareSeeds = [
+        21_842_351, 21_842_724, 21_843_987, 21_844_328, 21_844_604, 622_952_286, 622_952_342, 622_952_425, 700_000_090, 700_000_144,
+        800_000_028,
+    ]
 
     /// `$SLIPWAY_TEST_LIFE=SEED` replays one scenario and prints its log. `FIRST-LAST` runs a range of seeds.
     @Test func updateRecoversFromAnyRandomScenario() async throws {
