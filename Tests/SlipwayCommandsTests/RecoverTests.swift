@@ -78,6 +78,10 @@ import Testing
             #expect(alone.code == 64 && alone.messages.contains("--ssh-key needs --recover"))
             let none = await shell.run("update", "cluster", "demo", "--recover", "--ssh-key", "\(shell.folder)/none")
             #expect(none.code == 66 && none.messages.replacing(/\s+/, with: " ").contains("there is no such file"))
+            let publicKey = try shell.write(SSHKeyPair().authorizedKey(comment: "ann@example.com"), to: "key.pub")
+            try FileManager.default.setAttributes([.posixPermissions: 0o644], ofItemAtPath: publicKey)
+            let wrongHalf = await shell.run("update", "cluster", "demo", "--recover", "--ssh-key", publicKey)
+            #expect(wrongHalf.code == 77 && wrongHalf.messages.contains("looks like a public key"), "\(wrongHalf.messages)")
             let unknown = await shell.run("update", "cluster", "none", "--recover")
             #expect(unknown.code == 66 && unknown.messages.contains("neither the store nor"), "\(unknown.messages)")
         }

@@ -110,7 +110,8 @@ public struct KeyFile: Sendable, Equatable {
     func missing(_ id: String) -> SlipwayError {
         SlipwayError(
             .notFound, doing: "reading the key file", cause: "the key \(id) that encrypted the secrets is not here: \(path)",
-            hint: "restore the key file from your backup, or specify it with --key-file")
+            hint: "restore the key file from your backup, or specify it with --key-file; "
+                + "if no copy is left, move each cluster's secrets.enc out of the store, and add --recover --ssh-key FILE")
     }
 
     private func refusal(_ cause: String, hint: String?) -> SlipwayError {
