@@ -134,6 +134,22 @@ import Testing
         #expect(scenario.harness.progress.contains { $0.contains("in sync") }, "the reason for the wait is reported")
     }
 
+    @Test func learnerOfAnInterruptedJoinIsRemovedBeforeAnotherIsAdded() async throws {
+        let scenario = Scenario(
+            members: [try Scenario.member(1), try Scenario.member(3, name: "", isLearner: true)], healthy: [Self.names[0]])
+        scenario.hosts.on("member remove 3") { [scenario] _ in
+            scenario.members.withLock { $0.removeAll { $0.ID == 3 } }
+            return HostResult(exitStatus: 0, output: [], errorOutput: [])
+        }
+        scenario.hosts.on(EtcdFormation.wipeScript)
+        scenario.hosts.on("member add", status: 1, error: "Error: etcdserver: unhealthy cluster")
+        scenario.hosts.on("journalctl")
+        let error = try await expectError(.failed) { _ = try await scenario.perform(.etcd(.joinEtcd), on: Self.names[1]) }
+        #expect(error.cause.hasSuffix("unhealthy cluster"), "etcd's reason is reported")
+        #expect(scenario.members.withLock { $0.map(\.ID) } == [1])
+        #expect(scenario.hosts.calls.filter { $0.script.contains(EtcdFormation.wipeScript) }.map(\.machine) == [Self.names[2]])
+    }
+
     @Test func newMemberStartsAsLearnerWithFullMemberList() async throws {
         let scenario = Scenario(members: Array(try all().prefix(2)), healthy: Array(Self.names.prefix(2)))
         let runs = Mutex(false)

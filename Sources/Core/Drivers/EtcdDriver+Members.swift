@@ -16,12 +16,14 @@ extension EtcdDriver {
         }
         let voter = try await voter(other: name, state: state)
         let url = EtcdFormation.peerURL("\(address)")
-        if let own = try await members(on: voter, state: state).first(where: { $0.peerURLs == [url] }) {
+        let listed = try await members(on: voter, state: state)
+        if let own = listed.first(where: { $0.peerURLs == [url] }) {
             if !own.isLearner, !own.name.isEmpty, try await allHealthy([name], state: state) {
                 try await finish(on: name, state: state)
                 return .unchanged
             }
         } else {
+            for other in listed where other.isLearner { try await removeLearner(other, voter: voter, state: state, context: context) }
             context.progress("adding it as a learner")
             try await changing("adding the member", on: voter, Etcdctl.addLearner(name, peerURL: url), state: state, context: context) {
                 try await members(on: voter, state: state).contains { $0.peerURLs == [url] }
@@ -33,6 +35,15 @@ extension EtcdDriver {
         try await promote(url, voter: voter, state: state, context: context)
         try await wait("healthy", name, state: state, context: context) { try await allHealthy([name], state: state) }
         return .changed
+    }
+
+    /// Removes a learner that an interrupted join left behind, because etcd accepts only one at a time. It has no vote, and its machine
+    /// starts over when its own turn comes.
+    private func removeLearner(_ learner: EtcdFacts.Member, voter: String, state: ClusterState, context: StepContext) async throws {
+        context.progress("removing a learner whose join was interrupted")
+        try await remove(learner, on: voter, state: state, context: context)
+        let machine = state.machines.controlPlane.first { $0.address.map { learner.peerURLs == [EtcdFormation.peerURL("\($0)")] } == true }
+        if let machine { await wipe(machine.name, state: state) }
     }
 
     private func start(
@@ -90,11 +101,15 @@ extension EtcdDriver {
         }
         if !own.isLearner { try await refuseLossOfQuorum(leaving: own, of: listed, state: state) }
         await moveLeadership(off: name, own, to: listed.first { $0.name == voter }, state: state, context: context)
-        try await changing("removing the member", on: voter, Etcdctl.remove(own.id), state: state, context: context) {
-            try await !members(on: voter, state: state).contains { $0.id == own.id }
-        }
+        try await remove(own, on: voter, state: state, context: context)
         await wipe(name, state: state)
         return .changed
+    }
+
+    private func remove(_ member: EtcdFacts.Member, on voter: String, state: ClusterState, context: StepContext) async throws {
+        try await changing("removing the member", on: voter, Etcdctl.remove(member.id), state: state, context: context) {
+            try await !members(on: voter, state: state).contains { $0.id == member.id }
+        }
     }
 
     /// Checks right before the removal that the remaining members have a quorum of their own.
@@ -199,7 +214,7 @@ extension EtcdDriver {
         }
         guard done == nil else { return }
         throw SlipwayError(
-            .failed, doing: doing, cause: "etcd refused it for \(Self.timeout)",
+            .failed, doing: doing, cause: "etcd refused it for \(Self.timeout)" + (lines.last.map { ": \($0)" } ?? ""),
             hint: "slipway ssh \(state.name) \(voter) -- journalctl -u etcd -n 50", log: await login.unitLog(.etcd, on: voter, state: state)
         )
     }
