@@ -139,6 +139,20 @@ import Testing
     }
 
     /// Bundles are missing if they were damaged, or if an earlier release created the cluster.
+    @Test func nodeOfLostMachineIsDeletedIfAPIWasDownDuringRecovery() async throws {
+        try await withCluster { harness in
+            try lose(harness, "state.json", "journal.jsonl")
+            harness.simulator.with { contents in
+                contents.machines[Harness.worker] = nil
+                for name in contents.machines.keys where name.contains("control-plane") {
+                    contents.machines[name]?.services[.apiserver] = "inactive"
+                }
+            }
+            try await recover(harness, yes: true)
+            #expect(try await harness.validate() == [:])
+        }
+    }
+
     @Test func recoveryWithoutBundlesRequiresSpec() async throws {
         try await withCluster { harness in
             let before = try await harness.state()
@@ -192,6 +206,8 @@ import Testing
         try await withCluster { harness in
             try loseStore(harness)
             let error = try await expectError(.refused) { try await recover(harness, key: SSHKeyPair()) }
+            #expect(error.cause.hasPrefix("no control plane machine accepts the SSH key"))
+            #expect(error.hint?.contains("--recover --ssh-key FILE") == true)
             #expect(error.cause.contains("demo-control-plane-a-1: the host does not let root in with this key"))
             #expect(try await harness.store.readState("demo") == nil)
         }
@@ -284,15 +300,6 @@ import Testing
             _ = try await RestoreCluster(harness.context)("demo", yes: true) { _ in }
             #expect(try await harness.validate() == [:])
             #expect(try await harness.state().machines[Harness.worker] != nil, "the workers are kept")
-        }
-    }
-
-    @Test func rejectedSSHKeyIsNotReportedAsAnOutage() async throws {
-        try await withCluster { harness in
-            try loseStore(harness)
-            let error = try await expectError(.refused) { try await recover(harness, key: SSHKeyPair()) }
-            #expect(error.cause.hasPrefix("no control plane machine accepts the SSH key"))
-            #expect(error.hint?.contains("--recover --ssh-key FILE") == true)
         }
     }
 

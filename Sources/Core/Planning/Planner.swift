@@ -90,7 +90,8 @@ public enum Planner {
         }
         var deferrals = fleet.deferrals
         if !stoppedEtcdMachines.isEmpty { deferrals.append(.etcdStopped) }
-        if isBlocked { deferrals.append(.apiDown) }
+        let mayMissNodes = input.isRecovering && intent == .update && converge.mark.isInitialised && !input.knowsWorkload && !isBlind
+        if isBlocked || mayMissNodes { deferrals.append(.apiDown) }
         if isBlind { deferrals.append(.restore) }
         if intent != .repair, try leavesZone(fleet, input) { deferrals.append(.networkZones) }
         // A failed publication would block a rolling update's replacements.
