@@ -81,6 +81,13 @@ import Testing
         #expect(!rest.isDeferred && rest.steps.map(\.id) == ["node/\(gone)#delete-node"])
     }
 
+    @Test func networkIsMarkedAsInitialisedBeforeDataIsRestored() throws {
+        var model = try converged()
+        model.observation.cloud.network?.tags[Tag.etcdMark] = nil
+        let steps = try Planner.restore(model.input, backup: "copy", on: nil).steps.map(\.id)
+        #expect(steps.prefix(2) == ["state/etcd-initialised#mark-etcd", "etcd/demo#restore-etcd"])
+    }
+
     /// The backup was taken after the kubelet had registered the node, and before Slipway admitted it.
     @Test func staleNodeThatWasNeverAdmittedIsDeletedButManualNodesStay() throws {
         var model = try converged()
@@ -125,6 +132,17 @@ import Testing
         model.observation.hosts[Self.controlPlane[2]] = nil
         let error = try #require(throws: SlipwayError.self) { try model.plan() }
         #expect(error.cause.hasSuffix("quorum is lost"))
+    }
+
+    /// etcd refuses a new member while a voter is dead, whether that voter is going to rejoin or is surplus.
+    @Test(arguments: [3, 1]) func memberWithoutDataLeavesBeforeAnyOtherChange(count: Int) throws {
+        var model = try converged()
+        let last = Self.controlPlane[2]
+        model.desired.spec.controlPlane.count = count
+        model.change(last) { $0.hasEtcdData = false }
+        model.change(Self.controlPlane[0]) { $0.isFormingEtcd = true }
+        let changes = try model.plan().steps.filter { [.joinEtcd, .leaveEtcd].contains($0.action.name) }
+        #expect(changes.first?.id == "etcd/\(last)#leave-etcd")
     }
 
     @Test func lostLearnerIsReplacedWithoutARestore() throws {

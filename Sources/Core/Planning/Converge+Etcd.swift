@@ -29,18 +29,25 @@ extension Converge {
                 reason: Reason("etcd", old: "forming", new: "never formed again"))
             for machine in controlPlane { prepared[machine.design.name, default: []].append(marked) }
             formed = marked
-        case .initialised(let token):
-            if input.state.etcd != mark || taggedMark != mark {
-                let behind = input.state.etcd != mark ? "the state" : "the network's tag"
-                builder.add(
-                    Address(.state, "etcd-initialised"), .record(.markEtcd(mark: .initialised(token: token))), after: prerequisites,
-                    reason: Reason("etcd", old: "not yet noted in \(behind)", new: "initialised"))
-            }
+        case .initialised:
+            planInitialisedMark(after: prerequisites)
             for machine in controlPlane where !isJoining(machine) && (!machine.isActive(.etcd) || machine.needsStart) {
                 start([.etcd], part: "etcd", on: machine, after: prepared[machine.design.name] ?? [])
             }
+            planMembersWithoutData()
             for machine in controlPlane where isJoining(machine) { planJoin(machine) }
         }
+    }
+
+    /// Records that etcd is initialised, if the state or the network's tag doesn't say so yet.
+    /// - Returns: the step, or nil if both do.
+    @discardableResult
+    mutating func planInitialisedMark(after: [String]) -> String? {
+        guard input.state.etcd != mark || taggedMark != mark else { return nil }
+        let behind = input.state.etcd != mark ? "the state" : "the network's tag"
+        return builder.add(
+            Address(.state, "etcd-initialised"), .record(.markEtcd(mark: mark)), after: after,
+            reason: Reason("etcd", old: "not yet noted in \(behind)", new: "initialised"))
     }
 
     /// Returns whether the machine is not yet a voting member.
@@ -50,17 +57,22 @@ extension Converge {
         return own == nil || own?.isLearner == true || (machine.facts.map { !$0.hasEtcdData || $0.isFormingEtcd } ?? false)
     }
 
+    /// Removes members that lost their data while the others kept theirs. They have to rejoin as new members, and etcd accepts no new
+    /// member while one is dead.
+    private mutating func planMembersWithoutData() {
+        let members = ControlPlaneRules.memberNames(input) ?? []
+        for machine in controlPlane where machine.facts?.hasEtcdData == false && members.contains(machine.design.name) {
+            membership = [
+                builder.add(
+                    Address(.etcd, machine.design.name), .etcd(.leaveEtcd), after: membership + prerequisites, tokens: [.etcdMembership],
+                    guards: [.etcdQuorum], reason: Reason("etcd member", old: "its data is gone"))
+            ]
+        }
+    }
+
     private mutating func planJoin(_ machine: MachineSituation) {
         let name = machine.design.name
         let address = Address(.etcd, name)
-        if machine.facts?.hasEtcdData == false, ControlPlaneRules.memberNames(input)?.contains(name) == true {
-            // This member lost its data while the others kept theirs, so it has to rejoin as a new member.
-            membership = [
-                builder.add(
-                    address, .etcd(.leaveEtcd), after: membership + prerequisites, tokens: [.etcdMembership], guards: [.etcdQuorum],
-                    reason: Reason("etcd member", old: "its data is gone"))
-            ]
-        }
         let started = controlPlane.flatMap { $0.design.name == name ? [] : (prepared[$0.design.name] ?? []) }
         let joined = builder.add(
             address, .etcd(.joinEtcd), after: (prepared[name] ?? []) + membership + started, tokens: [.etcdMembership],

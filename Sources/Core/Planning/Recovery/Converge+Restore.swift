@@ -44,7 +44,9 @@ extension Converge {
             try planRoute(machine)
             if hasLeader { try planContent(machine) } else { try planContentWhileStopped(machine) }
         }
-        let ready = members.flatMap { prepared[$0.design.name] ?? [] }
+        var ready = members.flatMap { prepared[$0.design.name] ?? [] }
+        // A re-created network has no mark yet. Without it, a rebuilt state would take the restored cluster for a new one.
+        if let marked = planInitialisedMark(after: prerequisites + ready) { ready.append(marked) }
         builder.add(
             Address(.etcd, name),
             .etcd(.restoreEtcd(backup: backup, machine: target.design.name, members: members.map(\.design.name))),

@@ -51,7 +51,7 @@ struct ControlPlaneChanges: Equatable {
         let members = ControlPlaneRules.memberNames(input)
         func isDead(_ machine: Retirement) -> Bool {
             let name = machine.entry.name
-            let isBroken = input.observation.hosts[name]?.facts.map { $0.services[.etcd] != "active" } ?? false
+            let isBroken = input.observation.hosts[name]?.facts.map { $0.services[.etcd] != "active" || !$0.hasEtcdData } ?? false
             return (machine.condition != .alive || isBroken) && members?.contains(name) == true
         }
         let isRepaired = !lost.allSatisfy { entry in members.map { !$0.contains(entry.name) } ?? false }
