@@ -68,7 +68,7 @@ enum Command: Sendable, Equatable {
                 case "restore": return .restore(backup: value("--backup"))
                 case "delete": return .delete(uid: value("--uid"))
                 case "start": return .start
-                case "rotate": return .rotate()
+                case "rotate": return .rotate(begins: words.contains("--authorities"))
                 case "upgrade": return .upgrade
                 default: continue
                 }

@@ -1,8 +1,9 @@
 import ClusterModel
 import Operations
-import SimulatedCloud
 import StateStore
 import TestSupport
+
+@testable import SimulatedCloud
 
 extension RandomScenario {
     /// Runs `update`, and any command that its errors suggest, until it succeeds. Returns the problems that remain.
@@ -27,7 +28,20 @@ extension RandomScenario {
             if failure == nil, case .update = command { return try await problems() }
             command = try await isGone ? .create : failure.flatMap { Command.advised(by: $0) } ?? .update()
         }
+        try await describeControlPlane()
         return ["no update succeeded"]
+    }
+
+    /// Logs the control plane and the next plan, which most dead ends depend on.
+    private mutating func describeControlPlane() async throws {
+        let (contents, state) = (harness.contents, try await harness.store.readState("demo"))
+        log.append("the state lists \(state?.machines.controlPlane.map(\.name) ?? [])")
+        for (name, machine) in contents.machines.sorted(by: { $0.key < $1.key }) where machine.record.role == .controlPlane {
+            log.append("\(name): \(machine.record.status), etcd \(machine.services[.etcd] ?? "absent"), has data: \(machine.hasEtcdData)")
+        }
+        log += contents.networks.values.flatMap { $0.etcd.members }.map { "etcd has \($0)" }
+        let plan = try? await UpdateCluster(harness.context())("demo", yes: false) { _ in }.plan
+        log.append("the next plan: \(plan?.steps.map(\.id) ?? [])")
     }
 
     /// Whether the cluster has been deleted.
