@@ -13,8 +13,8 @@ enum Command: Sendable, Equatable {
     case update(recovers: Bool = false, ownKey: Bool = false, ownSpec: Bool = false)
     case roll(RollSelection = .differing)
     case restore(backup: String? = nil)
-    /// Starts a rotation, or finishes the one in progress.
-    case rotate(begins: Bool = false)
+    /// Starts a rotation of these keys, or finishes the one in progress.
+    case rotate(Set<KeyRotation.Kind> = [])
     /// - Parameter uid: the uid of a cluster whose state is lost.
     case delete(uid: String? = nil)
 
@@ -45,8 +45,8 @@ enum Command: Sendable, Equatable {
         case .start: _ = try await StartCluster(context)(name, yes: true, preview: preview)
         case .backup: _ = try await BackupCluster(context)(name)
         case .restore(let backup): _ = try await RestoreCluster(context)(name, backup: backup, yes: true, preview: preview)
-        case .rotate(let begins):
-            _ = try await RotateCluster(context)(name, begins ? Set(KeyRotation.Kind.allCases) : [], yes: true, preview: preview)
+        case .rotate(let kinds):
+            _ = try await RotateCluster(context)(name, kinds, yes: true, preview: preview)
         case .upgrade: _ = try await UpgradeCluster(context)(name, yes: true, preview: preview)
         case .delete(let uid):
             _ = try await DeleteCluster(context)(name, lostAt: CloudLocation(.simulated), uid: uid, yes: true, preview: preview)
@@ -68,7 +68,7 @@ enum Command: Sendable, Equatable {
                 case "restore": return .restore(backup: value("--backup"))
                 case "delete": return .delete(uid: value("--uid"))
                 case "start": return .start
-                case "rotate": return .rotate(begins: words.contains("--authorities"))
+                case "rotate": return .rotate(words.contains("--authorities") ? [.authorities] : [])
                 case "upgrade": return .upgrade
                 default: continue
                 }

@@ -1,6 +1,7 @@
 import ClusterModel
 import Engine
 import Foundation
+import PKI
 import Planning
 import StateStore
 import Synchronization
@@ -68,7 +69,7 @@ struct RandomScenario {
         guard try await harness.store.readState("demo") != nil else { return backups > 0 && generator.chance(30) ? .restore() : .create }
         return generator.pick([
             .update(), .update(), .update(), .update(), .roll(), .roll(), .reconcile, .stop, .start, .backup, .backup, .restore(),
-            .roll(.all), .roll(.pool("nodes")), .rotate(begins: true), .rotate(), .upgrade, .delete(), .create,
+            .roll(.all), .roll(.pool("nodes")), .rotate(Set(KeyRotation.Kind.allCases)), .rotate(), .upgrade, .delete(), .create,
         ])
     }
 
