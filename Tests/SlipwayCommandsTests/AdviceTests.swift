@@ -47,6 +47,18 @@ import Testing
             shell.simulator.machine(members[0]) { $0.hasEtcdData = false }
             return ["validate", "cluster", "demo"]
         },
+        AdviceCase(
+            testDescription: "the state was rebuilt after two of three members were lost",
+            sources: ["if their machines no longer exist, restore a backup: "], commands: ["restore cluster demo"],
+            simulator: { Simulator() }
+        ) { shell in
+            await shell.expectSuccess(
+                "create", "cluster", "demo", "--cloud", "local", "--assets", "/m", "--control-plane-count", "3", "--yes")
+            await shell.expectSuccess("backup", "cluster", "demo")
+            shell.simulator.with { $0.machines = $0.machines.filter { $0.value.record.role != .controlPlane || $0.key == controlPlane } }
+            try shell.remove("state/demo/state.json")
+            return ["update", "cluster", "demo", "--recover", "--yes"]
+        },
         AdviceCase(testDescription: "a restore was interrupted", sources: [], commands: ["restore cluster demo --yes"]) { shell in
             await shell.expectSuccess("backup", "cluster", "demo")
             shell.simulator.with { $0.machines[controlPlane] = nil }

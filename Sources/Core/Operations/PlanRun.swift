@@ -190,7 +190,8 @@ struct Phases {
         do {
             report = try await open.runCleaningUpOnFailure(audited, operation: name, removes: run.consents.contains(.removeFailedMachines))
         } catch let failure as RunFailure {
-            throw failure.namingCommandForFlags(command.commandAcceptingLosses(on: desired.name))
+            throw await open.addingLostQuorum(to: failure, plannedWith: seen)
+                .namingCommandForFlags(command.commandAcceptingLosses(on: desired.name))
                 .advisingToReplace(brokenIn: seen, after: plan, state: await session.state ?? state)
         }
         if command.rollsAll, plan.isDeferred { try await recordPoolsChangedInPlace(by: plan) }

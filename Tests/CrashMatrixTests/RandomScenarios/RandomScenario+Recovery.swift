@@ -27,6 +27,7 @@ extension RandomScenario {
             try await take(backups, deletes: command.isDelete)
             if failure == nil, case .update = command { return try await problems() }
             command = try await isGone ? .create : failure.flatMap { Command.advised(by: $0) } ?? .update()
+            if case .restore = command, lostMachines.isEmpty, !wasRestoreAttempted { return ["a restore was advised without any loss"] }
         }
         try await describeControlPlane()
         return ["no update succeeded"]

@@ -21,6 +21,7 @@ struct RandomScenario {
     /// An earlier copy of the store. It is discarded when a backup is taken, so that going back to it never loses one.
     var olderStore: FolderCopy?
     var wasStoreReplaced = false
+    var wasRestoreAttempted = false
     /// The machines that an accident destroyed.
     var lostMachines: Set<String> = []
     /// The spec that the store had before it was last replaced. The user still has it in a file.
@@ -111,6 +112,7 @@ struct RandomScenario {
         case .fullStore(let first): inStore = Failpoints(last: first)
         case .other(let command): other = command
         }
+        if [command, other].contains(.restore()) { wasRestoreAttempted = true }
         let simulator = Simulator(copying: harness.simulator, run: harness.clock.context, failpoints: inWorld)
         there.withLock { $0 = simulator }
         let now = Harness(folder: harness.folder, simulator: simulator, clock: harness.clock)
