@@ -59,6 +59,8 @@ import Testing
         var seen = cloud([])
         seen.network?.tags = [Tag.etcdMark: "initialising t demo-control-plane-a-1"]
         #expect(try rebuild(seen).state.etcd == .initialising(token: "t", members: ["demo-control-plane-a-1"]))
+        seen.network?.tags = [Tag.etcdMark: "initialising t "]
+        #expect(try rebuild(seen).state.etcd == .initialising(token: "t", members: []))
         seen.network?.tags = [:]
         #expect(try rebuild(seen).state.etcd == .none)
     }

@@ -273,6 +273,8 @@ extension EtcdMark {
         let parts = tag.split(separator: " ").map(String.init)
         switch (parts.first, parts.count) {
         case ("initialising", 3): self = .initialising(token: parts[1], members: parts[2].split(separator: ",").map(String.init))
+        // Earlier releases wrote this when they started a half-created cluster that had no control plane machine.
+        case ("initialising", 2): self = .initialising(token: parts[1], members: [])
         case ("initialised", 2): self = .initialised(token: parts[1])
         default: return nil
         }
