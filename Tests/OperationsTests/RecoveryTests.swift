@@ -274,11 +274,15 @@ import Testing
         try await withCluster { harness in
             _ = try await BackupCluster(harness.context)("demo")
             try lose(harness, "secrets.enc")
+            let elsewhere = harness.other(store: "elsewhere").store
             let commands: [@Sendable (OperationContext) async throws -> Void] = [
                 { _ = try await BackupCluster($0)("demo") },
                 { _ = try await RestoreCluster($0)("demo", yes: false) { _ in } },
                 { _ = try await RotateCluster($0)("demo", Set(KeyRotation.Kind.allCases), yes: false) { _ in } },
                 { _ = try await AdminAccess($0).login("demo", machine: Harness.worker) },
+                { _ = try await Inspect($0).addons("demo") },
+                { _ = try await RehearseCluster($0)("demo") },
+                { _ = try await MoveState($0, to: elsewhere)("demo") },
             ]
             for command in commands {
                 let error = try await expectError(.refused) { try await command(harness.context) }

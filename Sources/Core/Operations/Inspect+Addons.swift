@@ -17,7 +17,8 @@ extension Inspect {
     public func addons(_ name: String) async throws -> [AddonSummary] {
         let state = try await context.recoveredState(of: name)
         let infrastructure = try context.infrastructure(state.place)
-        let clients = ClusterClients(infrastructure, secrets: try await context.store.readSecrets(name), run: context.run)
+        let secrets = try await context.secretsIfCreated(of: state, doing: "listing the add-ons")
+        let clients = ClusterClients(infrastructure, secrets: secrets, run: context.run)
         let (addonRecords, lost) = try await clients.closing {
             let located = state.refreshed(by: try await infrastructure.cloud.observe(state.identity))
             let access = try await clients.api.access(located)

@@ -1,4 +1,5 @@
 import ClusterModel
+import Planning
 public import StateStore
 
 /// Moves a cluster's state, secrets, backups and loaded images to another store. Also updates the store tag on its network and machines, by
@@ -59,7 +60,9 @@ public struct MoveState: Sendable {
 
     private func move(_ session: any StateSession, to target: any StateSession) async throws -> KeyInfo? {
         let state = try await session.known()
-        let secrets = try await session.secrets()
+        // A move would leave the spare copy behind and then delete it. Once a move is under way, the source may be half removed.
+        var secrets = try await session.secrets()
+        if state.movingTo == nil { secrets = try state.checking(secrets: secrets, doing: "moving the state") }
         try await check(state, at: target)
         if state.movingTo == nil {
             try await admit(state)

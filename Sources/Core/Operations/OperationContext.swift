@@ -105,8 +105,6 @@ public struct OperationContext: Sendable {
     /// Returns the cluster's secrets, or nil if they haven't been created yet.
     /// - Throws: `.refused` if the store has lost them.
     func secretsIfCreated(of state: ClusterState, doing: String) async throws -> [String: Secret]? {
-        let secrets = try await store.readSecrets(state.name)
-        if secrets == nil, state.dependsOnSecrets, !state.deleting { throw state.lostSecrets(doing: doing) }
-        return secrets
+        try state.checking(secrets: try await store.readSecrets(state.name), doing: doing)
     }
 }

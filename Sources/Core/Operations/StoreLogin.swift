@@ -1,5 +1,6 @@
 public import ClusterModel
 import PKI
+import Planning
 import StateStore
 
 /// Gives a cluster's machines the credentials for a registry or for the backups' bucket. They are stored only in the cluster's secrets.
@@ -58,7 +59,7 @@ public struct StoreLogin: Sendable {
     /// Saves the login before the spec refers to it. The spec's current logins stay until the machines have the new one.
     private func save(_ login: Secret, named id: String, in session: any StateSession) async throws {
         let state = try await session.known()
-        guard let secrets = try await context.secretsIfCreated(of: state, doing: "saving the login") else {
+        guard let secrets = try state.checking(secrets: try await session.secrets(), doing: "saving the login") else {
             throw SlipwayError(
                 .notFound, at: Address(.secrets, state.name), doing: "saving the login", cause: "the cluster has no secrets yet",
                 hint: "run slipway update cluster \(state.name) --yes first")

@@ -65,7 +65,7 @@ public struct ValidateCluster: Sendable {
                     desired: desired, state: state, observation: observation, probes: probes,
                     history: try await history(of: state, secrets: known), now: context.run.now()
                 ).all
-            report = try await older(than: observation, name, in: clients.infrastructure.cloud).map(report.prefixed) ?? report
+            report = try await storeError(seeing: observation, name, in: clients.infrastructure.cloud).map(report.prefixed) ?? report
             if let holder = try await context.store.lockHolder(name) ?? (report.isHealthy ? nil : earlierHolder) {
                 report = report.during(holder.operation, startedBy: "\(holder.user)@\(holder.host)")
             } else if !report.isHealthy, let last = try? await context.recentRuns(name, limit: 1).first,
@@ -96,7 +96,7 @@ public struct ValidateCluster: Sendable {
     }
 
     /// Returns the error if the store is outdated or has lost the secrets. Rereads the state, which a run may have changed since.
-    private func older(than observation: Observation, _ name: String, in cloud: any Cloud) async throws -> SlipwayError? {
+    private func storeError(seeing observation: Observation, _ name: String, in cloud: any Cloud) async throws -> SlipwayError? {
         guard let state = try await context.store.readState(name) else { return nil }
         do {
             let secrets = try await context.secretsIfCreated(of: state, doing: "validating").map { try ClusterSecrets(decoding: $0) }

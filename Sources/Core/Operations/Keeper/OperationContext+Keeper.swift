@@ -107,7 +107,7 @@ extension OperationContext {
     }
 
     func keeperClients(_ state: ClusterState) async throws -> ClusterClients {
-        let secrets = try await store.readSecrets(state.name)
+        let secrets = try await secretsIfCreated(of: state, doing: "keeping the cluster")
         return ClusterClients(try infrastructure(state.place), secrets: secrets, run: run)
     }
 }

@@ -98,7 +98,7 @@ public struct RecoverCluster: Sendable {
         var survey = try await surveyControlPlane(cluster, infrastructure, identities: identities)
         let bundle = newest(survey.answers)
         // If no control plane machine is left, the outdated state stands in for its bundle.
-        let isAlone = old != nil && !survey.seen.machines.contains { $0.role == .controlPlane }
+        let isAlone = old != nil && !survey.hasControlPlane
         let hasOlderSpec = if let old { try await Admission(context).hasOlderSpec(old, seen: survey.seen) } else { false }
         if bundle == nil, !isAlone {
             try refuse(
@@ -257,7 +257,7 @@ public struct RecoverCluster: Sendable {
         }
         let survey = try await surveyControlPlane(state.identity, infrastructure, identities: identities)
         // Without a control plane, there is nothing newer to find, and a restore needs these secrets.
-        if let known, !survey.seen.machines.contains(where: { $0.role == .controlPlane && $0.status != .terminated }) {
+        if let known, !survey.hasControlPlane {
             context.reportIfCreated(try await session.saveSecrets(try follow(known, [:], survey).encoded()))
             return await say(["recovered the secrets of cluster \(state.name) from a copy in the store"], log: session)
         }
@@ -312,6 +312,8 @@ public struct RecoverCluster: Sendable {
         var answers: [String: RecoveryBundleReader.ReadResult]
         /// Whether control plane nodes were just started, and need time to come up.
         var isWaking: Bool
+
+        var hasControlPlane: Bool { seen.machines.contains { $0.role == .controlPlane && $0.status != .terminated } }
     }
 
     /// Reads the bundle of every running control plane node. Starts stopped ones first, if that is allowed.

@@ -4,6 +4,13 @@ extension ClusterState {
     /// Whether the cluster has machines or etcd data that depend on its secrets.
     public var dependsOnSecrets: Bool { machines.values.contains { $0.providerID != nil } || etcd != .none }
 
+    /// Returns the secrets that were read from the store, or nil if they haven't been created yet.
+    /// - Throws: `.refused` if the store has lost them.
+    public func checking(secrets: [String: Secret]?, doing: String) throws -> [String: Secret]? {
+        if secrets == nil, dependsOnSecrets, !deleting { throw lostSecrets(doing: doing) }
+        return secrets
+    }
+
     /// Returns the error for a store that has lost the secrets that the cluster depends on.
     public func lostSecrets(doing: String) -> SlipwayError {
         SlipwayError(
