@@ -138,8 +138,7 @@ import Testing
         }
     }
 
-    /// Bundles are missing if they were damaged, or if an earlier release created the cluster.
-    @Test func nodeOfLostMachineIsDeletedIfAPIWasDownDuringRecovery() async throws {
+    @Test(arguments: [true, false]) func nodeOfLostMachineIsDeletedIfAPIWasDownDuringRecovery(appliesAtOnce: Bool) async throws {
         try await withCluster { harness in
             try lose(harness, "state.json", "journal.jsonl")
             harness.simulator.with { contents in
@@ -148,11 +147,13 @@ import Testing
                     contents.machines[name]?.services[.apiserver] = "inactive"
                 }
             }
-            try await recover(harness, yes: true)
+            try await recover(harness, yes: appliesAtOnce)
+            if !appliesAtOnce { _ = try await harness.update() }
             #expect(try await harness.validate() == [:])
         }
     }
 
+    /// Bundles are missing if they were damaged, or if an earlier release created the cluster.
     @Test func recoveryWithoutBundlesRequiresSpec() async throws {
         try await withCluster { harness in
             let before = try await harness.state()

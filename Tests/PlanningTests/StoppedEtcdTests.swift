@@ -52,6 +52,6 @@ import Testing
         try model.converge()
         model.reboot()
         let plan = try model.plan()
-        #expect(!plan.isDeferred && !plan.steps.contains { $0.action.name == .startEtcd })
+        #expect(!plan.isDeferred(by: .etcdStopped) && !plan.steps.contains { $0.action.name == .startEtcd })
     }
 }

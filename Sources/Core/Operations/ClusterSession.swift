@@ -135,7 +135,6 @@ struct ClusterSession: Sendable {
                 desired: sized, state: state, observation: facts, hasSecrets: version != nil, content: content,
                 now: context.run.now(), drain: drain)
             input.fullZones = full
-            input.isRecovering = context.recovery?.mayStart == true
             return try planner(input)
         }
         let seen = made.seen

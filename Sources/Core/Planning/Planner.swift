@@ -90,7 +90,8 @@ public enum Planner {
         }
         var deferrals = fleet.deferrals
         if !stoppedEtcdMachines.isEmpty { deferrals.append(.etcdStopped) }
-        let mayMissNodes = input.isRecovering && intent == .update && converge.mark.isInitialised && !input.knowsWorkload && !isBlind
+        // Only the API knows the nodes of lost machines that an older or rebuilt state doesn't list.
+        let mayMissNodes = intent == .update && !input.knowsWorkload && !isBlind
         if isBlocked || mayMissNodes { deferrals.append(.apiDown) }
         if isBlind { deferrals.append(.restore) }
         if intent != .repair, try leavesZone(fleet, input) { deferrals.append(.networkZones) }

@@ -16,8 +16,6 @@ public struct PlanningInput: Sendable {
     public var drain = DrainOverrides()
     /// The zones that just ran out of capacity, by pool.
     public var fullZones: [String: Set<String>] = [:]
-    /// Whether this command may have rebuilt the state, which then lacks any lost machine that only the API knows of.
-    public var isRecovering = false
     /// Zones in which a keeper's repair creates no machine.
     var avoidedZones: Set<String> = []
     /// Spare hosts that have just failed their checks.
