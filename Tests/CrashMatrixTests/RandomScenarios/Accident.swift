@@ -16,12 +16,13 @@ enum Accident: Sendable {
         return generator.pick([.loss(place), .loss(place), .stop(place), .hang(place), .powerFailure])
     }
 
+    /// - Parameter backedUp: the uids of the clusters that have a backup. Only those may lose their quorum.
     /// - Returns: the machines that are lost.
-    func strike(_ contents: inout Simulator.Contents, hasBackup: Bool) -> [String] {
+    func strike(_ contents: inout Simulator.Contents, backedUp: Set<String>) -> [String] {
         let all = contents.machines.keys.sorted()
         switch self {
         case .loss(let place):
-            let losable = all.filter { hasBackup || contents.isDispensable($0) }
+            let losable = all.filter { backedUp.contains(contents.machines[$0]?.cluster.uid ?? "") || contents.isDispensable($0) }
             guard !losable.isEmpty else { break }
             contents.machines[losable[place % losable.count]] = nil
         case .stop(let place): if !all.isEmpty { contents.machines[all[place % all.count]]?.halt() }
@@ -35,6 +36,9 @@ enum Accident: Sendable {
 }
 
 extension Simulator.Contents {
+    /// A machine that was lost before the state recorded it has left no trace, so it may be created again under the same name.
+    mutating func forgetLosses(of unrecorded: Set<String>) { made = made.filter { !unrecorded.contains($0) || machines[$0] != nil } }
+
     /// Returns whether the other machines still hold a quorum of etcd's data without this one.
     fileprivate func isDispensable(_ name: String) -> Bool {
         guard let machine = machines[name], machine.hasEtcdData, let etcd = networks[machine.cluster.uid]?.etcd else { return true }
@@ -44,13 +48,17 @@ extension Simulator.Contents {
 }
 
 extension RandomScenario {
-    /// A machine that was lost before the state recorded it has left no trace, so it may be created again under the same name.
-    func forgetUnrecordedLosses() async throws {
-        guard let state = try await harness.store.readState("demo") else { return }
-        let unrecorded = lostMachines.filter { state.machines[$0].map { $0.providerID == nil } ?? false }
-        harness.simulator.with { contents in
-            contents.made = contents.made.filter { !unrecorded.contains($0) || contents.machines[$0] != nil }
+    /// The machines whose creation the state has begun, but not recorded.
+    var unrecordedMachines: Set<String> {
+        get async throws {
+            let machines = try await harness.store.readState("demo")?.machines ?? [:]
+            return Set(machines.values.filter { $0.providerID == nil }.map(\.name))
         }
+    }
+
+    func forgetUnrecordedLosses() async throws {
+        let unrecorded = try await unrecordedMachines.intersection(lostMachines)
+        harness.simulator.with { $0.forgetLosses(of: unrecorded) }
     }
 
     /// Causes a random failure between two commands.
@@ -59,7 +67,7 @@ extension RandomScenario {
         case 0..<4:
             let accident = Accident.any(&generator)
             log.append("\(accident)")
-            lostMachines.formUnion(harness.simulator.with { accident.strike(&$0, hasBackup: backups > 0) })
+            lostMachines.formUnion(harness.simulator.with { accident.strike(&$0, backedUp: backedUp) })
         case 4..<7:
             guard let olderStore else { return }
             log.append("the store was replaced by an older copy")

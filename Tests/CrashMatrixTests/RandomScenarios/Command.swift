@@ -54,7 +54,14 @@ enum Command: Sendable, Equatable {
     }
 
     /// Returns the first command that the error's hints suggest. Nil means that the failed command should be repeated.
-    static func advised(by error: any Error) -> Command? {
+    /// - Parameter failed: the command that failed. A user who has decided to delete the cluster prefers advice on how to do that.
+    static func advised(by error: any Error, after failed: Command) -> Command? {
+        let all = suggestions(in: error)
+        return all.first { failed.isDelete && $0.isDelete } ?? all.first
+    }
+
+    private static func suggestions(in error: any Error) -> [Command] {
+        var commands: [Command] = []
         let errors = (error as? RunFailure)?.report.errors ?? [error as? SlipwayError].compactMap(\.self)
         for hint in errors.compactMap(\.hint) {
             for match in hint.matches(of: /slipway ([a-z-]+) cluster demo((?: --?[a-z-]+(?: [A-Za-z0-9][^ ;,)]*)?)*)/) {
@@ -62,18 +69,18 @@ enum Command: Sendable, Equatable {
                 func value(_ flag: String) -> String? { words.firstIndex(of: flag).flatMap { words.dropFirst($0 + 1).first } }
                 switch match.1 {
                 case "update":
-                    return .update(
-                        recovers: words.contains("--recover"), ownKey: words.contains("--ssh-key"), ownSpec: words.contains("-f"))
-                case "rolling-update": return .roll(value("--machine").map { .machine($0) } ?? .differing)
-                case "restore": return .restore(backup: value("--backup"))
-                case "delete": return .delete(uid: value("--uid"))
-                case "start": return .start
-                case "rotate": return .rotate(words.contains("--authorities") ? [.authorities] : [])
-                case "upgrade": return .upgrade
+                    commands.append(
+                        .update(recovers: words.contains("--recover"), ownKey: words.contains("--ssh-key"), ownSpec: words.contains("-f")))
+                case "rolling-update": commands.append(.roll(value("--machine").map { .machine($0) } ?? .differing))
+                case "restore": commands.append(.restore(backup: value("--backup")))
+                case "delete": commands.append(.delete(uid: value("--uid")))
+                case "start": commands.append(.start)
+                case "rotate": commands.append(.rotate(words.contains("--authorities") ? [.authorities] : []))
+                case "upgrade": commands.append(.upgrade)
                 default: continue
                 }
             }
         }
-        return nil
+        return commands
     }
 }

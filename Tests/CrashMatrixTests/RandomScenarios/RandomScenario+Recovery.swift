@@ -22,11 +22,11 @@ extension RandomScenario {
                 default: nil
                 }
             try await forgetUnrecordedLosses()
-            let (failure, backups) = await RandomScenario.end(command, spec, harness.context())
+            let (failure, plans) = await RandomScenario.end(command, spec, harness.context())
             log.append("\(command): \(RandomScenario.text(failure))")
-            try await take(backups, deletes: command.isDelete)
-            if failure == nil, case .update = command { return try await problems() }
-            command = try await isGone ? .create : failure.flatMap { Command.advised(by: $0) } ?? .update()
+            try await take(plans, deletes: command.isDelete)
+            if failure == nil, case .update = command { return try await problems(wasUpdateEmpty: plans.allSatisfy(\.isEmpty)) }
+            command = try await isGone ? .create : failure.flatMap { Command.advised(by: $0, after: command) } ?? .update()
             if case .restore = command, lostMachines.isEmpty, !wasRestoreAttempted { return ["a restore was advised without any loss"] }
         }
         try await describeControlPlane()
@@ -59,11 +59,11 @@ extension RandomScenario {
         return contents
     }
 
-    private func problems() async throws -> [String] {
+    private func problems(wasUpdateEmpty: Bool) async throws -> [String] {
         guard var state = try await harness.store.readState("demo") else { return ["there is no state"] }
         let contents = wasStoreReplaced ? contentsWithoutDeadRoutes : harness.contents
         // An update with nothing to do doesn't record new public addresses, because every login reads them from the cloud.
-        for (name, machine) in contents.machines where wasStoreReplaced {
+        for (name, machine) in contents.machines where wasUpdateEmpty {
             state.machines[name]?.accessAddress = machine.record.accessAddress
         }
         var problems = EndState.problems(contents, state)

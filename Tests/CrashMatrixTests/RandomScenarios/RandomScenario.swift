@@ -27,6 +27,8 @@ struct RandomScenario {
     /// The spec that the store had before it was last replaced. The user still has it in a file.
     var specInFile: Cluster?
     var backups = 0
+    /// The uids of the clusters that have a backup in the store.
+    var backedUp: Set<String> = []
     private var written = 0
 
     init(seed: Int, on harness: Harness) {
@@ -100,13 +102,15 @@ struct RandomScenario {
         case .accident(let accident, let moment):
             line += " (at \(moment): \(accident))"
             let passed = Mutex(0)
-            inWorld = Failpoints { [backups] _ in
+            let unrecorded = try await unrecordedMachines
+            inWorld = Failpoints { [backedUp] _ in
                 let isTime = passed.withLock { passed in
                     passed += 1
                     return passed == moment
                 }
                 guard isTime, let simulator = there.withLock({ $0 }) else { return }
-                let names = simulator.with { accident.strike(&$0, hasBackup: backups > 0) }
+                let names = simulator.with { accident.strike(&$0, backedUp: backedUp) }
+                simulator.with { $0.forgetLosses(of: unrecorded.intersection(names)) }
                 lost.withLock { $0 = names }
             }
         case .fullStore(let first): inStore = Failpoints(last: first)
@@ -143,30 +147,30 @@ struct RandomScenario {
             "\(line): \(RandomScenario.text(own.failure))"
                 + (other.map { "; concurrently \($0): \(RandomScenario.text(others.failure))" } ?? ""))
         harness = now.next()
-        try await take(own.backups + others.backups, deletes: command.isDelete || other?.isDelete == true)
+        try await take(own.plans + others.plans, deletes: command.isDelete || other?.isDelete == true)
     }
 
-    /// Runs a command, and returns its error and the backups that its plans restore.
-    static func end(
-        _ command: Command?, _ spec: Cluster?, _ context: OperationContext
-    ) async -> (failure: (any Error)?, backups: [String]) {
-        let backups = Mutex<[String]>([])
+    /// Runs a command, and returns its error and its plans.
+    static func end(_ command: Command?, _ spec: Cluster?, _ context: OperationContext) async -> (failure: (any Error)?, plans: [Plan]) {
+        let plans = Mutex<[Plan]>([])
         do {
-            try await command?.perform(context, spec: spec) { plan in backups.withLock { $0 += plan.restoredBackups } }
-            return (nil, backups.withLock { $0 })
+            try await command?.perform(context, spec: spec) { plan in plans.withLock { $0.append(plan) } }
+            return (nil, plans.withLock { $0 })
         } catch {
-            return (error, backups.withLock { $0 })
+            return (error, plans.withLock { $0 })
         }
     }
 
     /// Updates the expected objects after a restore or a delete. Only data whose loss a preview announced may be missing.
-    mutating func take(_ backups: [String], deletes: Bool) async throws {
+    mutating func take(_ plans: [Plan], deletes: Bool) async throws {
+        let restored = plans.flatMap(\.restoredBackups).last
         let copies = harness.simulator.with { $0.copies ?? [:] }
         let state = try await harness.store.readState("demo")
-        let there = try await BackupStore("demo", in: harness.store).records(uid: state?.uid).count
-        if there != self.backups || deletes { olderStore = nil }
-        self.backups = there
-        if let backup = backups.last, let copy = copies[backup] { notes = Set(copy.objects.keys.filter { $0.contains("/note-") }) }
+        let there = try await BackupStore("demo", in: harness.store).records(uid: state?.uid)
+        if there.count != backups || deletes { olderStore = nil }
+        backups = there.count
+        backedUp = Set(there.map(\.cluster.uid))
+        if let restored, let copy = copies[restored] { notes = Set(copy.objects.keys.filter { $0.contains("/note-") }) }
         guard deletes, state?.deleting != false else { return }
         notes = []
         // The next cluster of this name numbers its machines from the start.
