@@ -1,5 +1,6 @@
 import ClusterModel
 import Foundation
+import PKI
 import Planning
 import SimulatedCloud
 import StateStore
@@ -146,6 +147,19 @@ import Testing
             let steps = try await harness.update(fewer).plan.steps
             let cordon = try #require(steps.first { $0.action.name == .cordonNode })
             #expect(cordon.address.name == Self.otherWorker && cordon.after.contains("node/\(Harness.worker)#validate-node"))
+        }
+    }
+
+    @Test func outdatedContentOfLeavingMachinesDoesNotBlockHalfUpgradedControlPlaneNode() async throws {
+        try await Self.hosts.copy { harness in
+            let kept = "demo-control-plane-a-3"
+            try await harness.context.locked("demo", "upgrade") { try await $0.record(.machineUpgrading(name: kept)) }
+            var fewer = Self.cluster(Self.old)
+            fewer.spec.controlPlane.count = 1
+            fewer.spec.access.sshPublicKeys = [SSHKeyPair().authorizedKey(comment: "ann@example.com")]
+            let steps = try await harness.update(fewer).plan.steps.map(\.id)
+            #expect(steps.contains("node/\(kept)#validate-node"))
+            #expect(try await harness.state().machines.controlPlane.map(\.name) == [kept])
         }
     }
 

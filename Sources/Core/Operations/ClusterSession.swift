@@ -178,8 +178,10 @@ struct ClusterSession: Sendable {
     }
 
     /// Returns the problems of the control plane and of one machine. Other machines may be joining or leaving.
-    /// - Parameter ignored: machines that were already broken when the plan was created, and that it removes.
-    private func problems(_ machine: String, ignoring ignored: Set<String>, checks: RollChecks) async throws -> [String] {
+    /// - Parameters:
+    ///   - leaving: machines that the plan removes. It doesn't update their content.
+    ///   - broken: machines that were already broken when the plan was created.
+    private func problems(_ machine: String, leaving: Set<String>, broken: Set<String>, checks: RollChecks) async throws -> [String] {
         var state = try await session.known()
         // Without the other workers, the cost of this check doesn't grow with the cluster.
         state.machines = state.machines.droppingWorkers(except: machine)
@@ -194,10 +196,14 @@ struct ClusterSession: Sendable {
         // Ignore the machine being replaced, whose problems may be the reason for the roll. A worker needs only the API, so one unhealthy
         // control plane node out of three must not block its replacement.
         let entry = state.machines[machine]
+        let ignored = broken.intersection(leaving)
         let counted: Set<String> = entry?.role == .worker ? [machine] : concerned.subtracting(ignored).filter { $0 != entry?.replaces }
-        let problems = report.conditions.filter { !Self.conditionsForLater.contains($0.name) }.flatMap(\.problems).filter { problem in
-            let parts = problem.address.split(separator: "/").map(String.init)
-            return parts.count > 1 && (parts[1] == state.name || counted.contains(parts[1]))
+        let problems = report.conditions.filter { !Self.conditionsForLater.contains($0.name) }.flatMap { condition in
+            let machines = condition.name == "content" ? counted.subtracting(leaving) : counted
+            return condition.problems.filter { problem in
+                let parts = problem.address.split(separator: "/").map(String.init)
+                return parts.count > 1 && (parts[1] == state.name || machines.contains(parts[1]))
+            }
         }
         return (problems.isEmpty ? try await checks.problems(of: machine, state: state) : problems).map { "\($0.address): \($0.cause)" }
     }
@@ -244,13 +250,13 @@ struct ClusterSession: Sendable {
             if !plan.targets(of: .keepRecoveryKit).isEmpty { try await Admission(context).recordAppliedSpec(state, seen: seen, in: cloud) }
         }
         let broken = await memory.observation?.brokenMachines(of: await journal.state()) ?? []
-        let ignored = broken.intersection(plan.targets(of: .deleteMachine))
+        let leaving = Set(plan.targets(of: .deleteMachine))
         let checks = RollChecks(Prober(clients: clients, run: context.run), plan: plan, state: await journal.state(), broken: broken)
         let runID = RunID.text(operation, at: context.run.now())
         let log = try await session.runLog(runID)
         let drivers = clients.drivers(
             for: plan, store: context.store.location, storeID: try await context.store.id(), runID: runID, backup: context.backup,
-            digests: digests, problems: { try await problems($0, ignoring: ignored, checks: checks) },
+            digests: digests, problems: { try await problems($0, leaving: leaving, broken: broken, checks: checks) },
             blockers: { try await checks.blockers(toDraining: $0, state: $1) }, forget: { try await forget() })
         let questions = context.approve.map { approve in
             { @Sendable [questions = plan.questions] (step: Step) async -> Bool in
