@@ -245,6 +245,29 @@ import Testing
         }
     }
 
+    /// A new control plane node gets its bundle last, like the others in a rotation.
+    @Test func machineWithoutBundleDoesNotBlockRecoveryFromFirstStageOfRotation() async throws {
+        try await Self.three.copy { harness in
+            let copy = try FolderCopy(of: harness.store.root)
+            let bundles = harness.simulator.with { $0.machines.mapValues(\.recoveryKit) }
+            harness.simulator.fail { what, _ in
+                what.contains("recovery kit") ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil
+            }
+            await #expect(throws: (any Error).self) {
+                _ = try await RotateCluster(harness.context)("demo", [.encryptionKey], yes: true) { _ in }
+            }
+            harness.simulator.fail(nil)
+            #expect(try await secrets(harness).rotation?.stage == .introduced)
+            #expect(harness.simulator.with { $0.machines.mapValues(\.recoveryKit) } == bundles)
+            harness.simulator.machine(Harness.controlPlaneNode) { $0.recoveryKit.value = nil }
+            try harness.restoreStore(copy)
+            var context = harness.context
+            context.recovery = RecoveryRequest()
+            _ = try await UpdateCluster(context)("demo", yes: true) { _ in }
+            #expect(try await harness.validate() == [:])
+        }
+    }
+
     /// The machines can't be observed at planning time.
     @Test func stoppedMachinesKeepNewerSecrets() async throws {
         try await Self.three.copy { harness in

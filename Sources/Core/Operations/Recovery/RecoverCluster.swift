@@ -212,10 +212,15 @@ public struct RecoverCluster: Sendable {
         // A rotation was interrupted after it updated a machine's files, but before it updated the bundle.
         let next = secrets.advanced(now: context.run.now())
         if next.mark == later { return next }
+        // Each stage ends by updating every bundle. So if there is one, the missing keys are those of a first stage, which nothing uses.
+        let areUnused = !bundles(survey.answers).isEmpty
         let silent = survey.seen.machines.filter { machine in
             guard machine.role == .controlPlane, machine.status != .terminated else { return false }
-            if case .bundle? = survey.answers[machine.name] { return false }
-            return true
+            return switch survey.answers[machine.name] {
+            case .bundle: false
+            case .without: !areUnused
+            case .silent, .locked, nil: true
+            }
         }.map(\.name).sorted()
         guard silent.isEmpty else {
             throw SlipwayError(
