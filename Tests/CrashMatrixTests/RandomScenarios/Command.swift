@@ -15,6 +15,8 @@ enum Command: Sendable, Equatable {
     case restore(backup: String? = nil)
     /// Starts a rotation of these keys, or finishes the one in progress.
     case rotate(Set<KeyRotation.Kind> = [])
+    /// Sets the spec's release back to the one that the machines run.
+    case keepRelease(KubernetesVersion?)
     /// - Parameter uid: the uid of a cluster whose state is lost.
     case delete(uid: String? = nil)
 
@@ -48,23 +50,37 @@ enum Command: Sendable, Equatable {
         case .rotate(let kinds):
             _ = try await RotateCluster(context)(name, kinds, yes: true, preview: preview)
         case .upgrade: _ = try await UpgradeCluster(context)(name, yes: true, preview: preview)
+        case .keepRelease(let release):
+            var spec = try await Inspect(context).spec(name)
+            spec.spec.kubernetesVersion = release
+            _ = try await ReplaceSpec(context)(spec)
         case .delete(let uid):
             _ = try await DeleteCluster(context)(name, lostAt: CloudLocation(.simulated), uid: uid, yes: true, preview: preview)
         }
     }
 
     /// Returns the first command that the error's hints suggest. Nil means that the failed command should be repeated.
-    /// - Parameter failed: the command that failed. A user who has decided to delete the cluster prefers advice on how to do that.
-    static func advised(by error: any Error, after failed: Command) -> Command? {
+    /// - Parameter failed: the commands that have failed so far. A user who has decided to delete the cluster prefers advice on how to do
+    ///   that, and one whose upgrade has failed prefers to go without it.
+    static func advised(by error: any Error, after failed: [Command]) -> Command? {
         let all = suggestions(in: error)
-        return all.first { failed.isDelete && $0.isDelete } ?? all.first
+        let preferred = all.first { command in
+            switch command {
+            case .delete: failed.last?.isDelete == true
+            case .keepRelease: failed.contains(.upgrade)
+            default: false
+            }
+        }
+        return preferred ?? all.first
     }
 
     private static func suggestions(in error: any Error) -> [Command] {
         var commands: [Command] = []
         let errors = (error as? RunFailure)?.report.errors ?? [error as? SlipwayError].compactMap(\.self)
         for hint in errors.compactMap(\.hint) {
-            for match in hint.matches(of: /slipway ([a-z-]+) cluster demo((?: --?[a-z-]+(?: [A-Za-z0-9][^ ;,)]*)?)*)/) {
+            for match in hint.matches(
+                of: /slipway ([a-z-]+) cluster demo((?: --?[a-z-]+(?: [A-Za-z0-9][^ ;,)]*)?)*)(?: kubernetesVersion=([0-9.]+))?/)
+            {
                 let words = match.2.split(separator: " ").map(String.init)
                 func value(_ flag: String) -> String? { words.firstIndex(of: flag).flatMap { words.dropFirst($0 + 1).first } }
                 switch match.1 {
@@ -77,6 +93,7 @@ enum Command: Sendable, Equatable {
                 case "start": commands.append(.start)
                 case "rotate": commands.append(.rotate(words.contains("--authorities") ? [.authorities] : []))
                 case "upgrade": commands.append(.upgrade)
+                case "set": if let release = match.3 { commands.append(.keepRelease(KubernetesVersion(String(release)))) }
                 default: continue
                 }
             }

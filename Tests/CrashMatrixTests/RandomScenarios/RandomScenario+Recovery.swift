@@ -12,6 +12,7 @@ extension RandomScenario {
         // Power-cycle the machines that hang.
         harness.simulator.with { contents in for name in contents.machines.keys { contents.machines[name]?.hangs = false } }
         var command = try await isGone ? Command.create : .update()
+        var failed: [Command] = []
         for _ in 1...12 {
             // A user waits a little before retrying.
             try await harness.clock.context.sleep(.seconds(10))
@@ -26,7 +27,8 @@ extension RandomScenario {
             log.append("\(command): \(RandomScenario.text(failure))")
             try await take(plans, deletes: command.isDelete)
             if failure == nil, case .update = command { return try await problems(wasUpdateEmpty: plans.allSatisfy(\.isEmpty)) }
-            command = try await isGone ? .create : failure.flatMap { Command.advised(by: $0, after: command) } ?? .update()
+            if failure != nil { failed.append(command) }
+            command = try await isGone ? .create : failure.flatMap { Command.advised(by: $0, after: failed) } ?? .update()
             if case .restore = command, lostMachines.isEmpty, !wasRestoreAttempted { return ["a restore was advised without any loss"] }
         }
         try await describeControlPlane()
