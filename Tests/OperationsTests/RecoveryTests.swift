@@ -290,7 +290,7 @@ import Testing
                 #expect(error.cause.contains("secrets are missing") && error.hint?.contains("--recover") == true)
             }
             let problems = try await ValidateCluster(harness.context)("demo").distinctProblems
-            #expect(problems.first?.cause.contains("secrets are missing") == true)
+            #expect(problems.count == 1 && problems.first?.cause.contains("secrets are missing") == true)
             #expect(problems.allSatisfy { $0.remedy.contains("--recover") })
         }
     }

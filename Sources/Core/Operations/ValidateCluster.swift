@@ -65,6 +65,10 @@ public struct ValidateCluster: Sendable {
                     desired: desired, state: state, observation: observation, probes: probes,
                     history: try await history(of: state, secrets: known), now: context.run.now()
                 ).all
+            if secrets == nil, state.dependsOnSecrets {
+                // Only the cloud can be queried without secrets. The other conditions would report outages that don't exist.
+                report.conditions.removeAll { !["network", "machines"].contains($0.name) }
+            }
             report = try await storeError(seeing: observation, name, in: clients.infrastructure.cloud).map(report.prefixed) ?? report
             if let holder = try await context.store.lockHolder(name) ?? (report.isHealthy ? nil : earlierHolder) {
                 report = report.during(holder.operation, startedBy: "\(holder.user)@\(holder.host)")
