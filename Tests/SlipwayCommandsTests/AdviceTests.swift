@@ -49,15 +49,18 @@ import Testing
         },
         AdviceCase(
             testDescription: "the state was rebuilt after two of three members were lost",
-            sources: ["if their machines no longer exist, restore a backup: "], commands: ["restore cluster demo"],
+            sources: ["were permanently lost, restore etcd: "], commands: ["restore cluster demo"],
             simulator: { Simulator() }
         ) { shell in
-            await shell.expectSuccess(
-                "create", "cluster", "demo", "--cloud", "local", "--assets", "/m", "--control-plane-count", "3", "--yes")
-            await shell.expectSuccess("backup", "cluster", "demo")
-            shell.simulator.with { $0.machines = $0.machines.filter { $0.value.record.role != .controlPlane || $0.key == controlPlane } }
-            try shell.remove("state/demo/state.json")
+            try await shell.loseQuorumAndState()
             return ["update", "cluster", "demo", "--recover", "--yes"]
+        },
+        AdviceCase(
+            testDescription: "a rebuilt state is validated after two of three members were lost", sources: [],
+            commands: ["restore cluster demo"], simulator: { Simulator() }
+        ) { shell in
+            try await shell.loseQuorumAndState()
+            return ["validate", "cluster", "demo", "--recover"]
         },
         AdviceCase(testDescription: "a restore was interrupted", sources: [], commands: ["restore cluster demo --yes"]) { shell in
             await shell.expectSuccess("backup", "cluster", "demo")
@@ -330,6 +333,14 @@ import Testing
 }
 
 extension Shell {
+    fileprivate func loseQuorumAndState() async throws {
+        await expectSuccess(
+            "create", "cluster", "demo", "--cloud", "local", "--assets", "/m", "--control-plane-count", "3", "--yes")
+        await expectSuccess("backup", "cluster", "demo")
+        simulator.with { $0.machines = $0.machines.filter { $0.value.record.role != .controlPlane || $0.key == "demo-control-plane-a-1" } }
+        try remove("state/demo/state.json")
+    }
+
     /// Adds a second worker with a pod that uses an emptyDir volume, then lowers the pool's count so that it has to be removed.
     fileprivate func prepareScaleDownWithEmptyDir() async {
         await expectSuccess("set", "cluster", "demo", "pools.nodes.count=2")

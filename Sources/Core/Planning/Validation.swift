@@ -24,8 +24,9 @@ public enum Validation {
         if !content.addons.isEmpty || observation.cluster.addons?.isEmpty == false { conditions.append(view.addons()) }
         if view.isStopped { conditions = conditions.map(view.stopped) }
         let report = ValidationReport(cluster: state.name, isHealthy: conditions.allSatisfy(\.passed), conditions: conditions)
-        // An update refuses to run once etcd has permanently lost its quorum, so no other remedy works.
-        return isLost ? report.replacingRemedies(with: ControlPlaneRules.restoreHint(state)) : report
+        // An update can't help once etcd has permanently lost its quorum, so no other remedy works.
+        let remedy = isLost ? ControlPlaneRules.restoreHint(state) : view.leaderless?.hint
+        return remedy.map(report.replacingRemedies) ?? report
     }
 
     private struct View {
@@ -41,6 +42,14 @@ public enum Validation {
         var entries: [MachineEntry] { state.machines.values.sorted { $0.name < $1.name } }
         var controlPlane: [MachineEntry] { entries.filter { $0.role == .controlPlane } }
         var nodeEntries: [MachineEntry] { entries.filter(\.isNode) }
+
+        /// The error for an etcd that has no leader, unless an update may fix the cause.
+        var leaderless: SlipwayError? {
+            let isRepairable = controlPlane.compactMap { observation.hosts[$0.name]?.facts }.contains { facts in
+                !facts.damagedFiles.isEmpty || CertificateRenewal.hasEnded(facts.certificatesUntil, now: now)
+            }
+            return isRepairable || !network().passed ? nil : LeaderlessEtcd.error(in: observation, state: state)
+        }
 
         func condition(_ name: String, _ summary: String, _ problems: [ValidationReport.Problem]) -> ValidationReport.Condition {
             ValidationReport.Condition(name: name, summary: summary, problems: problems)
@@ -214,6 +223,8 @@ public enum Validation {
             if initialised, problems.count <= 1 {
                 let known = problems.first?.address
                 problems += membership().filter { $0.address != known }
+            } else if let leaderless {
+                problems.insert(problem(Address(.etcd, state.name), leaderless.cause), at: 0)
             }
             if problems.isEmpty { problems = backups() }
             return condition(

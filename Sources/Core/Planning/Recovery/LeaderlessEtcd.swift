@@ -1,3 +1,4 @@
+import Bootstrap
 public import ClusterModel
 
 /// Detects a loss of quorum that the state can't explain.
@@ -20,11 +21,11 @@ public enum LeaderlessEtcd {
             guard facts.services[.etcd] == "active" else { return nil }
             members.append(name)
         }
-        guard let first = members.first else { return nil }
+        guard !members.isEmpty else { return nil }
         return SlipwayError(
             .refused, at: Address(.etcd, state.name), doing: "checking etcd's quorum",
             cause: "etcd has no leader, although it runs on every machine that has its data (\(members.joined(separator: ", ")))",
-            hint: "its log names the members that it can't reach: slipway ssh \(state.name) \(first) -- journalctl -u etcd -n 50; "
-                + "if their machines no longer exist, restore a backup: slipway restore cluster \(state.name)")
+            hint: "if control plane machines were permanently lost, restore etcd: slipway restore cluster \(state.name); "
+                + "otherwise check that they can reach each other on port \(NodePorts.etcdPeer)")
     }
 }
