@@ -43,12 +43,14 @@ public enum Validation {
         var controlPlane: [MachineEntry] { entries.filter { $0.role == .controlPlane } }
         var nodeEntries: [MachineEntry] { entries.filter(\.isNode) }
 
-        /// The error for an etcd that has no leader, unless an update may fix the cause.
+        /// The error for an etcd that responds but has no leader, unless an update may fix the cause.
         var leaderless: SlipwayError? {
-            let isRepairable = controlPlane.compactMap { observation.hosts[$0.name]?.facts }.contains { facts in
-                !facts.damagedFiles.isEmpty || CertificateRenewal.hasEnded(facts.certificatesUntil, now: now)
+            let facts = controlPlane.compactMap { observation.hosts[$0.name]?.facts }
+            guard facts.contains(where: { $0.etcd != nil }), let error = LeaderlessEtcd.error(in: observation, state: state) else {
+                return nil
             }
-            return isRepairable || !network().passed ? nil : LeaderlessEtcd.error(in: observation, state: state)
+            let isRepairable = facts.contains { !$0.damagedFiles.isEmpty || CertificateRenewal.hasEnded($0.certificatesUntil, now: now) }
+            return isRepairable || !network().passed ? nil : error
         }
 
         func condition(_ name: String, _ summary: String, _ problems: [ValidationReport.Problem]) -> ValidationReport.Condition {

@@ -21,11 +21,12 @@ public enum LeaderlessEtcd {
             guard facts.services[.etcd] == "active" else { return nil }
             members.append(name)
         }
-        guard !members.isEmpty else { return nil }
+        guard let first = members.first else { return nil }
         return SlipwayError(
             .refused, at: Address(.etcd, state.name), doing: "checking etcd's quorum",
             cause: "etcd has no leader, although it runs on every machine that has its data (\(members.joined(separator: ", ")))",
             hint: "if control plane machines were permanently lost, restore etcd: slipway restore cluster \(state.name); "
-                + "otherwise check that they can reach each other on port \(NodePorts.etcdPeer)")
+                + "otherwise check that they can reach each other on port \(NodePorts.etcdPeer), and read the log: "
+                + "slipway ssh \(state.name) \(first) -- journalctl -u etcd -n 200")
     }
 }
