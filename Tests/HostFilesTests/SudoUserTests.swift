@@ -44,4 +44,28 @@ import Testing
         user.adopt("\(root)/home/hard")
         for path in ["home/machine-disk", "system"] { #expect(files.status("\(root)/\(path)")?.owner == 0, "\(path)") }
     }
+
+    @Test(.enabled(if: geteuid() == 0, "changing owners needs root")) func adoptsFoldersThatThreadsCreateAtTheSameTime() throws {
+        let user = try #require(SudoUser(environment: Self.environment, effectiveUser: 0))
+        let files = FileSystem(syncsNewFolders: false, sudoUser: user)
+        let home = FileManager.default.temporaryDirectory.appendingPathComponent("slipway-sudo-\(UUID().uuidString)").path
+        defer { try? FileManager.default.removeItem(atPath: home) }
+        try files.createFolder(home)
+        try files.setOwner(home, user.uid, group: user.gid)
+
+        let paths = (0..<200).map { "\(home)/\($0)/a/b/c/d" }
+        let finished = DispatchGroup()
+        for thread in 0..<4 {
+            finished.enter()
+            Thread.detachNewThread {
+                for path in paths { try? thread.isMultiple(of: 2) ? Folders.create(path, for: user) : files.createFolder(path) }
+                finished.leave()
+            }
+        }
+        finished.wait()
+
+        let created = try FileManager.default.subpathsOfDirectory(atPath: home)
+        #expect(created.count == 1000)
+        #expect(created.filter { files.status("\(home)/\($0)")?.owner != user.uid } == [])
+    }
 }

@@ -14,12 +14,12 @@ extension FileSystem {
         let parent = parent(path)
         if parent != path { try createFolder(parent, mode: mode) }
         try before(.createFolder, path)
-        if mkdir(path, mode_t(mode)) == 0 {
+        do {
+            try SudoUser.createFolder(path, mode: mode, for: sudoUser)
             // The umask may have cleared the group and other permissions.
             if mode & 0o077 != 0 { try setMode(path, mode) }
-            sudoUser?.adopt(path)
-        } else if errno != EEXIST {
-            throw failure("creating the folder", SystemError(path))
+        } catch let error as SystemError {
+            guard error.number == EEXIST else { throw failure("creating the folder", error) }
         }
         if syncsNewFolders { try syncFolder(parent) }
     }

@@ -4,22 +4,21 @@ import Glibc
 public enum Folders {
     /// Works like `mkdir -p`, and applies the rule of `SudoUser` to each new folder.
     /// - Parameter mode: the permissions of new folders, before the umask.
-    public static func create(_ path: String, mode: UInt16 = 0o777) throws(SystemError) {
+    public static func create(_ path: String, mode: UInt16 = 0o777, for user: SudoUser? = .current) throws(SystemError) {
         do throws(SystemError) {
-            try createLast(path, mode: mode)
+            try createLast(path, mode: mode, for: user)
         } catch {
             guard error.number == ENOENT, let slash = path.lastIndex(of: "/"), slash > path.startIndex else { throw error }
-            try create(String(path[..<slash]), mode: mode)
-            try createLast(path, mode: mode)
+            try create(String(path[..<slash]), mode: mode, for: user)
+            try createLast(path, mode: mode, for: user)
         }
     }
 
-    private static func createLast(_ path: String, mode: UInt16) throws(SystemError) {
-        if mkdir(path, mode_t(mode)) == 0 {
-            SudoUser.current?.adopt(path)
-            return
+    private static func createLast(_ path: String, mode: UInt16, for user: SudoUser?) throws(SystemError) {
+        do throws(SystemError) {
+            try SudoUser.createFolder(path, mode: mode, for: user)
+        } catch {
+            guard error.number == EEXIST, try FileStatus(at: path, followsLinks: true)?.isFolder == true else { throw error }
         }
-        let error = SystemError(path)
-        guard error.number == EEXIST, try FileStatus(at: path, followsLinks: true)?.isFolder == true else { throw error }
     }
 }

@@ -1,5 +1,6 @@
 import Foundation
 import Glibc
+import Synchronization
 
 /// The user who started this process with sudo.
 ///
@@ -12,6 +13,10 @@ public struct SudoUser: Sendable, Equatable {
     /// The invoking user, or nil unless this process runs as root under sudo.
     public static let current = SudoUser(environment: ProcessInfo.processInfo.environment, effectiveUser: geteuid())
 
+    /// Held from a folder's creation to its adoption. Otherwise another thread could add an entry while root still owns the folder, and
+    /// that entry would stay root's.
+    private static let adoption = Mutex(())
+
     init?(environment: [String: String], effectiveUser: UInt32) {
         guard effectiveUser == 0, let uid = environment["SUDO_UID"].flatMap({ UInt32($0) }), uid != 0,
             let gid = environment["SUDO_GID"].flatMap({ UInt32($0) })
@@ -20,10 +25,26 @@ public struct SudoUser: Sendable, Equatable {
         self.gid = gid
     }
 
+    /// Calls `mkdir`, and adopts the new folder for `user`. Use this for every folder that other threads may write to.
+    static func createFolder(_ path: String, mode: UInt16, for user: SudoUser?) throws(SystemError) {
+        func create() throws(SystemError) {
+            guard mkdir(path, mode_t(mode)) == 0 else { throw SystemError(path) }
+        }
+        guard let user else { return try create() }
+        try adoption.withLock { (_: inout sending ()) throws(SystemError) in
+            try create()
+            user.changeOwner(path)
+        }
+    }
+
     /// Gives a new file or folder to the user if the user owns the folder that contains it.
     ///
     /// Failures are ignored, because some file systems have no owners and the entry is still usable.
     public func adopt(_ path: String) {
+        Self.adoption.withLock { _ in changeOwner(path) }
+    }
+
+    private func changeOwner(_ path: String) {
         let url = URL(fileURLWithPath: path)
         let folder = open(url.deletingLastPathComponent().path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         guard folder >= 0 else { return }
