@@ -289,6 +289,7 @@ import Testing
                 let error = try await expectError(.refused) { try await command(harness.context) }
                 #expect(error.cause.contains("secrets are missing") && error.hint?.contains("--recover") == true)
             }
+            #expect(!FileManager.default.fileExists(atPath: "\(elsewhere.root)/demo"), "a refused move creates nothing")
             let problems = try await ValidateCluster(harness.context)("demo").distinctProblems
             #expect(problems.count == 1 && problems.first?.cause.contains("secrets are missing") == true)
             #expect(problems.allSatisfy { $0.remedy.contains("--recover") })

@@ -30,7 +30,10 @@ public struct MoveState: Sendable {
         var there = context
         there.store = destination
         return try await context.locked(name, "move", whileMoving: true) { session in
-            try await there.locked(name, "move") { target in try await move(session, to: target) }
+            let (state, secrets) = (try await session.known(), try await session.secrets())
+            // A move would leave the spare copy behind and then delete it. Once a move is under way, the source may be half removed.
+            if state.movingTo == nil { try state.checkSecrets(secrets, doing: "moving the state") }
+            return try await there.locked(name, "move") { target in try await move(session, secrets: secrets, to: target) }
         }
     }
 
@@ -58,11 +61,8 @@ public struct MoveState: Sendable {
         }
     }
 
-    private func move(_ session: any StateSession, to target: any StateSession) async throws -> KeyInfo? {
+    private func move(_ session: any StateSession, secrets: [String: Secret]?, to target: any StateSession) async throws -> KeyInfo? {
         let state = try await session.known()
-        // A move would leave the spare copy behind and then delete it. Once a move is under way, the source may be half removed.
-        var secrets = try await session.secrets()
-        if state.movingTo == nil { secrets = try state.checking(secrets: secrets, doing: "moving the state") }
         try await check(state, at: target)
         if state.movingTo == nil {
             try await admit(state)

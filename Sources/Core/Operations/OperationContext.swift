@@ -105,6 +105,8 @@ public struct OperationContext: Sendable {
     /// Returns the cluster's secrets, or nil if they haven't been created yet.
     /// - Throws: `.refused` if the store has lost them.
     func secretsIfCreated(of state: ClusterState, doing: String) async throws -> [String: Secret]? {
-        try state.checking(secrets: try await store.readSecrets(state.name), doing: doing)
+        let secrets = try await store.readSecrets(state.name)
+        try state.checkSecrets(secrets, doing: doing)
+        return secrets
     }
 }

@@ -65,7 +65,7 @@ public struct ValidateCluster: Sendable {
                     desired: desired, state: state, observation: observation, probes: probes,
                     history: try await history(of: state, secrets: known), now: context.run.now()
                 ).all
-            if secrets == nil, state.dependsOnSecrets, !state.deleting {
+            if state.hasLostSecrets(secrets) {
                 // Only the cloud can be queried without secrets. The other conditions would report outages that don't exist.
                 report.conditions.removeAll { !["network", "machines"].contains($0.name) }
             }

@@ -4,11 +4,12 @@ extension ClusterState {
     /// Whether the cluster has machines or etcd data that depend on its secrets.
     public var dependsOnSecrets: Bool { machines.values.contains { $0.providerID != nil } || etcd != .none }
 
-    /// Returns the secrets that were read from the store, or nil if they haven't been created yet.
-    /// - Throws: `.refused` if the store has lost them.
-    public func checking(secrets: [String: Secret]?, doing: String) throws -> [String: Secret]? {
-        if secrets == nil, dependsOnSecrets, !deleting { throw lostSecrets(doing: doing) }
-        return secrets
+    /// Whether `stored` is nil because the store has lost the secrets, and not because they haven't been created yet or were deleted.
+    public func hasLostSecrets(_ stored: [String: Secret]?) -> Bool { stored == nil && dependsOnSecrets && !deleting }
+
+    /// - Throws: `.refused` if the store has lost the secrets.
+    public func checkSecrets(_ stored: [String: Secret]?, doing: String) throws {
+        if hasLostSecrets(stored) { throw lostSecrets(doing: doing) }
     }
 
     /// Returns the error for a store that has lost the secrets that the cluster depends on.
