@@ -37,7 +37,7 @@ import Testing
         Damage(
             testDescription: "etcd's data gone",
             wanted: [
-                "etcd": "/var/lib/etcd/member) is gone", "api": "not reachable", "nodes": "cannot be read", "system-pods": "cannot be read",
+                "etcd": "has no etcd data", "api": "not reachable", "nodes": "cannot be read", "system-pods": "cannot be read",
             ]
         ) { harness, _ in
             harness.simulator.machine(Harness.controlPlaneNode) { machine in
@@ -75,9 +75,12 @@ import Testing
         Damage(testDescription: "a cordoned node", wanted: ["nodes": "node/demo-nodes-a-1: the node is cordoned"]) { harness, uid in
             harness.simulator.node(uid, Harness.worker) { $0.unschedulable = true }
         },
-        Damage(testDescription: "the startup taint left", wanted: ["nodes": "taint slipway.dev/starting: NoSchedule -> none"]) {
+        Damage(testDescription: "the startup taint left", wanted: ["nodes": "accepts no pods yet (taint slipway.dev/starting)"]) {
             harness, uid in
-            harness.simulator.node(uid, Harness.worker) { $0.taints.append(DesiredNode.startupTaint) }
+            harness.simulator.node(uid, Harness.worker) { node in
+                node.taints.append(DesiredNode.startupTaint)
+                node.podCIDR = nil
+            }
         },
         Damage(testDescription: "a label gone", wanted: ["nodes": "label slipway.dev/pool: none -> nodes"]) { harness, uid in
             harness.simulator.node(uid, Harness.worker) { $0.labels["slipway.dev/pool"] = nil }

@@ -1,4 +1,3 @@
-import Addons
 import Bootstrap
 public import ClusterModel
 
@@ -29,7 +28,8 @@ public enum Validation {
         return remedy.map(report.replacingRemedies) ?? report
     }
 
-    private struct View {
+    /// The inputs that all conditions share.
+    struct View {
         let desired: Cluster
         let state: ClusterState
         let observation: Observation
@@ -42,16 +42,6 @@ public enum Validation {
         var entries: [MachineEntry] { state.machines.values.sorted { $0.name < $1.name } }
         var controlPlane: [MachineEntry] { entries.filter { $0.role == .controlPlane } }
         var nodeEntries: [MachineEntry] { entries.filter(\.isNode) }
-
-        /// The error for an etcd that responds but has no leader, unless an update may fix the cause.
-        var leaderless: SlipwayError? {
-            let facts = controlPlane.compactMap { observation.hosts[$0.name]?.facts }
-            guard facts.contains(where: { $0.etcd != nil }), let error = LeaderlessEtcd.error(in: observation, state: state) else {
-                return nil
-            }
-            let isRepairable = facts.contains { !$0.damagedFiles.isEmpty || CertificateRenewal.hasEnded($0.certificatesUntil, now: now) }
-            return isRepairable || !network().passed ? nil : error
-        }
 
         func condition(_ name: String, _ summary: String, _ problems: [ValidationReport.Problem]) -> ValidationReport.Condition {
             ValidationReport.Condition(name: name, summary: summary, problems: problems)
@@ -203,96 +193,6 @@ public enum Validation {
             return condition("services", "all required units are running", problems)
         }
 
-        func etcd() -> ValidationReport.Condition {
-            var problems: [ValidationReport.Problem] = []
-            let initialised = state.etcd.isInitialised
-            if !initialised { problems.append(problem(Address(.etcd, state.name), "etcd isn't formed yet")) }
-            for controlPlaneNode in controlPlane {
-                let address = Address(.etcd, controlPlaneNode.name)
-                guard let facts = observation.hosts[controlPlaneNode.name]?.facts else {
-                    problems.append(unseen(address))
-                    continue
-                }
-                if initialised, !facts.hasEtcdData {
-                    // The machine can rejoin as long as the others can form a quorum.
-                    problems.append(problem(address, "its data (/var/lib/etcd/member) is gone"))
-                } else if facts.services[.etcd] != "active" {
-                    problems.append(
-                        problem(address, "the member is \(facts.services[.etcd] ?? "not installed")", log(controlPlaneNode.name, .etcd)))
-                }
-            }
-            // One unreachable member must not hide what the others report.
-            if initialised, problems.count <= 1 {
-                let known = problems.first?.address
-                problems += membership().filter { $0.address != known }
-            } else if let leaderless {
-                problems.insert(problem(Address(.etcd, state.name), leaderless.cause), at: 0)
-            }
-            if problems.isEmpty { problems = backups() }
-            return condition(
-                "etcd",
-                controlPlane.count == 1 ? "the only member is healthy" : "\(controlPlane.count) members are healthy under one leader",
-                problems)
-        }
-
-        /// Checks that backups are recent. A snapshot on any one machine is enough.
-        private func backups() -> [ValidationReport.Problem] {
-            let ages = controlPlane.compactMap { controlPlaneNode in
-                observation.hosts[controlPlaneNode.name]?.facts?.backupAge.map { (controlPlaneNode.name, $0) }
-            }
-            let backups = desired.spec.backups ?? BackupSpec()
-            let late = Seconds(2 * backups.every.value + 900)
-            func problem(_ cause: String, on machine: String) -> ValidationReport.Problem {
-                self.problem(
-                    Address(.etcd, state.name), cause,
-                    "check the log: slipway ssh \(state.name) \(machine) -- journalctl -u slipway-etcd-backup -n 20")
-            }
-            if let (name, age) = ages.min(by: { $0.1 < $1.1 }), age > late {
-                return [problem("the last snapshot of its data is \(age) old, and there should be one every \(backups.every)", on: name)]
-            }
-            guard let store = backups.store else { return [] }
-            return controlPlane.compactMap { controlPlaneNode in
-                guard let age = observation.hosts[controlPlaneNode.name]?.facts?.unsentBackupAge, age > late else { return nil }
-                return problem("no snapshot of its data has reached \(store) for \(age)", on: controlPlaneNode.name)
-            }
-        }
-
-        /// Checks the membership that the running members report.
-        private func membership() -> [ValidationReport.Problem] {
-            var problems: [ValidationReport.Problem] = []
-            let names = Set(controlPlane.map(\.name))
-            let views = controlPlane.compactMap { controlPlaneNode in
-                observation.hosts[controlPlaneNode.name]?.facts?.etcd.map { (controlPlaneNode.name, $0) }
-            }
-            for controlPlaneNode in controlPlane where observation.hosts[controlPlaneNode.name]?.facts?.etcd == nil {
-                problems.append(
-                    problem(Address(.etcd, controlPlaneNode.name), "the member does not answer", log(controlPlaneNode.name, .etcd)))
-            }
-            for (name, view) in views {
-                let address = Address(.etcd, name)
-                if view.leader == nil { problems.append(problem(address, "the member knows no leader", log(name, .etcd))) }
-                for error in view.errors {
-                    let leader = views.first { $0.1.id == view.leader }?.0 ?? name
-                    problems.append(problem(address, "etcd says: \(error)", EtcdSpace.remedy(error, state, leader) ?? log(name, .etcd)))
-                }
-                for learner in view.members where learner.isLearner {
-                    problems.append(problem(address, "the member \(learner.name) is still a learner and cannot vote"))
-                }
-                let listed = Set(view.members.map(\.name))
-                for missing in names.subtracting(listed).sorted() where !view.members.isEmpty {
-                    problems.append(problem(address, "its list of members lacks \(missing)"))
-                }
-                for foreign in listed.subtracting(names).sorted() {
-                    let known = foreign.isEmpty ? "a member that never started" : "the member \(foreign)"
-                    problems.append(problem(address, "its list has \(known), which is not a machine of this cluster"))
-                }
-            }
-            if Set(views.compactMap(\.1.leader)).count > 1 {
-                problems.append(problem(Address(.etcd, state.name), "its members follow different leaders"))
-            }
-            return problems
-        }
-
         func files() -> ValidationReport.Condition {
             var problems: [ValidationReport.Problem] = []
             for entry in nodeEntries {
@@ -344,150 +244,6 @@ public enum Validation {
                 return problem(Address(.host, entry.name), "\(reason)")
             }
             return condition("certificates", "all have more than 90 days left", problems)
-        }
-
-        func api() -> ValidationReport.Condition {
-            var problems: [ValidationReport.Problem] = []
-            let health = observation.cluster.api
-            if health.status != .ready {
-                let controlPlaneNode = controlPlane.first?.name ?? "MACHINE"
-                problems.append(problem(Address(.cluster, state.name), describe(health, of: "the API"), log(controlPlaneNode, .apiserver)))
-            }
-            for controlPlaneNode in controlPlane {
-                let address = Address(.service, "\(controlPlaneNode.name)/\(NodeService.apiserver.rawValue)")
-                // If the cluster's API address is already reported as down, don't repeat that for each node.
-                guard let own = observation.cluster.controlPlane[controlPlaneNode.name] else {
-                    if health.status == .ready { problems.append(unseen(address)) }
-                    continue
-                }
-                guard own.status != .ready else { continue }
-                problems.append(problem(address, describe(own, of: "its own API server"), log(controlPlaneNode.name, .apiserver)))
-            }
-            return condition("api", "the API is ready, also on every control plane node", problems)
-        }
-
-        private func describe(_ health: APIHealth, of what: String) -> String {
-            (["\(what) is \(health.status == .notReady ? "not ready" : "not reachable")"] + health.details.filter { $0 != "not asked" })
-                .joined(separator: ": ")
-        }
-
-        func nodes() -> ValidationReport.Condition {
-            guard observation.cluster.api.status == .ready || !observation.cluster.nodes.isEmpty else {
-                return condition(
-                    "nodes", "",
-                    [
-                        problem(
-                            Address(.cluster, state.name), "the nodes cannot be read while the API is not ready", "fix the API server first"
-                        )
-                    ])
-            }
-            var problems: [ValidationReport.Problem] = []
-            let nodes = Dictionary(
-                observation.cluster.nodes.compactMap { node in node.providerID.map { ($0, node) } }, uniquingKeysWith: { first, _ in first }
-            )
-            for entry in nodeEntries {
-                let address = Address(.node, entry.name)
-                guard let node = entry.providerID.flatMap({ nodes[$0] }) else {
-                    problems.append(problem(address, "the machine has not joined", log(entry.name, .kubelet)))
-                    continue
-                }
-                problems += health(node, of: entry)
-                let used = observation.hosts[entry.name]?.facts?.diskUsed
-                if let shortage = DiskSpace.shortage(used, on: desired.spec.cloud.provider) {
-                    problems.append(
-                        problem(address, shortage, "see what fills it: slipway ssh \(state.name) \(entry.name) -- du -hd 3 /var"))
-                }
-            }
-            let known = Set(entries.compactMap(\.providerID))
-            for node in observation.cluster.nodes where !known.contains(node.providerID ?? "") {
-                problems.append(
-                    problem(
-                        Address(.node, node.name), "no machine of this cluster has its providerID (\(node.providerID ?? "none"))",
-                        "if it is not needed: \(state.kubectl) delete node \(node.name)"))
-            }
-            return condition("nodes", "\(nodeEntries.count) of \(nodeEntries.count) nodes are ready and admitted", problems)
-        }
-
-        private func health(_ node: NodeObservation, of entry: MachineEntry) -> [ValidationReport.Problem] {
-            let address = Address(.node, node.name)
-            var problems: [ValidationReport.Problem] = []
-            if !node.isReady {
-                let ready = node.conditions.first { $0.type == "Ready" }
-                problems.append(
-                    problem(address, "the node is not ready: \(ready?.message ?? "no condition was reported")", log(entry.name, .kubelet)))
-            }
-            // Other conditions are informational, and newer releases add more of them.
-            let faults: Set = ["MemoryPressure", "DiskPressure", "PIDPressure", "NetworkUnavailable"]
-            for condition in node.conditions where faults.contains(condition.type) && condition.status == "True" {
-                problems.append(problem(address, "\(condition.type): \(condition.message)", "free up the exhausted resource"))
-            }
-            if let difference = NodeDifference.first(content.node(entry.design), node, providerID: entry.providerID),
-                node.isReady
-            {
-                problems.append(problem(address, "\(difference)"))
-            }
-            if node.unschedulable {
-                problems.append(
-                    problem(address, "the node is cordoned", "when maintenance is finished: \(state.kubectl) uncordon \(node.name)"))
-            }
-            if let version = entry.version ?? desired.spec.kubernetesVersion, node.kubeletVersion != version.tag {
-                problems.append(problem(address, "its kubelet is \(node.kubeletVersion) and should be \(version.tag)"))
-            }
-            return problems
-        }
-
-        func systemPods() -> ValidationReport.Condition {
-            guard let workload = observation.cluster.workload else {
-                return condition(
-                    "system-pods", "",
-                    [
-                        problem(
-                            Address(.cluster, state.name), "the pods cannot be read while the API is not ready", "fix the API server first")
-                    ])
-            }
-            let pods = workload.pods.filter { $0.namespace == Validation.systemNamespace || $0.details?.isCritical == true }
-            let problems = pods.filter { !$0.isReady && !$0.isFinished && !$0.isEnding }.map { pod in
-                problem(
-                    Address(.pod, pod.title),
-                    pod.node == nil
-                        ? "the pod has no node yet\(pod.details?.unschedulable.map { ": \($0)" } ?? "")"
-                        : "the pod is \(pod.phase) and not ready\(pod.waiting.map { ": \($0)" } ?? "")",
-                    "\(state.kubectl) describe pod --namespace \(pod.namespace) \(pod.name)")
-            }
-            return condition("system-pods", "critical pods and those of \(Validation.systemNamespace) are ready", problems)
-        }
-
-        func addons() -> ValidationReport.Condition {
-            if observation.cluster.addons == nil, observation.cluster.api.status != .ready {
-                let cause = "the add-ons cannot be read while the API is not ready"
-                return condition("addons", "", [problem(Address(.cluster, state.name), cause, "fix the API server first")])
-            }
-            let there = observation.cluster.addons ?? [:]
-            var problems = content.addons.filter { there[$0.name] != $0.digest }.map { addon in
-                let state = there[addon.name].map {
-                    $0.isEmpty ? "its installation was not finished" : "the add-on does not match the spec"
-                }
-                return problem(Address(.addon, addon.name), state ?? "the add-on is not installed")
-            }
-            for (name, objects) in (observation.cluster.lostObjects ?? [:]).sorted(by: { $0.key < $1.key }) {
-                problems.append(
-                    problem(
-                        Address(.addon, name), "objects were deleted: \(objects.joined(separator: ", "))"))
-            }
-            for (name, objects) in (observation.cluster.idleObjects ?? [:]).sorted(by: { $0.key < $1.key }) {
-                problems += objects.map { problem(Address(.addon, name), $0.cause, "\(state.kubectl) \($0.command)") }
-            }
-            for name in there.keys.sorted() where desired.spec.refuses(addon: name) {
-                problems.append(problem(Address(.addon, name), "the add-on is installed, and the spec does not want it"))
-            }
-            let isExplained = problems.contains { $0.address == "\(Address(.addon, AddonSpec.dns))" }
-            if let names = observation.cluster.names, names.status != .ready, !isExplained {
-                problems.append(
-                    problem(
-                        Address(.addon, AddonSpec.dns), (["no name can be looked up"] + names.details).joined(separator: ": "),
-                        "\(state.kubectl) logs --namespace \(Validation.systemNamespace) --selector k8s-app=kube-dns"))
-            }
-            return condition("addons", "all add-ons in the spec are installed", problems)
         }
 
         func routes() -> ValidationReport.Condition {

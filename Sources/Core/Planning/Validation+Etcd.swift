@@ -1,0 +1,105 @@
+import Bootstrap
+import ClusterModel
+
+/// The condition of etcd: its members, their agreement and their backups.
+extension Validation.View {
+    /// The error for an etcd that responds but has no leader, unless an update may fix the cause.
+    var leaderless: SlipwayError? {
+        let facts = controlPlane.compactMap { observation.hosts[$0.name]?.facts }
+        guard facts.contains(where: { $0.etcd != nil }), let error = LeaderlessEtcd.error(in: observation, state: state) else {
+            return nil
+        }
+        let isRepairable = facts.contains { !$0.damagedFiles.isEmpty || CertificateRenewal.hasEnded($0.certificatesUntil, now: now) }
+        return isRepairable || !network().passed ? nil : error
+    }
+
+    func etcd() -> ValidationReport.Condition {
+        var problems: [ValidationReport.Problem] = []
+        let initialised = state.etcd.isInitialised
+        if !initialised { problems.append(problem(Address(.etcd, state.name), "etcd isn't formed yet")) }
+        for controlPlaneNode in controlPlane {
+            let address = Address(.etcd, controlPlaneNode.name)
+            guard let facts = observation.hosts[controlPlaneNode.name]?.facts else {
+                problems.append(unseen(address))
+                continue
+            }
+            if initialised, !facts.hasEtcdData {
+                // The machine can rejoin as long as the others can form a quorum.
+                problems.append(problem(address, "the machine has no etcd data (/var/lib/etcd/member)"))
+            } else if facts.services[.etcd] != "active" {
+                problems.append(
+                    problem(address, "the member is \(facts.services[.etcd] ?? "not installed")", log(controlPlaneNode.name, .etcd)))
+            }
+        }
+        // One unreachable member must not hide what the others report.
+        if initialised, problems.count <= 1 {
+            let known = problems.first?.address
+            problems += membership().filter { $0.address != known }
+        } else if let leaderless {
+            problems.insert(problem(Address(.etcd, state.name), leaderless.cause), at: 0)
+        }
+        if problems.isEmpty { problems = backups() }
+        return condition(
+            "etcd",
+            controlPlane.count == 1 ? "the only member is healthy" : "\(controlPlane.count) members are healthy under one leader",
+            problems)
+    }
+
+    /// Checks that backups are recent. A snapshot on any one machine is enough.
+    private func backups() -> [ValidationReport.Problem] {
+        let ages = controlPlane.compactMap { controlPlaneNode in
+            observation.hosts[controlPlaneNode.name]?.facts?.backupAge.map { (controlPlaneNode.name, $0) }
+        }
+        let backups = desired.spec.backups ?? BackupSpec()
+        let late = Seconds(2 * backups.every.value + 900)
+        func problem(_ cause: String, on machine: String) -> ValidationReport.Problem {
+            self.problem(
+                Address(.etcd, state.name), cause,
+                "check the log: slipway ssh \(state.name) \(machine) -- journalctl -u slipway-etcd-backup -n 20")
+        }
+        if let (name, age) = ages.min(by: { $0.1 < $1.1 }), age > late {
+            return [problem("the last snapshot of its data is \(age) old, and there should be one every \(backups.every)", on: name)]
+        }
+        guard let store = backups.store else { return [] }
+        return controlPlane.compactMap { controlPlaneNode in
+            guard let age = observation.hosts[controlPlaneNode.name]?.facts?.unsentBackupAge, age > late else { return nil }
+            return problem("no snapshot of its data has reached \(store) for \(age)", on: controlPlaneNode.name)
+        }
+    }
+
+    /// Checks the membership that the running members report.
+    private func membership() -> [ValidationReport.Problem] {
+        var problems: [ValidationReport.Problem] = []
+        let names = Set(controlPlane.map(\.name))
+        let views = controlPlane.compactMap { controlPlaneNode in
+            observation.hosts[controlPlaneNode.name]?.facts?.etcd.map { (controlPlaneNode.name, $0) }
+        }
+        for controlPlaneNode in controlPlane where observation.hosts[controlPlaneNode.name]?.facts?.etcd == nil {
+            problems.append(
+                problem(Address(.etcd, controlPlaneNode.name), "the member does not answer", log(controlPlaneNode.name, .etcd)))
+        }
+        for (name, view) in views {
+            let address = Address(.etcd, name)
+            if view.leader == nil { problems.append(problem(address, "the member knows no leader", log(name, .etcd))) }
+            for error in view.errors {
+                let leader = views.first { $0.1.id == view.leader }?.0 ?? name
+                problems.append(problem(address, "etcd says: \(error)", EtcdSpace.remedy(error, state, leader) ?? log(name, .etcd)))
+            }
+            for learner in view.members where learner.isLearner {
+                problems.append(problem(address, "the member \(learner.name) is still a learner and cannot vote"))
+            }
+            let listed = Set(view.members.map(\.name))
+            for missing in names.subtracting(listed).sorted() where !view.members.isEmpty {
+                problems.append(problem(address, "its list of members lacks \(missing)"))
+            }
+            for foreign in listed.subtracting(names).sorted() {
+                let known = foreign.isEmpty ? "a member that never started" : "the member \(foreign)"
+                problems.append(problem(address, "its list has \(known), which is not a machine of this cluster"))
+            }
+        }
+        if Set(views.compactMap(\.1.leader)).count > 1 {
+            problems.append(problem(Address(.etcd, state.name), "its members follow different leaders"))
+        }
+        return problems
+    }
+}
