@@ -132,7 +132,7 @@ import Testing
                 machine.files["/etc/systemd/system/etcd.service"] = SimulatedFile("of an earlier Slipway")
             }
             let preview = try await restore(harness, yes: false)
-            #expect(restoredBackup(preview) == "taken now from what \(Self.controlPlane[2]) has")
+            #expect(restoredBackup(preview) == "(new snapshot of \(Self.controlPlane[2]))")
             let made = try await BackupCluster(harness.context)("demo")
             #expect(BackupID.revision(made.id) == BackupID.revision(copy.id) + 500)
             #expect(harness.events.all.contains { $0.message.contains("etcd has no leader") })

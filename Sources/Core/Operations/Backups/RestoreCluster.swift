@@ -156,7 +156,7 @@ public struct RestoreCluster: Sendable {
         }
         let left = facts.filter(\.value.hasEtcdData).keys.sorted()
         guard !left.isEmpty else { return nil }
-        guard yes else { return LocatedBackup(id: "taken now from what \(left.joined(separator: " or ")) has", machine: left[0]) }
+        guard yes else { return LocatedBackup(id: "(new snapshot of \(left.joined(separator: " or ")))", machine: left[0]) }
         context.say("etcd has no leader: copying the remaining data from \(left.joined(separator: " and "))")
         let (snapshots, failures) = try await machines.snapshots(onAllWithData: facts)
         if var failure = failures.first {
