@@ -18,7 +18,7 @@ enum Accident: Sendable {
 
     /// - Parameter backedUp: the uids of the clusters that have a backup. Only those may lose their quorum.
     /// - Returns: the machines that are lost.
-    func strike(_ contents: inout Simulator.Contents, backedUp: Set<String>) -> [String] {
+    func strike(_ contents: inout Simulator.Contents, backedUp: [String]) -> [String] {
         let all = contents.machines.keys.sorted()
         switch self {
         case .loss(let place):

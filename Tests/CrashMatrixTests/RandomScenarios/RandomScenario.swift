@@ -26,9 +26,8 @@ struct RandomScenario {
     var lostMachines: Set<String> = []
     /// The spec that the store had before it was last replaced. The user still has it in a file.
     var specInFile: Cluster?
-    var backups = 0
-    /// The uids of the clusters that have a backup in the store.
-    var backedUp: Set<String> = []
+    /// The cluster uid of each backup in the store.
+    var backedUp: [String] = []
     private var written = 0
 
     init(seed: Int, on harness: Harness) {
@@ -69,7 +68,9 @@ struct RandomScenario {
     }
 
     private mutating func nextCommand() async throws -> Command {
-        guard try await harness.store.readState("demo") != nil else { return backups > 0 && generator.chance(30) ? .restore() : .create }
+        guard try await harness.store.readState("demo") != nil else {
+            return !backedUp.isEmpty && generator.chance(30) ? .restore() : .create
+        }
         return generator.pick([
             .update(), .update(), .update(), .update(), .roll(), .roll(), .reconcile, .stop, .start, .backup, .backup, .restore(),
             .roll(.all), .roll(.pool("nodes")), .rotate(Set(KeyRotation.Kind.allCases)), .rotate(), .upgrade, .delete(), .create,
@@ -167,9 +168,8 @@ struct RandomScenario {
         let copies = harness.simulator.with { $0.copies ?? [:] }
         let state = try await harness.store.readState("demo")
         let there = try await BackupStore("demo", in: harness.store).records(uid: state?.uid)
-        if there.count != backups || deletes { olderStore = nil }
-        backups = there.count
-        backedUp = Set(there.map(\.cluster.uid))
+        if there.count != backedUp.count || deletes { olderStore = nil }
+        backedUp = there.map(\.cluster.uid)
         if let restored, let copy = copies[restored] { notes = Set(copy.objects.keys.filter { $0.contains("/note-") }) }
         guard deletes, state?.deleting != false else { return }
         notes = []

@@ -12,8 +12,7 @@ import Testing
     /// Rare scenarios that the long run found. The daily run repeats them.
     private static let rareSeeds = [
         21_842_351, 21_842_724, 21_843_987, 21_844_328, 21_844_604, 324_087_775, 338_453_725, 338_454_160, 338_454_297, 338_454_405,
-        370_856_301,
-        622_952_286, 622_952_342, 622_952_425, 700_000_090, 700_000_144, 800_000_028,
+        370_856_301, 622_952_286, 622_952_342, 622_952_425, 700_000_090, 700_000_144, 800_000_028,
     ]
 
     /// `$SLIPWAY_TEST_LIFE=SEED` replays one scenario and prints its log. `FIRST-LAST` runs a range of seeds.
