@@ -9,12 +9,7 @@ import Testing
     private static let controlPlaneNode = "demo-control-plane-a-1"
 
     private func problems(_ condition: String, _ change: (inout HostFacts) -> Void) throws -> [ValidationReport.Problem] {
-        var model = ModelCluster(Fixtures.cluster())
-        try model.converge()
-        model.change(Self.controlPlaneNode, change)
-        let report = Validation.report(
-            desired: model.desired, state: model.state, observation: model.observation, content: ModelCluster.content, now: model.now)
-        return try #require(report.conditions.first { $0.name == condition }).problems
+        try ModelCluster.problems(condition, of: Fixtures.cluster(), after: change)
     }
 
     @Test func fullDiskIsReportedBeforePodsAreEvicted() throws {

@@ -11,12 +11,7 @@ import Testing
     private func problems(_ backups: BackupSpec, _ change: (inout HostFacts) -> Void) throws -> [String] {
         var cluster = Fixtures.cluster()
         cluster.spec.backups = backups
-        var model = ModelCluster(cluster)
-        try model.converge()
-        model.change(Self.controlPlaneNode, change)
-        let report = Validation.report(
-            desired: model.desired, state: model.state, observation: model.observation, content: ModelCluster.content, now: model.now)
-        return try #require(report.conditions.first { $0.name == "etcd" }).problems.map(\.cause)
+        return try ModelCluster.problems("etcd", of: cluster, after: change).map(\.cause)
     }
 
     @Test func backupIsOverdueAfterTwoIntervals() throws {

@@ -7,12 +7,7 @@ import Testing
 /// A restore discards data, so `validate` may suggest one only if etcd itself reports that it has no leader.
 @Suite struct ValidationEtcdTests {
     private func remedies(_ change: (inout HostFacts) -> Void) throws -> [String] {
-        var model = ModelCluster(Fixtures.cluster())
-        try model.converge()
-        model.change("demo-control-plane-a-1", change)
-        let report = Validation.report(
-            desired: model.desired, state: model.state, observation: model.observation, content: ModelCluster.content, now: model.now)
-        return try #require(report.conditions.first { $0.name == "etcd" }).problems.map(\.remedy)
+        try ModelCluster.problems("etcd", of: Fixtures.cluster(), after: change).map(\.remedy)
     }
 
     @Test func leaderlessEtcdSuggestsARestore() throws {
