@@ -37,7 +37,8 @@ import Testing
         Damage(
             testDescription: "etcd's data gone",
             wanted: [
-                "etcd": "has no etcd data", "api": "not reachable", "nodes": "cannot be read", "system-pods": "cannot be read",
+                "etcd": "has no etcd data (/var/lib/etcd/member)", "api": "not reachable", "nodes": "cannot be read",
+                "system-pods": "cannot be read",
             ]
         ) { harness, _ in
             harness.simulator.machine(Harness.controlPlaneNode) { machine in
@@ -76,6 +77,10 @@ import Testing
             harness.simulator.node(uid, Harness.worker) { $0.unschedulable = true }
         },
         Damage(testDescription: "the startup taint left", wanted: ["nodes": "accepts no pods yet (taint slipway.dev/starting)"]) {
+            harness, uid in
+            harness.simulator.node(uid, Harness.worker) { $0.taints.append(DesiredNode.startupTaint) }
+        },
+        Damage(testDescription: "a node that was never admitted", wanted: ["nodes": "accepts no pods yet (taint slipway.dev/starting)"]) {
             harness, uid in
             harness.simulator.node(uid, Harness.worker) { node in
                 node.taints.append(DesiredNode.startupTaint)
