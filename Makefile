@@ -17,28 +17,28 @@ build: ## install what is needed and build slipway (.build/debug/slipway)
 
 install: ## build for release and install to PREFIX (/usr/local), with manual pages and completion
 	@scripts/setup build
-	@PREFIX="$(PREFIX)" DESTDIR="$(DESTDIR)" scripts/install
+	@PREFIX="$(PREFIX)" DESTDIR="$(DESTDIR)" scripts/packaging/install
 
 dist: ## build a tarball that needs only glibc 2.35, with checksums; prints its path last
 	@scripts/setup build
-	@scripts/dist
+	@scripts/packaging/dist
 
 image: dist ## build a container image from the tarball; prints the path of its archive last
 	@scripts/setup image
-	@scripts/image
+	@scripts/packaging/image
 
 package: ## build a Debian package, for Debian 12 and 13; prints its path last
 	@scripts/setup build
-	@scripts/package
+	@scripts/packaging/package
 
 release: ## draft a GitHub release from the files in artifacts (TAG=v0.2.0)
-	@scripts/release
+	@scripts/packaging/release
 
 man: build ## write the manual pages to artifacts/man/man1
 	@.build/debug/slipway man artifacts/man/man1
 
 assets: ## prepare the mirror of Kubernetes' binaries; prints its path last
-	@scripts/assets
+	@scripts/prepare/assets
 
 lint: ## check the format, the scripts and that nothing warns
 	@scripts/setup lint
@@ -54,7 +54,7 @@ test-long: ## the tests that take too long for every day (as root; SUITES="A B" 
 	@scripts/test --long $(SUITES)
 
 test-aws: ## test in your AWS account, for about 1 USD at most; asks first (OPTIONS=--help)
-	@scripts/test-aws $(OPTIONS)
+	@scripts/testing/test-aws $(OPTIONS)
 
 test-current: ## only the stories of a cluster's life, in their long form (as root; RELEASE=1.33.4 for another Kubernetes)
 	@scripts/test --current $(RELEASE)

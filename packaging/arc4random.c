@@ -1,4 +1,4 @@
-// Debian 12's static libstdc++ refers to arc4random, which glibc only has since 2.36. scripts/dist links this
+// Debian 12's static libstdc++ refers to arc4random, which glibc only has since 2.36. scripts/packaging/dist links this
 // replacement, so that the tarball also runs on glibc 2.35.
 
 #include <stdint.h>

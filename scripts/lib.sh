@@ -149,11 +149,11 @@ restore_inotify() {
 
 # ---- places ----------------------------------------------------------------
 
-# python_env [NAME]: the Python environment that scripts/python-env makes, with kubectl, or
+# python_env [NAME]: the Python environment that scripts/python/python-env makes, with kubectl, or
 # of NAME's own list. Another list of packages, or another Python, is another environment.
 python_env() {
   local digest
-  digest=$({ cat "$root/scripts/requirements${1:+-$1}.txt" && /usr/bin/python3 --version; } | sha256sum)
+  digest=$({ cat "$root/scripts/python/requirements${1:+-$1}.txt" && /usr/bin/python3 --version; } | sha256sum)
   printf '%s/python/%s' "$cache" "${digest:0:12}"
 }
 

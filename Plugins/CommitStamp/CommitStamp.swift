@@ -7,7 +7,7 @@ import PackagePlugin
 @main struct CommitStamp: BuildToolPlugin {
     func createBuildCommands(context: PluginContext, target: any Target) -> [Command] {
         let root = context.package.directoryURL
-        let script = root.appending(path: "scripts/commit-stamp")
+        let script = root.appending(path: "scripts/compile/commit-stamp")
         let output = context.pluginWorkDirectoryURL.appending(path: "BuildCommit.swift")
         // Git appends to the reflog whenever HEAD moves. A source archive has neither file.
         let watched = ["HEAD", "logs/HEAD"].map { gitFolder(of: root).appending(path: $0) }

@@ -2,7 +2,7 @@ import ClusterModel
 import Foundation
 import Testing
 
-/// The flags, fields and APIs that one Kubernetes minor release accepts, extracted from its sources by `scripts/version-facts`.
+/// The flags, fields and APIs that one Kubernetes minor release accepts, extracted from its sources by `scripts/generate/version-facts`.
 struct Facts: Decodable {
     /// The tested releases. Newer ones are rendered like the last of these, which `GoldenTests` checks.
     static let minors = SupportedVersions.tested.map(\.minor)

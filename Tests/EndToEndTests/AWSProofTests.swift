@@ -22,7 +22,8 @@ struct AWSProofTests {
             _ options: [String], input: String = "", meanwhile: (RunningProgram) async throws -> Void = { _ in }
         ) async throws -> ProgramResult {
             try await cluster.store.run(
-                "\(Manual.root.path)/scripts/test-aws", ["--access", "10.0.0.0/8", "--out", folder] + options, input: Array(input.utf8),
+                "\(Manual.root.path)/scripts/testing/test-aws", ["--access", "10.0.0.0/8", "--out", folder] + options,
+                input: Array(input.utf8),
                 limit: .seconds(3600), meanwhile: meanwhile)
         }
 

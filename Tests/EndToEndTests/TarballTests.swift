@@ -11,7 +11,7 @@ struct TarballTests {
         try await withHarness { harness in
             let tarball = URL(filePath: try unwrap(Setup.environment["SLIPWAY_TEST_TARBALL"], "there is no tarball"))
             let root = "\(harness.folder)/\(suite)"
-            try await harness.run(Manual.root.appending(path: "scripts/debian-root").path, [suite, root]).expect(0)
+            try await harness.run(Manual.root.appending(path: "scripts/prepare/debian-root").path, [suite, root]).expect(0)
             try await HostsMock.with(harness, hosts: OrdinaryUser.hosts) { mock in
                 try await OrdinaryUser.with(mock, root: root) { user in
                     try await user.run("grep", "-x", "VERSION_CODENAME=\(suite)", "/etc/os-release").expect(0)

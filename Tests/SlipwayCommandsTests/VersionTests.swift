@@ -3,7 +3,7 @@ import Foundation
 import Testing
 
 @Suite struct VersionTests {
-    private static let stamp = ["STAMP": Manual.root.appending(path: "scripts/commit-stamp").path]
+    private static let stamp = ["STAMP": Manual.root.appending(path: "scripts/compile/commit-stamp").path]
     private static let isClone = FileManager.default.fileExists(atPath: Manual.root.appending(path: ".git").path)
 
     @Test func textListsTheVersionAndTheReleases() async throws {
@@ -35,7 +35,7 @@ import Testing
             git -C clone archive HEAD | tar -x -C archive
             {
                 sh "$STAMP" clone out && cat out
-                sh archive/scripts/commit-stamp archive out && cat out
+                sh archive/scripts/compile/commit-stamp archive out && cat out
                 sh "$STAMP" clone/copy out && cat out
             } | sed "s/.* = //; s/$(git -C clone rev-parse HEAD)/HEAD/"
             """

@@ -1,4 +1,4 @@
-# Traefik as the ingress controller, on the ports 30080 and 30443 of every machine. scripts/ingress makes its image.
+# Traefik as the ingress controller, on the ports 30080 and 30443 of every machine. scripts/prepare/ingress makes its image.
 apiVersion: v1
 kind: Namespace
 metadata: {name: ingress}

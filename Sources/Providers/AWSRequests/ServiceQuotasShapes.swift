@@ -1,5 +1,5 @@
-// Made by scripts/aws-requests from the model of Service Quotas, version 2019-06-24, of
-// botocore 1.44.8, for what scripts/aws-operations.toml lists. Not to be edited: change the list,
+// Made by scripts/generate/aws-requests from the model of Service Quotas, version 2019-06-24, of
+// botocore 1.44.8, for what scripts/generate/aws-operations.toml lists. Not to be edited: change the list,
 // and run the script.
 // swift-format-ignore-file
 

@@ -2,11 +2,11 @@ import Foundation
 
 /// Builds pod images on this host, which has neither a registry nor an image builder.
 enum PodImage {
-    private static let scripts = Manual.root.appendingPathComponent("scripts").path
+    private static let scripts = Manual.root.appendingPathComponent("scripts/prepare").path
 
     /// - Parameters:
     ///   - root: The folder with the image's files.
-    ///   - options: Options for `scripts/make-image`.
+    ///   - options: Options for `scripts/prepare/make-image`.
     static func pack(
         _ root: String, as names: String..., entry: String = "null", options: [String] = [], into archive: String, _ harness: Harness
     ) async throws {

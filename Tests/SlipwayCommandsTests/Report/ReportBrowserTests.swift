@@ -24,7 +24,7 @@ import Testing
 
     /// Returns the value of a JavaScript expression, after checking that the page loaded nothing else and logged no errors.
     private func evaluate(_ expression: String, on page: String, in folder: String, screenshot: String? = nil) async throws -> JSONValue {
-        let script = Manual.root.appending(path: "scripts/inspect-page").path
+        let script = Manual.root.appending(path: "scripts/testing/inspect-page").path
         let words = [script, page, "--evaluate", expression] + (screenshot.map { ["--screenshot", $0] } ?? [])
         let run = try await Program(folder: folder).run(words.map(\.shellWord).joined(separator: " "))
         try #require(run.code == 0, "\(run.messages)")

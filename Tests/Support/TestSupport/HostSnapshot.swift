@@ -1,11 +1,11 @@
 import Foundation
 import HostFiles
 
-/// A snapshot of everything that local machines could change or leave behind on the host, as defined by `scripts/host-snapshot`. Comparing
-/// two snapshots only works if no other process creates machines in between.
+/// A snapshot of everything that local machines could change or leave behind on the host, as defined by
+/// `scripts/testing/host-snapshot`. Comparing two snapshots only works if no other process creates machines in between.
 public struct HostSnapshot: Sendable {
     private static let path = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
-        .appendingPathComponent("../../../scripts/host-snapshot").standardizedFileURL
+        .appendingPathComponent("../../../scripts/testing/host-snapshot").standardizedFileURL
 
     private let lines: String
 

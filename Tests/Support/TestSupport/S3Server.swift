@@ -12,7 +12,7 @@ public final class S3Server: Sendable {
     /// An access key that is restricted to the policy in the manual (see Tests/Mocks/moto_limits). Any other key has full access.
     public static let operatorKey = "AKIASLIPWAYOPERATOR0"
 
-    /// The Python interpreter that `scripts/python-env s3` sets up for the server. If nil, the tests that need the server are skipped.
+    /// The Python interpreter that `scripts/python/python-env s3` sets up for the server. If nil, the tests that need it are skipped.
     public static let python = ProcessInfo.processInfo.environment["SLIPWAY_TEST_S3_PYTHON"].flatMap { $0.isEmpty ? nil : $0 }
 
     /// A server shared by all tests in the process. Each test must use its own prefix.

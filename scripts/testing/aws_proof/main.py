@@ -38,7 +38,8 @@ def parse_options() -> argparse.Namespace:
         return text.split(",")
 
     skippable = [name for name in Steps.NAMES if name not in ("create", "deploy")]
-    parser = argparse.ArgumentParser(prog="scripts/test-aws", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser = argparse.ArgumentParser(prog="scripts/testing/test-aws", description=__doc__,
+                                     formatter_class=argparse.RawDescriptionHelpFormatter)
     add = parser.add_argument
     add("--yes", action="store_true", help="don't ask before spending money")
     add("--access", type=ipaddress.IPv4Network, metavar="RANGE", help=f"where you connect from (default: ask {ADDRESS_SERVICE})")
@@ -50,7 +51,7 @@ def parse_options() -> argparse.Namespace:
     add("--image", default="public.ecr.aws/docker/library/busybox:1.37", help="the busybox image of the test pods")
     add("--load", action="append", metavar="ARCHIVE", help="an image archive to load, that of --image first")
     add("--outside-url", default="http://checkip.amazonaws.com/", metavar="URL", help="what a pod fetches to test its internet access")
-    add("--out", type=Path, default=Path(__file__).parents[2] / "artifacts/test-aws", metavar="FOLDER", help="where the report goes")
+    add("--out", type=Path, default=Path(__file__).parents[3] / "artifacts/test-aws", metavar="FOLDER", help="where the report goes")
     options = parser.parse_args()
     for name in {*options.also} - {*extras.NAMES} | {*options.skip} - {*skippable}:
         parser.error(f"{name!r} isn't one of the steps that --help lists for this option")
