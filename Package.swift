@@ -50,33 +50,6 @@ let mustache: Target.Dependency = .product(name: "Mustache", package: "swift-mus
 let subprocess: Target.Dependency = .product(name: "Subprocess", package: "swift-subprocess")
 let systemPackage: Target.Dependency = .product(name: "SystemPackage", package: "swift-system")
 
-/// Units and scripts of a node, under `templates/`.
-let nodeTemplates = [
-    "node-api-address.service", "node-api-address.sh", "node-api-probe.sh", "node-api-watch.service", "node-api-watch.sh",
-    "node-binary-check.sh", "node-containerd-config.sh", "node-containerd.service",
-    "node-control-plane.service", "node-etcd-backup-send.sh", "node-etcd-backup.service", "node-etcd-backup.sh", "node-etcd-backup.timer",
-    "node-etcd-defragment.sh", "node-etcd-start.sh",
-    "node-etcd.service", "node-fetch.sh", "node-hardening.conf", "node-host-key-activate.sh",
-    "node-host-key-proof.sh", "node-host-key-stage.sh", "node-install.sh", "node-keeper.service", "node-keeper.sh",
-    "node-kube-apiserver.service", "node-kube-proxy.service", "node-kubelet-prepare.sh", "node-kubelet-settings.sh", "node-kubelet.service",
-    "node-network-gate.sh", "node-observe.sh", "node-pod-bridge.service", "node-pod-bridge.sh", "node-pod-probe.sh", "node-probe.sh",
-    "node-required-programs.sh", "node-spot-notice.service", "node-spot-notice.sh", "node-apt.sh", "node-patch-check.sh",
-    "node-patch-run.sh", "node-patch-upgrade.sh", "node-setup.sh", "node-user-files.sh", "node-autoscaler-relay.pl",
-]
-
-/// Scripts and configuration of local machines, under `templates/`.
-let localTemplates = [
-    "local-image.sh", "local-journald.conf", "local-launch.sh", "local-setup.service", "local-setup.sh", "local-sshd.conf",
-    "local-join.sh", "local-start.sh", "local-system.conf",
-]
-
-/// Scripts and units of the hosts provider, under `templates/`.
-let hostTemplates = [
-    "host-api-proxy.service", "host-api-proxy.sh", "host-api-proxy.socket", "host-claim.sh", "host-common.sh", "host-inspect.sh",
-    "host-originals.sh", "host-pod-tunnel.service", "host-pod-tunnel.sh", "host-pod-tunnel.timer", "host-probe.pl", "host-release.sh",
-    "host-survey.sh", "host-floating-address.service", "host-packages.sh",
-]
-
 let package = Package(
     name: "slipway",
     products: [.executable(name: "slipway", targets: ["slipway"])],
@@ -152,8 +125,9 @@ let package = Package(
         target("HostFiles", in: .io, ["ClusterModel"]),
         target("ClusterModel", in: .core, []),
         .target(
-            name: "Templates", path: "templates", resources: (nodeTemplates + localTemplates + hostTemplates).map { .embedInCode($0) },
-            swiftSettings: swiftSettings),
+            name: "Templates", path: "templates", exclude: ["host", "local", "node"], swiftSettings: swiftSettings,
+            plugins: ["EmbedTemplates"]),
+        .plugin(name: "EmbedTemplates", capability: .buildTool()),
         target("TestSupport", in: .testSupport, ["Addons", "StateStore", "HostFiles", "ClusterModel", crypto]),
         // Run by `make bench`. It is never installed.
         .executableTarget(

@@ -40,7 +40,7 @@ enum Sample {
             address: address(2), since: "2026-01-01T00:00:00Z", tags: [:])
     }
 
-    /// Returns the output of `host-inspect.sh` on a healthy host.
+    /// Returns the output of `templates/host/inspect.sh` on a healthy host.
     static func inspection(of address: IPv4Address, time: Double) -> String {
         """
         time \(time)

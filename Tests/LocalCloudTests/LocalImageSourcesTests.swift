@@ -32,7 +32,7 @@ import Testing
             try Data(text.utf8).write(to: URL(fileURLWithPath: "\(folder)/\(name)"))
             try ExecutableFile.finish("\(folder)/\(name)")
         }
-        let script = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("../../templates/local-image.sh")
+        let script = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("../../templates/local/image.sh")
         let result = try await run(
             .name("sh"), arguments: [script.path, "\(folder)/work", "bookworm", "systemd"],
             environment: .custom(["PATH": "\(folder)/bin:/usr/bin:/bin"]), output: .string(limit: 1 << 16), error: .string(limit: 1 << 16))

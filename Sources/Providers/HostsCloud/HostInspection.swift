@@ -1,7 +1,7 @@
 import Bootstrap
 import ClusterModel
 
-/// The facts that determine whether a host can become a node (`host-inspect.sh`).
+/// The facts that determine whether a host can become a node (`templates/host/inspect.sh`).
 struct HostInspection: Sendable {
     var lines: HostLines
     var survey: HostSurvey

@@ -1,7 +1,7 @@
 import ClusterModel
 import Foundation
 
-/// The facts that every observation of a cluster reads from a host (`host-survey.sh`).
+/// The facts that every observation of a cluster reads from a host (`templates/host/survey.sh`).
 struct HostSurvey: Sendable, Equatable {
     static let readingClaimFile = "reading its claim file"
 

@@ -78,7 +78,7 @@ public actor HostsCloud: CloudWithDefaults {
         try await logins.root(on: host, claimedKey: claimedKey(of: host), timeout: min(timeout, Self.responseTimeout))
     }
 
-    /// Runs a script with `host-common.sh` prepended.
+    /// Runs a script with `templates/host/common.sh` prepended.
     /// - Parameter token: the token of the machine that the host is expected to be.
     func attempt(
         _ script: String, on host: HostSpec, token: String = "", _ environment: [(String, String)] = [], timeout: Duration

@@ -1,7 +1,7 @@
 import ClusterModel
 import Templates
 
-/// Tests the required ports between new hosts and the cluster's other hosts (`host-probe.pl`).
+/// Tests the required ports between new hosts and the cluster's other hosts (`templates/host/probe.pl`).
 struct ReachProbe: Sendable {
     /// The probe's process name on a host.
     static let name = "slipway-probe"

@@ -27,11 +27,11 @@ def recipe():
     release = re.search(r'static let release = "([^"]+)"', source).group(1)
     packages = _swift_list(source, "packages") + MORE_PACKAGES
     files = {
-        "/etc/ssh/sshd_config.d/slipway.conf": host.template("local-sshd.conf"),
-        "/etc/systemd/journald.conf.d/slipway.conf": host.template("local-journald.conf"),
-        "/etc/systemd/system.conf.d/slipway.conf": host.template("local-system.conf"),
-        "/etc/systemd/system/slipway-local-setup.service": host.template("local-setup.service"),
-        "/usr/lib/slipway/local-setup": host.template("local-setup.sh"),
+        "/etc/ssh/sshd_config.d/slipway.conf": host.template("local/sshd.conf"),
+        "/etc/systemd/journald.conf.d/slipway.conf": host.template("local/journald.conf"),
+        "/etc/systemd/system.conf.d/slipway.conf": host.template("local/system.conf"),
+        "/etc/systemd/system/slipway-local-setup.service": host.template("local/setup.service"),
+        "/usr/lib/slipway/local-setup": host.template("local/setup.sh"),
         "/etc/cloud/cloud.cfg": host.read(f"{os.path.dirname(__file__)}/image/cloud.cfg"),
         # Spot instances ask their own loopback address for AWS' notice. A story that gives one listens there.
         "/etc/systemd/system/slipway-spot-notice.service.d/world.conf":
@@ -52,7 +52,7 @@ def recipe():
     # Its daemon only waits for an upgrade at shutdown, and no timer starts one here.
     files["/etc/systemd/system/unattended-upgrades.service"] = ""
     # Kubelet needs logind to delay a shutdown. Local machines mask it.
-    script = host.template("local-image.sh")
+    script = host.template("local/image.sh")
     assert " systemd-logind.service " in script, "the recipe no longer masks logind"
     # systemd-resolved links this file to one in /run, which doesn't exist until it starts.
     emptied = ': >"$root/etc/resolv.conf"\n'

@@ -96,12 +96,12 @@ class RealMachine:
             os.remove(f"{self.folder}/exit")
         os.makedirs(os.path.dirname(self.console), exist_ok=True)
         # Here the cloud notices a reboot and carries it out, so the script ends before its own loop.
-        launch, found, _ = host.template("local-launch.sh").partition("\nmachine=\n")
+        launch, found, _ = host.template("local/launch.sh").partition("\nmachine=\n")
         if not found:
-            raise host.Failure("local-launch.sh no longer has the line 'machine=', where this mock takes over")
+            raise host.Failure("local/launch.sh no longer has the line 'machine=', where this mock takes over")
         launch += '\nstatus=0; (boot "$@") || status=$?\necho "$status" >"$folder/exit"'
         entrances = [f"{folder}/cgroup.procs" for folder in host.cgroup_folders(self.cgroup)]
-        command = ["sh", "-c", host.template("local-start.sh"), "start", self.console, launch, *entrances, "--", self.folder, self.image,
+        command = ["sh", "-c", host.template("local/start.sh"), "start", self.console, launch, *entrances, "--", self.folder, self.image,
                    f"{host.NAMESPACES}/{self.namespace}", f"{self.folder}/volumes", *self._nspawn(machine)]
         host.run(*command, environment={"PATH": host.PATH, "LC_ALL": "C", "SYSTEMD_NSPAWN_API_VFS_WRITABLE": "network"})
         deadline = time.monotonic() + 60

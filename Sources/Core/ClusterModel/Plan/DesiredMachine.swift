@@ -45,7 +45,8 @@ public struct DesiredNode: Codable, Sendable, Equatable {
     public static let excludeFromLoadBalancersLabel = "node.kubernetes.io/exclude-from-external-load-balancers"
     /// The value of `excludeFromLoadBalancersLabel` on nodes that are about to be removed. Any other value is permanent.
     public static let leavingValue = "leaving"
-    /// The value of `excludeFromLoadBalancersLabel` on spot instances that AWS is about to reclaim. The machine sets it (`node-spot-notice.sh`).
+    /// The value of `excludeFromLoadBalancersLabel` on spot instances that AWS is about to reclaim. The machine sets it
+    /// (`templates/node/spot-notice.sh`).
     public static let spotNoticeValue = "spot-notice"
 
     /// These annotations list the label keys and the taints that Slipway set on a node. Slipway removes those when the spec drops them, and

@@ -47,7 +47,7 @@ public enum NodeReservation {
     }
 
     /// Returns the per-pod overhead in MiB: a measured 3.4 MiB per pod, with one pod per 128 MiB of memory, up to 110. Each machine
-    /// computes the same at its first boot (`node-kubelet-prepare.sh`).
+    /// computes the same at its first boot (`templates/node/kubelet-prepare.sh`).
     static func forPods(memoryMiB: Int) -> Int { min(110, memoryMiB / 128) * 17 / 5 }
 
     /// The free memory below which kubelet evicts pods. It is part of the total, but kubelet subtracts it by itself.
