@@ -3,9 +3,9 @@ public struct CloudSpec: Codable, Sendable, Equatable {
     /// Settings of the local cloud. The simulated cloud uses them too.
     public var local: LocalCloudSpec?
     /// AWS settings, or nil on other clouds.
-    public var aws: AWSCloudSpec?
+    @Boxed public var aws: AWSCloudSpec?
     /// Settings for existing hosts, or nil on other clouds.
-    public var hosts: HostsCloudSpec?
+    @Boxed public var hosts: HostsCloudSpec?
 
     public init(provider: CloudProvider, local: LocalCloudSpec? = nil, aws: AWSCloudSpec? = nil, hosts: HostsCloudSpec? = nil) {
         self.provider = provider

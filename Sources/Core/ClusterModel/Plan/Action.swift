@@ -1,6 +1,6 @@
 /// The operation of a step. Actions are grouped by driver, so that each driver can switch over its own exhaustively. In JSON, an action is
 /// encoded without its group.
-public enum Action: Codable, Sendable, Equatable {
+public indirect enum Action: Codable, Sendable, Equatable {
     case cloud(CloudAction)
     case machine(MachineAction)
     case etcd(EtcdAction)

@@ -6,7 +6,7 @@ public struct Cluster: Codable, Sendable, Equatable {
     public var apiVersion = Cluster.apiVersion
     public var kind = Cluster.kind
     public var metadata: Metadata
-    public var spec: ClusterSpec
+    @Boxed public var spec: ClusterSpec
 
     public init(name: String, spec: ClusterSpec) {
         metadata = Metadata(name: name)
@@ -25,17 +25,17 @@ public struct ClusterSpec: Codable, Sendable, Equatable {
     public var kubernetesVersion: KubernetesVersion?
     /// Whether `kubernetesVersion` may be newer than every release that Slipway knows.
     public var allowUntestedVersion: Bool?
-    public var components: ComponentsSpec?
-    public var cloud: CloudSpec
-    public var access: AccessSpec
-    public var controlPlane: ControlPlaneSpec
+    @Boxed public var components: ComponentsSpec?
+    @Boxed public var cloud: CloudSpec
+    @Boxed public var access: AccessSpec
+    @Boxed public var controlPlane: ControlPlaneSpec
     public var pools: [PoolSpec]
-    public var network: NetworkSpec
-    public var assets: AssetsSpec
+    @Boxed public var network: NetworkSpec
+    @Boxed public var assets: AssetsSpec
     /// While true, `delete` refuses.
     public var deletionProtection: Bool
     /// If nil, the defaults of `BackupSpec` apply.
-    public var backups: BackupSpec?
+    @Boxed public var backups: BackupSpec?
     /// The add-ons to install. Nil until `create` has resolved the default, and for clusters that predate add-ons, which have none.
     public var addons: [AddonSpec]?
     /// The user's own Kubernetes objects.
@@ -45,7 +45,7 @@ public struct ClusterSpec: Codable, Sendable, Equatable {
     /// Images that the user has loaded into the cluster.
     public var images: [ImageSpec]?
     /// If nil, no keeper runs on the control plane.
-    public var keeper: KeeperSpec?
+    @Boxed public var keeper: KeeperSpec?
     /// If nil, the defaults of `RepairSpec` apply.
     public var repair: RepairSpec?
 

@@ -13,7 +13,7 @@ public struct ClusterState: Codable, Sendable, Equatable {
     /// The spec that the user last stored, with all defaults filled in.
     public var desired: Cluster
     public var etcd: EtcdMark
-    public var network: NetworkRecord?
+    @Boxed public var network: NetworkRecord?
     /// The machines by name. An entry is added before the machine is created, and removed after it is deleted.
     public var machines: MachineTable
     /// The highest ordinal ever assigned, by pool. It never decreases.
@@ -28,7 +28,7 @@ public struct ClusterState: Codable, Sendable, Equatable {
     /// is removed once it has been updated in place.
     public var rolling: [String: Int]?
     /// The latest restore. It is cleared when the cluster matches its spec again.
-    public var restoring: RestoreRecord?
+    @Boxed public var restoring: RestoreRecord?
     /// The digest of the plan file that was started last, which may be resumed.
     public var begunPlan: String?
     /// The token issuers, or nil if the cluster never had a custom issuer.
@@ -107,7 +107,7 @@ public struct ClusterIdentity: Codable, Sendable, Hashable {
 }
 
 /// A change to the state. The journal records and replays these.
-public enum StateChange: Codable, Sendable, Equatable {
+public indirect enum StateChange: Codable, Sendable, Equatable {
     case desired(Cluster)
     case etcd(EtcdMark)
     case network(NetworkRecord?)
