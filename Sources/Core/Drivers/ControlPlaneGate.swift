@@ -40,7 +40,7 @@ struct ControlPlaneGate {
     func checkRemainingQuorum() async throws {
         guard let others = try await otherVoters() else { return }
         let problems = try await problems(of: others, lacking: [.etcd])
-        guard others.count - problems.count < others.count / 2 + 1 else { return }
+        guard !EtcdQuorum(voters: others.count).isMet(by: others.count - problems.count) else { return }
         throw SlipwayError(
             .refused, doing: "taking a control plane node out of service",
             cause: "etcd would lose its quorum: " + (problems.isEmpty ? "this is the only member" : problems.joined(separator: ", ")),
@@ -53,7 +53,7 @@ struct ControlPlaneGate {
         // Quorum is already lost, so a restart can't make it worse.
         guard let others = try await otherVoters() else { return nil }
         // Two members can't tolerate a failure, so the most that can be required is that the other one is healthy.
-        let spare = isBroken ? others.count - min(others.count, (others.count + 1) / 2 + 1) : 0
+        let spare = isBroken ? max(0, others.count - EtcdQuorum(voters: others.count + 1).size) : 0
         let problems = try await problems(of: others, lacking: isBroken ? [.etcd] : [.etcd, .apiserver])
         return problems.count > spare ? problems.joined(separator: ", ") : nil
     }

@@ -115,16 +115,13 @@ extension EtcdDriver {
     /// Checks right before the removal that the remaining members have a quorum of their own.
     private func refuseLossOfQuorum(leaving: EtcdFacts.Member, of listed: [EtcdFacts.Member], state: ClusterState) async throws {
         let rest = listed.filter { !$0.isLearner && $0.id != leaving.id }
-        try await refuseLessThan(
-            rest.count / 2 + 1, of: rest, doing: "taking \(leaving.name) out of etcd", state: state)
+        try await require(EtcdQuorum(voters: rest.count), among: rest, doing: "taking \(leaving.name) out of etcd", state: state)
     }
 
-    private func refuseLessThan(
-        _ majority: Int, of rest: [EtcdFacts.Member], doing: String, state: ClusterState
-    ) async throws {
+    private func require(_ quorum: EtcdQuorum, among rest: [EtcdFacts.Member], doing: String, state: ClusterState) async throws {
         let (healthy, failure) = await healthy(rest.map(\.name).filter { state.machines[$0] != nil }, state: state)
-        if healthy.count < majority, let failure, failure.retry == .transient { throw failure }
-        guard !rest.isEmpty, healthy.count >= majority else {
+        guard quorum.isMet(by: healthy.count) else {
+            if let failure, failure.retry == .transient { throw failure }
             throw SlipwayError(
                 .refused, doing: doing,
                 cause: "of the \(rest.count) members that would be left, \(healthy.count) are healthy: etcd would lose its quorum",
@@ -139,8 +136,9 @@ extension EtcdDriver {
         let voter = try await voter(other: name, state: state)
         let voters = try await members(on: voter, state: state).filter { !$0.isLearner }
         guard let own = voters.first(where: { $0.name == name }) else { return .unchanged }
-        try await refuseLessThan(
-            voters.count / 2 + 1, of: voters.filter { $0.id != own.id }, doing: "stopping \(name)'s etcd for a while", state: state)
+        try await require(
+            EtcdQuorum(voters: voters.count), among: voters.filter { $0.id != own.id }, doing: "stopping \(name)'s etcd for a while",
+            state: state)
         await moveLeadership(off: name, own, to: voters.first { $0.name == voter }, state: state, context: context)
         return .changed
     }

@@ -35,7 +35,8 @@ enum ControlPlaneRules {
         // Waiting machines can't vote. They only make it uncertain that those gone were members, while a stopped or unreachable member
         // may yet settle that.
         let isUncertain = !holders.allSatisfy { facts($0)?.services[.etcd] == "active" }
-        guard holders.count + (isUncertain ? waiting.count : 0) <= gone else { return }
+        let survivors = holders.count + (isUncertain ? waiting.count : 0)
+        guard !EtcdQuorum(voters: survivors + gone).isMet(by: survivors) else { return }
         var parts: [String] = []
         if !lost.isEmpty {
             parts.append(lost.count == 1 ? "the machine \(lost[0]) is gone" : "the machines \(lost.joined(separator: ", ")) are gone")

@@ -90,7 +90,8 @@ extension Converge {
         let isBlocked = controlPlane.contains(where: isSilent)
         // Workers need the API, not all of its servers. While a majority serves, they don't wait for the others to be repaired or replaced.
         let serving = controlPlane.count(where: isServing)
-        let isDegraded = input.observation.cluster.api.status == .ready && serving < controlPlane.count && serving * 2 > controlPlane.count
+        let hasQuorum = EtcdQuorum(voters: controlPlane.count).isMet(by: serving)
+        let isDegraded = input.observation.cluster.api.status == .ready && serving < controlPlane.count && hasQuorum
         let awaited = isDegraded ? [] : controlPlane.filter { !isBlocked || !isSilent($0) && !isServing($0) }
         let changes = awaited.flatMap { prepared[$0.design.name] ?? [] }
         if !changes.isEmpty || input.observation.cluster.api.status != .ready {

@@ -157,7 +157,8 @@ extension KeeperObservation {
         }
         // A keeper that reaches a majority is on the same side of any partition as the API.
         let reached: Int = controlPlane.count { seen.hosts[$0.name]?.facts != nil }
-        if let first = unreachableControlPlane.first, reached * 2 <= controlPlane.count { observationProblem = Self.cutOff(from: first) }
+        let reachesQuorum = EtcdQuorum(voters: controlPlane.count).isMet(by: reached)
+        if let first = unreachableControlPlane.first, !reachesQuorum { observationProblem = Self.cutOff(from: first) }
         if seen.cluster.api.status != .ready { observationProblem = "the API does not answer or is not ready, or the keeper is cut off" }
     }
 

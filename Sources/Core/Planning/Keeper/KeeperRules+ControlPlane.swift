@@ -12,7 +12,8 @@ extension KeeperRules {
         let others = observation.members(of: pool).filter { !own.contains($0.name) }
         let failed = others.filter { $0.isNew || $0.condition != .healthy || observation.unreachableControlPlane.contains($0.name) }
         let healthy: Int = others.count - failed.count
-        guard healthy >= 2, healthy == observation.controlPlaneCount - 1, observation.outdated[pool] == nil else { return nil }
+        let hasQuorum = EtcdQuorum(voters: observation.controlPlaneCount).isMet(by: healthy)
+        guard hasQuorum, healthy == observation.controlPlaneCount - 1, observation.outdated[pool] == nil else { return nil }
         if let unfinished { return failed.isEmpty ? resumed(unfinished) : nil }
         guard failed.count == 1, let machine = failed.first, !machine.isNew else { return nil }
         if machine.condition == .stopped { return stoppedVerdict(machine) }

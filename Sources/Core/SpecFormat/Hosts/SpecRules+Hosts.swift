@@ -110,7 +110,7 @@ extension SpecRules {
         else { return }
         var sizes: [String: Int] = [:]
         for host in hosts.prefix(plane.count) { sizes[host.zoneName, default: 0] += 1 }
-        guard let fullest = sizes.values.max(), fullest > plane.count / 2 else { return }
+        guard let fullest = sizes.values.max(), !EtcdQuorum(voters: plane.count).isMet(by: plane.count - fullest) else { return }
         warning(
             .controlPlaneHosts, "the control plane does not survive the loss of a zone", "spread it over three zones",
             related: [.controlPlaneCount])

@@ -30,7 +30,7 @@ extension SpecRules {
         } else if createsMachines, count >= 3 {
             // The fullest zone holds count / zones machines, rounded up.
             let zones = max(1, min(controlPlane.zones.count, count))
-            if count - (count + zones - 1) / zones <= count / 2 {
+            if !EtcdQuorum(voters: count).isMet(by: count - (count + zones - 1) / zones) {
                 warning(
                     .controlPlaneZones, "the control plane does not survive the loss of a zone", "spread it over three zones",
                     related: [.controlPlaneCount])
