@@ -94,7 +94,7 @@ import Testing
     @Test func eachWorkerIsPingedByOthersAndNoMachinePingsMoreThanTwo() async throws {
         try await Self.created.copy { harness in
             let state = try await harness.state()
-            let probes = ProbePlan.probes(for: state.machines.values, serving: Set(state.machines.keys), spec: state.desired.spec)
+            let probes = ProbePlan.probes(for: state.machines.values, networked: Set(state.machines.keys), spec: state.desired.spec)
             let targets = probes.flatMap { source, probe in probe.peers.map(\.name).filter { $0 != source } }
             #expect(probes.values.allSatisfy { $0.peers.count == 2 })
             #expect(Set(targets) == Set(state.machines.keys).subtracting([Harness.controlPlaneNode]))

@@ -59,7 +59,7 @@ final class DisruptionGate: Sendable {
             return
         }
         do {
-            guard try await isServing(name, wasDrained: drained == true, state: state), try await isRunning(name, state: state) else {
+            guard try await needsDrain(name, wasDrained: drained == true, state: state), try await isRunning(name, state: state) else {
                 return
             }
         } catch let error as SlipwayError where error.code != .tryAgain {
@@ -74,7 +74,7 @@ final class DisruptionGate: Sendable {
         throw error
     }
 
-    private func isServing(_ name: String, wasDrained: Bool, state: ClusterState) async throws -> Bool {
+    private func needsDrain(_ name: String, wasDrained: Bool, state: ClusterState) async throws -> Bool {
         let access = try await api.access(state)
         guard let node = try await access.node(name), node.isServing else { return false }
         guard node.unschedulable else { return true }

@@ -38,7 +38,7 @@ struct BastionChanges: Equatable {
         // An earlier run began to replace the first bastion and didn't finish.
         if situations.count > 1, let first = situations.first, let entry = first.entry {
             situations.removeFirst()
-            if first.isServing { replaced = (entry, Self.replacement) } else { leaving.append((entry, Self.replacement)) }
+            if first.acceptsLogins { replaced = (entry, Self.replacement) } else { leaving.append((entry, Self.replacement)) }
         }
         kept = situations
         let zones = spec.controlPlane.zones
@@ -58,7 +58,7 @@ struct BastionChanges: Equatable {
             $0.status == .running && input.state.machines[$0.name]?.isNode == true && input.state.machines[$0.name]?.providerID != nil
         }
         let bastion = entries.first { $0.loginAddress != nil }.map { MachineSituation($0.design, input: input) }
-        comesFirst = runs && bastion?.isServing != true
+        comesFirst = runs && bastion?.acceptsLogins != true
     }
 
     private static let replacement = Reason("bastion", old: "replaced")
@@ -71,8 +71,7 @@ struct BastionChanges: Equatable {
 }
 
 extension MachineSituation {
-    /// Whether the machine exists, is running and accepts logins.
-    fileprivate var isServing: Bool { !needsCreation && record?.status == .running && facts != nil }
+    fileprivate var acceptsLogins: Bool { !needsCreation && record?.status == .running && facts != nil }
 }
 
 extension Converge {

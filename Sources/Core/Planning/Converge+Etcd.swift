@@ -89,10 +89,10 @@ extension Converge {
         // An unreachable node only blocks the nodes that are changed after it, because the others still serve the API.
         let isBlocked = controlPlane.contains(where: isSilent)
         // Workers need the API, not all of its servers. While a majority serves, they don't wait for the others to be repaired or replaced.
-        let serving = controlPlane.count(where: isServing)
-        let hasQuorum = EtcdQuorum(voters: controlPlane.count).isMet(by: serving)
-        let isDegraded = input.observation.cluster.api.status == .ready && serving < controlPlane.count && hasQuorum
-        let awaited = isDegraded ? [] : controlPlane.filter { !isBlocked || !isSilent($0) && !isServing($0) }
+        let active = controlPlane.count(where: isActiveMember)
+        let hasQuorum = EtcdQuorum(voters: controlPlane.count).isMet(by: active)
+        let isDegraded = input.observation.cluster.api.status == .ready && active < controlPlane.count && hasQuorum
+        let awaited = isDegraded ? [] : controlPlane.filter { !isBlocked || !isSilent($0) && !isActiveMember($0) }
         let changes = awaited.flatMap { prepared[$0.design.name] ?? [] }
         if !changes.isEmpty || input.observation.cluster.api.status != .ready {
             apiReady = [

@@ -56,11 +56,11 @@ extension Converge {
         prepared[name] = delivered
     }
 
-    /// Updates serving control plane nodes one at a time, each after the previous one is healthy, so that a bad change doesn't spread.
+    /// Updates the active members one at a time, each after the previous one is healthy, so that a bad change doesn't spread.
     /// Nodes that need repair or are joining go first.
-    mutating func planServingControlPlaneNodes() throws {
-        var turn = membership + controlPlane.filter { !isServing($0) }.flatMap { prepared[$0.design.name] ?? [] }
-        for machine in controlPlane where isServing(machine) {
+    mutating func planActiveMembers() throws {
+        var turn = membership + controlPlane.filter { !isActiveMember($0) }.flatMap { prepared[$0.design.name] ?? [] }
+        for machine in controlPlane where isActiveMember(machine) {
             let name = machine.design.name
             guard !changedInPlace.contains(name), let delivered = try deliver(machine, after: prepared[name] ?? prerequisites, turn: turn)
             else {
@@ -71,8 +71,8 @@ extension Converge {
         }
     }
 
-    /// Returns whether the machine is a control plane node that is in service.
-    func isServing(_ machine: MachineSituation) -> Bool {
+    /// Returns whether the machine is a voting member of etcd, and runs both etcd and the API server.
+    func isActiveMember(_ machine: MachineSituation) -> Bool {
         mark.isInitialised && machine.design.role == .controlPlane && machine.isActive(.etcd) && machine.isActive(.apiserver)
             && !isJoining(machine)
     }

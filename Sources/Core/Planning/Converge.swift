@@ -87,11 +87,11 @@ struct Converge {
         }
         for machine in all { try planMachine(machine) }
         for machine in all { try planRoute(machine) }
-        for machine in all where !isServing(machine) { try planContent(machine) }
+        for machine in all where !isActiveMember(machine) { try planContent(machine) }
         for machine in all { planRuntime(machine) }
         planDeadControlPlaneNodes()
         planEtcd()
-        try planServingControlPlaneNodes()
+        try planActiveMembers()
         planControlPlane()
         planManifests()
         for machine in all { planNode(machine) }

@@ -15,10 +15,10 @@ struct Prober: Sendable {
     /// Runs every test that adds information to the observation.
     func probe(_ state: ClusterState, observation: Observation) async throws -> Probes {
         let state = state.refreshed(by: observation.cloud)
-        let serving = observation.servingMachines(of: state)
+        let networked = observation.networkedMachines(of: state)
         let reached = state.machines.values.filter { observation.hosts[$0.name]?.facts != nil }
         guard let pods = observation.cluster.workload?.pods, observation.cluster.api.status == .ready else {
-            return try await probe(state, machines: { ProbePlan.probes(for: reached, serving: [], spec: state.desired.spec) }, api: nil)
+            return try await probe(state, machines: { ProbePlan.probes(for: reached, networked: [], spec: state.desired.spec) }, api: nil)
         }
         let version = state.heldVersion ?? state.desired.spec.kubernetesVersion
         let api = APIProber(access: try await clients.api.access(state), run: run)
@@ -28,11 +28,11 @@ struct Prober: Sendable {
                 // If the policies can't be read, no pod is pinged.
                 let protected = (try? await api.namespacesWithNetworkPolicies()) ?? Set(pods.map(\.namespace))
                 return ProbePlan.probes(
-                    for: reached, serving: serving, spec: state.desired.spec, pods: pods, protectedNamespaces: protected)
+                    for: reached, networked: networked, spec: state.desired.spec, pods: pods, protectedNamespaces: protected)
             },
             api: {
                 try await api.everything(
-                    kubelets: serving.sorted(), pods: pods, configMaps: Self.builtInConfigMaps(of: state), version: version)
+                    kubelets: networked.sorted(), pods: pods, configMaps: Self.builtInConfigMaps(of: state), version: version)
             })
     }
 
@@ -52,9 +52,9 @@ struct Prober: Sendable {
         let witnesses = state.machines.controlPlane.filter { $0.address != nil && $0.name != machine && !excluded.contains($0.name) }
         let machines = witnesses + [machine.flatMap { state.machines[$0] }].compactMap(\.self)
         let api = APIProber(access: try await clients.api.access(state), run: run)
-        let serving = machine == nil ? [] : Set(machines.map(\.name))
+        let networked = machine == nil ? [] : Set(machines.map(\.name))
         return try await probe(
-            state, machines: { ProbePlan.probes(for: machines, serving: serving, spec: state.desired.spec) },
+            state, machines: { ProbePlan.probes(for: machines, networked: networked, spec: state.desired.spec) },
             api: { try await api.basics(kubelets: [machine].compactMap(\.self), includesScheduling: includesScheduling) })
     }
 

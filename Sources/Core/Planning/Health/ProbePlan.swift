@@ -8,19 +8,19 @@ public enum ProbePlan {
 
     /// - Parameters:
     ///   - machines: the machines that accept logins.
-    ///   - serving: the names of the machines whose network should work. The others only report their clocks and disks.
+    ///   - networked: the names of the machines whose network should work. The others only report their clocks and disks.
     ///   - pods: the pods that may be pinged or sent DNS queries. Nil if they weren't read.
     ///   - protectedNamespaces: the namespaces with network policies, which may drop pings.
     public static func probes(
-        for machines: [MachineEntry], serving: Set<String>, spec: ClusterSpec, pods: [PodObservation]? = nil,
+        for machines: [MachineEntry], networked: Set<String>, spec: ClusterSpec, pods: [PodObservation]? = nil,
         protectedNamespaces: Set<String> = []
     ) -> [String: MachineProbe] {
         let sorted = machines.filter(\.isNode).sorted { $0.name < $1.name }
         // On AWS, a control plane without workloads accepts no pings from pods.
-        let workers = sorted.filter { spec.runsWorkloads(on: $0.role) && serving.contains($0.name) }
+        let workers = sorted.filter { spec.runsWorkloads(on: $0.role) && networked.contains($0.name) }
         let positions = Dictionary(uniqueKeysWithValues: workers.enumerated().map { ($1.name, $0) })
         let ready = (pods ?? []).filter {
-            $0.isReady && !$0.isEnding && $0.details?.usesHostNetwork != true && serving.contains($0.node ?? "")
+            $0.isReady && !$0.isEnding && $0.details?.usesHostNetwork != true && networked.contains($0.node ?? "")
         }
         let targets = Dictionary(grouping: ready.filter { !protectedNamespaces.contains($0.namespace) }) { $0.node ?? "" }
         let hasDNS = pods == nil || ready.contains(where: \.isDNS)
@@ -30,7 +30,7 @@ public enum ProbePlan {
             var probe = MachineProbe(role: machine.role)
             if machine.role == .controlPlane { probe.components = ProbeRules.components }
             defer { probes[machine.name] = probe }
-            guard serving.contains(machine.name) else { continue }
+            guard networked.contains(machine.name) else { continue }
             probe.apiService = spec.network.apiServiceAddress
             probe.proxy = machine.address
             probe.dnsServers = hasDNS ? [spec.dnsAddress].compactMap(\.self) : []
@@ -62,12 +62,12 @@ extension PodObservation {
 
 extension Observation {
     /// Returns the machines with no observed problems. Testing the network of the others would only repeat their problems.
-    public func servingMachines(of state: ClusterState) -> Set<String> {
+    public func networkedMachines(of state: ClusterState) -> Set<String> {
         guard cluster.api.status == .ready else { return [] }
-        let serving = cluster.nodes.filter { node in
+        let nodes = cluster.nodes.filter { node in
             guard node.isServing, let machine = state.machines[node.name], let facts = hosts[node.name]?.facts else { return false }
             return cloud.routes["\(machine.podCIDR)"] == node.name && NodeService.node.allSatisfy { facts.services[$0] == "active" }
         }
-        return Set(serving.map(\.name))
+        return Set(nodes.map(\.name))
     }
 }
