@@ -33,105 +33,116 @@ struct ControlPlaneChanges: Equatable {
     /// - Throws: `.invalidSpec` if the pod range is exhausted, `.refused` if the only machine needs replacing but the strategy is in place,
     ///   or `.unreachable` if a machine to change in place doesn't respond.
     init(_ input: PlanningInput, scope: ChangeScope, ranges: inout PodRanges) throws {
-        let spec = input.desired.spec.controlPlane
-        let created = input.state.machines.values.filter { $0.role == .controlPlane }.sorted { $0.ordinal < $1.ordinal }
+        let context = Context(input, scope: scope)
+        var left = context.remaining
         guard scope != .start else {
-            kept = created.filter { $0.providerID != nil && !ControlPlaneRules.isLost($0, input) }.map(\.design)
+            kept = left.filter { $0.providerID != nil }.map(\.design)
             return
         }
-        func retirement(_ entry: MachineEntry, _ reason: Reason) -> Retirement {
-            Retirement(MachineSituation(entry.design, input: input), entry, reason: reason, input: input)
-        }
-        let lost = created.filter { ControlPlaneRules.isLost($0, input) }
-        dead = lost.map { retirement($0, Reason("control plane", old: "gone from its cloud")) }
-        var left = created.filter { !ControlPlaneRules.isLost($0, input) }
+        dead = context.lost.map { context.retirement($0, Reason("control plane", old: "gone from its cloud")) }
+        try removeSurplus(from: &left, context, ranges: &ranges)
+        removeUnfinished(from: &left, context, ranges: &ranges)
+        kept = left.map(\.design)
+        deferSurplusUntilRepaired(in: left, context)
 
-        // Repair comes first and is never combined with another membership change. A lost machine that is no longer a member only needs its
-        // interrupted removal finished.
-        let members = ControlPlaneRules.memberNames(input)
-        func isDead(_ machine: Retirement) -> Bool {
-            let name = machine.entry.name
-            let isBroken = input.observation.hosts[name]?.facts.map { $0.services[.etcd] != "active" || !$0.hasEtcdData } ?? false
-            return (machine.condition != .alive || isBroken) && members?.contains(name) == true
+        var names = MachineAllocator(
+            MachineRole.controlPlanePool, role: .controlPlane, zones: context.spec.zones, instanceType: context.spec.instanceType,
+            input: input, occupied: left.map(\.zone))
+        try addMissing(besides: left, context, names: &names, ranges: &ranges)
+        outdated = left.compactMap { entry in context.difference(entry).map { Outdated(name: entry.name, reason: $0) } }
+        guard case .roll(let selection) = scope, context.hosts == nil || deferral == nil else { return }
+        try roll(left, selection: selection, context, names: &names, ranges: &ranges)
+    }
+
+    /// Retires the machines above the count, and those whose hosts are no longer listed.
+    private mutating func removeSurplus(from left: inout [MachineEntry], _ context: Context, ranges: inout PodRanges) throws {
+        guard context.scope.removes, !context.needsRepair else { return }
+        let input = context.input
+        let listed = left.filter { !context.isUnlisted($0) }
+        var unlisted = left.filter(context.isUnlisted)
+        // A host that changes its zone or address has to leave and rejoin. Move one at a time, so that the others keep their quorum.
+        if let free = context.hosts?.free(besides: input.takenHosts), listed.count + free.count < context.spec.count,
+            input.state.etcd.isInitialised
+        {
+            try Self.refuseRejoiningTheOnly(left, unlisted: unlisted, canJoin: !free.isEmpty)
+            unlisted = Array(unlisted.prefix(left.count < context.spec.count ? 0 : 1))
+            deferral = .hostInUse
         }
-        let isRepaired = !lost.allSatisfy { entry in members.map { !$0.contains(entry.name) } ?? false }
-        let hosts = PoolHosts(MachineRole.controlPlanePool, of: input.desired.spec)
-        func isUnlisted(_ entry: MachineEntry) -> Bool { hosts?.lists(entry.design) == false }
-        if scope.removes, !isRepaired {
-            let dead = Set(left.filter { isDead(retirement($0, Reason("control plane"))) }.map(\.name))
-            let listed = left.filter { !isUnlisted($0) }
-            var unlisted = left.filter(isUnlisted)
-            // A host that changes its zone or address has to leave and rejoin. Move one at a time, so that the others keep their quorum.
-            if let hosts, listed.count + hosts.free(besides: input.takenHosts).count < spec.count, input.state.etcd.isInitialised {
-                try Self.refuseRejoiningTheOnly(left, unlisted: unlisted, canJoin: !hosts.free(besides: input.takenHosts).isEmpty)
-                unlisted = Array(unlisted.prefix(left.count < spec.count ? 0 : 1))
-                deferral = .hostInUse
-            }
-            for victim in unlisted + Self.surplus(of: listed, dead: dead, spec: spec, scope: scope, input: input) {
-                // No member can leave without a quorum. A stopped one may be needed for it, so start it first.
-                let isStopped = input.seen.machines[victim.name]?.status == .stopped
-                guard !isStopped || members != nil else { continue }
-                left.removeAll { $0.name == victim.name }
-                let reason =
-                    isUnlisted(victim)
-                    ? .unlisted(victim)
-                    : scope.reason(victim, differs: Outdated.reason(victim, spec, input.desired.spec))
-                        ?? Reason("control plane", old: "above the count")
-                let machine = retirement(victim, reason)
-                if isDead(machine) { self.dead.append(machine) } else { leaving.append(machine) }
-                ranges.release(victim.podCIDR, by: isDead(machine) ? .lost : .replaced)
-            }
+        for victim in unlisted + Self.surplus(of: listed, context) {
+            // No member can leave without a quorum. A stopped one may be needed for it, so start it first.
+            let isStopped = input.seen.machines[victim.name]?.status == .stopped
+            guard !isStopped || context.members != nil else { continue }
+            left.removeAll { $0.name == victim.name }
+            let reason: Reason =
+                context.isUnlisted(victim)
+                ? .unlisted(victim)
+                : context.scope.reason(victim, differs: context.difference(victim)) ?? Reason("control plane", old: "above the count")
+            let machine = context.retirement(victim, reason)
+            let isDead = context.isDead(machine)
+            if isDead { dead.append(machine) } else { leaving.append(machine) }
+            ranges.release(victim.podCIDR, by: isDead ? .lost : .replaced)
         }
+    }
+
+    /// Sets aside the machines that an earlier run began to add or remove, and that must not join etcd now.
+    private mutating func removeUnfinished(from left: inout [MachineEntry], _ context: Context, ranges: inout PodRanges) {
+        let (input, spec) = (context.input, context.spec)
         let superseded = left.filter { input.isSuperseded($0, by: [spec.instanceType]) }
         left.removeAll(where: superseded.contains)
-        for entry in superseded where scope.removes {
-            dead.append(retirement(entry, Reason("instanceType", old: entry.instanceType, new: spec.instanceType)))
+        for entry in superseded where context.scope.removes {
+            dead.append(context.retirement(entry, Reason("instanceType", old: entry.instanceType, new: spec.instanceType)))
             ranges.release(entry.podCIDR, by: .lost)
         }
-        if !scope.removes {
+        if !context.scope.removes {
             // Keep etcd members, whether or not they have a node.
             left.removeAll { entry in
-                input.isAbandoned(entry) && (entry.providerID == nil || members?.contains(entry.name) == false)
+                input.isAbandoned(entry) && (entry.providerID == nil || context.members?.contains(entry.name) == false)
             }
         }
-        if scope == .grow, let members {
+        if context.scope == .grow, let members = context.members {
             // A surplus machine that has left etcd or never joined must not join now.
             let idle = left.filter { !members.contains($0.name) }.prefix(max(0, left.count - max(1, spec.count))).map(\.name)
             left.removeAll { idle.contains($0.name) }
         }
-        kept = left.map(\.design)
-        if scope.removes, isRepaired, left.count > max(1, spec.count) || left.contains(where: isUnlisted) {
-            deferral = .controlPlaneRepair
-            warnings.append("surplus control plane machines are removed once the lost ones have left etcd")
-        }
+    }
 
-        var names = MachineAllocator(
-            MachineRole.controlPlanePool, role: .controlPlane, zones: spec.zones, instanceType: spec.instanceType, input: input,
-            occupied: left.map(\.zone))
-        let lacking = max(0, spec.count - left.count)
+    private mutating func deferSurplusUntilRepaired(in left: [MachineEntry], _ context: Context) {
+        guard context.scope.removes, context.needsRepair else { return }
+        guard left.count > max(1, context.spec.count) || left.contains(where: context.isUnlisted) else { return }
+        deferral = .controlPlaneRepair
+        warnings.append("surplus control plane machines are removed once the lost ones have left etcd")
+    }
+
+    private mutating func addMissing(
+        besides left: [MachineEntry], _ context: Context, names: inout MachineAllocator, ranges: inout PodRanges
+    ) throws {
+        let (state, scope) = (context.input.state, context.scope)
+        let lacking = max(0, context.spec.count - left.count)
         if scope.removes, lacking > names.room { deferral = .hostInUse }
-        for _ in 0..<min(names.room, scope == .repair ? min(lost.count, lacking) : lacking) {
+        for _ in 0..<min(names.room, scope == .repair ? min(context.lost.count, lacking) : lacking) {
             var design = try names.next(ranges: &ranges)
             // Only a rolling update starts an upgrade. Once it has started, an older etcd may no longer be able to join.
-            if case .roll = scope {} else if input.state.etcd.isInitialised { design.version = input.state.releaseBeforeUpgrade }
+            if case .roll = scope {} else if state.etcd.isInitialised { design.version = state.releaseBeforeUpgrade }
             added.append(design)
         }
+    }
 
-        outdated = left.compactMap { entry in
-            Outdated.reason(entry, spec, input.desired.spec).map { Outdated(name: entry.name, reason: $0) }
-        }
-        guard case .roll(let selection) = scope, hosts == nil || deferral == nil else { return }
-        guard !isRepaired else {
-            if left.contains(where: { selection.reason($0, differs: Outdated.reason($0, spec, input.desired.spec)) != nil }) {
+    /// Replaces the selected machines, or changes them in place.
+    private mutating func roll(
+        _ left: [MachineEntry], selection: RollSelection, _ context: Context, names: inout MachineAllocator, ranges: inout PodRanges
+    ) throws {
+        let (input, spec) = (context.input, context.spec)
+        guard !context.needsRepair else {
+            if left.contains(where: { selection.reason($0, differs: context.difference($0)) != nil }) {
                 deferral = .controlPlaneRepair
                 warnings.append("machines are rolled once the lost control plane nodes have been replaced")
             }
             return
         }
         for entry in left {
-            let differs = Outdated.reason(entry, spec, input.desired.spec)
+            let differs = context.difference(entry)
             guard let reason = selection.reason(entry, differs: differs) else { continue }
-            let old = retirement(entry, reason)
+            let old = context.retirement(entry, reason)
             if spec.strategy == .inPlace {
                 if Outdated.canChangeInPlace(entry, spec, input.desired.spec) {
                     // A pending create request must be repeated unchanged.
@@ -149,26 +160,29 @@ struct ControlPlaneChanges: Equatable {
                     continue
                 }
             }
-            let isDead = isDead(old)
-            if isDead { ranges.release(entry.podCIDR, by: .lost) }
-            let zone = names.zone(replacing: entry, input: input)
-            var design = try names.next(
-                zone: zone, after: isDead ? .lost : .replaced, ranges: &ranges)
-            design.replaces = entry.name
-            if isDead {
-                kept.removeAll { $0.name == entry.name }
-                dead.append(old)
-                added.append(design)
-            } else {
-                swaps.append(Swap(old: old, new: design, style: .surge))
-                ranges.release(entry.podCIDR, by: .replaced)
-                // Its repair may never succeed, so its replacement must not wait for that.
-                if !old.isReached || MachineSituation(entry.design, input: input).isBroken { kept.removeAll { $0.name == entry.name } }
-            }
+            try replace(old, context, names: &names, ranges: &ranges)
         }
-
         let changed = Set((swaps.map(\.old) + dead).map(\.entry.name) + changes.map(\.machine.entry.name))
         outdated.removeAll { changed.contains($0.name) }
+    }
+
+    private mutating func replace(_ old: Retirement, _ context: Context, names: inout MachineAllocator, ranges: inout PodRanges) throws {
+        let (entry, input) = (old.entry, context.input)
+        let isDead = context.isDead(old)
+        if isDead { ranges.release(entry.podCIDR, by: .lost) }
+        let zone = names.zone(replacing: entry, input: input)
+        var design = try names.next(zone: zone, after: isDead ? .lost : .replaced, ranges: &ranges)
+        design.replaces = entry.name
+        if isDead {
+            kept.removeAll { $0.name == entry.name }
+            dead.append(old)
+            added.append(design)
+        } else {
+            swaps.append(Swap(old: old, new: design, style: .surge))
+            ranges.release(entry.podCIDR, by: .replaced)
+            // Its repair may never succeed, so its replacement must not wait for that.
+            if !old.isReached || MachineSituation(entry.design, input: input).isBroken { kept.removeAll { $0.name == entry.name } }
+        }
     }
 
     private static func refuseRejoiningTheOnly(_ machines: [MachineEntry], unlisted: [MachineEntry], canJoin: Bool) throws {
@@ -208,16 +222,16 @@ struct ControlPlaneChanges: Equatable {
 
     /// Chooses the surplus machines. Dead members go first, because any removal needs a quorum. Next are outdated or selected machines and
     /// those never created, ordered by `Outdated.surplusRank`. Remaining ties go to the fullest zone, then the oldest machine.
-    private static func surplus(
-        of machines: [MachineEntry], dead: Set<String>, spec: ControlPlaneSpec, scope: ChangeScope, input: PlanningInput
-    ) -> [MachineEntry] {
+    private static func surplus(of machines: [MachineEntry], _ context: Context) -> [MachineEntry] {
+        let (input, spec, scope) = (context.input, context.spec, context.scope)
+        let dead = Set(machines.filter { context.isDead(context.retirement($0, Reason("control plane"))) }.map(\.name))
         var left = machines
         var victims: [MachineEntry] = []
         while left.count > max(1, spec.count) {
             let perZone = Dictionary(grouping: left, by: \.zone).mapValues(\.count)
             func rank(_ entry: MachineEntry) -> (Int, Int, Int, Int, Int) {
                 let isCreated = entry.providerID != nil || input.seen.machines[entry.name] != nil
-                let differs = scope.reason(entry, differs: Outdated.reason(entry, spec, input.desired.spec)) != nil
+                let differs = scope.reason(entry, differs: context.difference(entry)) != nil
                 return (
                     dead.contains(entry.name) ? 0 : 1,
                     Outdated.surplusRank(isCreated: isCreated, differs: differs, scope: scope), spec.zones.contains(entry.zone) ? 1 : 0,
@@ -229,5 +243,50 @@ struct ControlPlaneChanges: Equatable {
             left.removeAll { $0.name == victim.name }
         }
         return victims
+    }
+}
+
+/// The facts that all stages of `ControlPlaneChanges` share.
+private struct Context {
+    let input: PlanningInput
+    let scope: ChangeScope
+    /// The machines that the cloud no longer has, oldest first.
+    let lost: [MachineEntry]
+    /// All other machines, oldest first.
+    let remaining: [MachineEntry]
+    /// The names of etcd's members, or nil if it can't be queried.
+    let members: Set<String>?
+    let hosts: PoolHosts?
+
+    init(_ input: PlanningInput, scope: ChangeScope) {
+        self.input = input
+        self.scope = scope
+        let entries = input.state.machines.values.filter { $0.role == .controlPlane }.sorted { $0.ordinal < $1.ordinal }
+        lost = entries.filter { ControlPlaneRules.isLost($0, input) }
+        remaining = entries.filter { !ControlPlaneRules.isLost($0, input) }
+        members = ControlPlaneRules.memberNames(input)
+        hosts = PoolHosts(MachineRole.controlPlanePool, of: input.desired.spec)
+    }
+
+    var spec: ControlPlaneSpec { input.desired.spec.controlPlane }
+
+    /// Whether a lost machine may still be a member. Repair comes first and is never combined with another membership change. A lost
+    /// machine that is no longer a member only needs its interrupted removal finished.
+    var needsRepair: Bool { lost.contains { members?.contains($0.name) != false } }
+
+    /// Returns whether the machine is a member whose etcd isn't running.
+    func isDead(_ machine: Retirement) -> Bool {
+        let name = machine.entry.name
+        let isBroken = input.observation.hosts[name]?.facts.map { $0.services[.etcd] != "active" || !$0.hasEtcdData } ?? false
+        return (machine.condition != .alive || isBroken) && members?.contains(name) == true
+    }
+
+    func isUnlisted(_ entry: MachineEntry) -> Bool { hosts?.lists(entry.design) == false }
+
+    /// Returns the field in which the machine differs from the spec.
+    func difference(_ entry: MachineEntry) -> Reason? { Outdated.reason(entry, spec, input.desired.spec) }
+
+    func retirement(_ entry: MachineEntry, _ reason: Reason) -> Retirement {
+        Retirement(MachineSituation(entry.design, input: input), entry, reason: reason, input: input)
     }
 }

@@ -69,72 +69,100 @@ struct PoolChanges: Equatable {
         }
         self.lost = lost.map { $0.retirement(Reason("machine", old: "lost: its cloud no longer has it"), input) }
 
+        removeUnneeded(from: &members, input: input)
+        if scope.removes {
+            let moving = removeUnlisted(from: &members, input: input, ranges: &ranges)
+            removeSurplus(from: &members, formerCount: entries.count, spec: spec, input: input, scope: scope, ranges: &ranges)
+            members += moving
+        } else {
+            members.removeAll { input.isAbandoned($0.entry) }
+        }
+        removeSuperseded(from: &members, spec: spec, input: input, scope: scope, ranges: &ranges)
+        least = max(0, count - members.count { !$0.isHealthy })
+        if let spec {
+            var names = MachineAllocator(
+                pool, role: .worker, zones: spec.zones, instanceType: spec.instanceType,
+                market: spec.fallsBack(from: input.fullZones) ? nil : spec.market, input: input, occupied: members.map(\.entry.zone))
+            try addMissing(besides: members, entries: entries, spec: spec, input: input, scope: scope, names: &names, ranges: &ranges)
+            outdated = Self.outdatedMachines(in: members, spec: spec, input: input)
+            if case .roll(let selection) = scope, deferral == nil {
+                try roll(&members, selection: selection, spec: spec, input: input, names: &names, ranges: &ranges)
+            }
+        }
+        kept = members.map(\.situation.design) + changes.map(\.design) + started
+    }
+
+    /// Retires the machines that cluster-autoscaler has chosen.
+    private mutating func removeUnneeded(from members: inout [Member], input: PlanningInput) {
         for member in members where input.unneeded.contains(member.entry.name) {
             leaving.append(member.retirement(Reason("cluster-autoscaler", old: "no longer needs it"), input))
         }
         members.removeAll { input.unneeded.contains($0.entry.name) }
-        if !scope.removes { members.removeAll { input.isAbandoned($0.entry) } }
-        let moving = scope.removes ? removeUnlisted(from: &members, input: input, ranges: &ranges) : []
-        if scope.removes {
-            let names = Set(members.map(\.entry.name))
-            let replaced: [String] = members.compactMap(\.entry.replaces).filter { names.contains($0) }
-            // If the surplus only comes from a rolling update, keep unreachable hosts that have no replacement, because they can't be
-            // released.
-            let isOfRoll = members.count - count <= replaced.count
-            let candidates = members.filter { !isOfRoll || !$0.situation.isSilentHost || replaced.contains($0.entry.name) }
-            var victims: [Member] = spec?.scales == true ? Self.oneOfEachPair(in: members, scope: scope) : []
-            let paired = Set(victims.map(\.entry.name))
-            let unpaired = candidates.filter { !paired.contains($0.entry.name) }
-            victims += Self.surplus(of: unpaired, count: max(0, count - (members.count - candidates.count)), scope: scope)
-            succeeded = min(victims.count, replaced.count)
-            if let spec {
-                func isOfAnotherSize(_ member: Member) -> Bool { !spec.instanceTypes.contains(member.entry.instanceType) }
-                let going = Set(victims.map(\.entry.name))
-                // When the pool shrinks and changes instance type, the new type has to be in service first, which takes a rolling update.
-                if members.contains(where: {
-                    !going.contains($0.entry.name) && isOfAnotherSize($0) && !scope.rolls($0.entry, differs: $0.outdated)
-                }) {
-                    waiting = victims.dropFirst(succeeded).filter { $0.serves && isOfAnotherSize($0) }.map(\.entry.name)
-                    let stays = Set(waiting)
-                    victims.removeAll { stays.contains($0.entry.name) }
-                }
-            }
-            let going = Set(victims.map(\.entry.name))
-            members.removeAll { going.contains($0.entry.name) }
-            for victim in victims {
-                let reason =
-                    spec == nil
-                    ? Reason("spec.pools", old: "the pool is no longer in it")
-                    : Reason("spec.pools[\(pool)].count", old: "\(entries.count)", new: "\(count)")
-                leaving.append(victim.retirement(scope.reason(victim.entry, differs: victim.outdated) ?? reason, input))
-                if !victim.isCreated { ranges.release(victim.entry.podCIDR, by: .lost) }
-            }
+    }
+
+    /// Retires the machines above the pool's count.
+    private mutating func removeSurplus(
+        from members: inout [Member], formerCount: Int, spec: PoolSpec?, input: PlanningInput, scope: ChangeScope, ranges: inout PodRanges
+    ) {
+        let names = Set(members.map(\.entry.name))
+        let replaced: [String] = members.compactMap(\.entry.replaces).filter { names.contains($0) }
+        // If the surplus only comes from a rolling update, keep unreachable hosts that have no replacement, because they can't be released.
+        let isOfRoll = members.count - count <= replaced.count
+        let candidates = members.filter { !isOfRoll || !$0.situation.isSilentHost || replaced.contains($0.entry.name) }
+        var victims: [Member] = spec?.scales == true ? Self.oneOfEachPair(in: members, scope: scope) : []
+        let paired = Set(victims.map(\.entry.name))
+        let unpaired = candidates.filter { !paired.contains($0.entry.name) }
+        victims += Self.surplus(of: unpaired, count: max(0, count - (members.count - candidates.count)), scope: scope)
+        succeeded = min(victims.count, replaced.count)
+        if let spec { keepUntilRolled(&victims, of: members, spec: spec, scope: scope) }
+        let going = Set(victims.map(\.entry.name))
+        members.removeAll { going.contains($0.entry.name) }
+        let reason =
+            spec == nil
+            ? Reason("spec.pools", old: "the pool is no longer in it")
+            : Reason("spec.pools[\(pool)].count", old: "\(formerCount)", new: "\(count)")
+        for victim in victims {
+            leaving.append(victim.retirement(scope.reason(victim.entry, differs: victim.outdated) ?? reason, input))
+            if !victim.isCreated { ranges.release(victim.entry.podCIDR, by: .lost) }
         }
-        members += moving
+    }
+
+    /// Moves victims to `waiting` when the pool shrinks and changes instance type. The new type has to be in service first, which takes a
+    /// rolling update.
+    private mutating func keepUntilRolled(_ victims: inout [Member], of members: [Member], spec: PoolSpec, scope: ChangeScope) {
+        func isOfAnotherSize(_ member: Member) -> Bool { !spec.instanceTypes.contains(member.entry.instanceType) }
+        let going = Set(victims.map(\.entry.name))
+        let staying = members.filter { !going.contains($0.entry.name) }
+        guard staying.contains(where: { isOfAnotherSize($0) && !scope.rolls($0.entry, differs: $0.outdated) }) else { return }
+        waiting = victims.dropFirst(succeeded).filter { $0.serves && isOfAnotherSize($0) }.map(\.entry.name)
+        let stays = Set(waiting)
+        victims.removeAll { stays.contains($0.entry.name) }
+    }
+
+    /// Sets aside the machines that were requested with a former instance type and never created.
+    private mutating func removeSuperseded(
+        from members: inout [Member], spec: PoolSpec?, input: PlanningInput, scope: ChangeScope, ranges: inout PodRanges
+    ) {
         for member in members where input.isSuperseded(member.entry, by: spec?.instanceTypes) && scope.removes {
             leaving.append(member.retirement(member.outdated ?? Reason("instanceType"), input))
             ranges.release(member.entry.podCIDR, by: .lost)
         }
         members.removeAll { input.isSuperseded($0.entry, by: spec?.instanceTypes) }
-        least = max(0, count - members.count { !$0.isHealthy })
-        guard let spec else {
-            kept = members.map(\.situation.design)
-            return
-        }
+    }
 
-        var names = MachineAllocator(
-            pool, role: .worker, zones: spec.zones, instanceType: spec.instanceType,
-            market: spec.fallsBack(from: input.fullZones) ? nil : spec.market,
-            input: input,
-            occupied: members.map(\.entry.zone))
+    /// - Parameter entries: All of the pool's machines, including those that are lost or leaving.
+    private mutating func addMissing(
+        besides members: [Member], entries: [MachineEntry], spec: PoolSpec, input: PlanningInput, scope: ChangeScope,
+        names: inout MachineAllocator, ranges: inout PodRanges
+    ) throws {
         let lacking = max(0, count - members.count)
         // In an autoscaled pool, a new machine increases the size unless it replaces a lost one, from any zone, that has no replacement
         // yet.
         let followed: Set<String> = spec.scales ? Set(entries.compactMap { $0.design.replaces }) : []
-        let vacant: [Member] = lost.reversed().filter { (member: Member) -> Bool in
-            !followed.contains(member.entry.design.name) && !input.unreplaced.contains(member.entry.design.name)
+        let vacant: [DesiredMachine] = lost.reversed().map(\.entry.design).filter { (design: DesiredMachine) -> Bool in
+            !followed.contains(design.name) && !input.unreplaced.contains(design.name)
         }
-        var replaceable: [String: [Member]] = Dictionary(grouping: vacant) { spec.scales ? "" : $0.entry.design.zone }
+        var replaceable: [String: [DesiredMachine]] = Dictionary(grouping: vacant) { spec.scales ? "" : $0.zone }
         if scope.removes, lacking > names.room {
             deferral = .hostInUse
             // A host has to leave before its replacement can join, so the pool is short in between.
@@ -146,25 +174,20 @@ struct PoolChanges: Equatable {
         var unlisted: [String] = going.filter { listed?.lists($0) == false && !followed.contains($0.name) }.map(\.name)
         for index in 0..<min(names.room, scope == .repair ? min(lost.count, lacking) : lacking) {
             var design = try names.next(ranges: &ranges)
-            design.replaces = replaceable[spec.scales ? "" : design.zone]?.popLast()?.entry.name
+            design.replaces = replaceable[spec.scales ? "" : design.zone]?.popLast()?.name
             // The first new machines fill the existing vacancies.
             if design.replaces == nil, lacking - index <= unlisted.count { design.replaces = unlisted.popLast() }
             design.version = input.state.heldVersion
             added.append(design)
         }
-        outdated = members.compactMap { member in
+    }
+
+    private static func outdatedMachines(in members: [Member], spec: PoolSpec, input: PlanningInput) -> [Outdated] {
+        members.compactMap { member in
             guard let reason = member.outdated else { return nil }
             let isFallback = Outdated.reason(member.entry, spec, input.desired.spec, acceptingFallback: true) == nil
             return Outdated(name: member.entry.name, reason: reason, isFallback: isFallback)
         }
-        guard case .roll(let selection) = scope, deferral == nil else {
-            kept = members.map(\.situation.design)
-            return
-        }
-        try roll(&members, selection: selection, spec: spec, input: input, names: &names, ranges: &ranges)
-        kept = members.map(\.situation.design) + changes.map(\.design) + started
-        let done = Set(swaps.map(\.old.entry.name) + changes.map(\.machine.entry.name) + started.map(\.name))
-        outdated.removeAll { done.contains($0.name) }
     }
 
     /// Removes from `members` the machines whose hosts are no longer listed, or are listed differently.
@@ -253,6 +276,8 @@ struct PoolChanges: Equatable {
         }
         // A selected machine that is waiting for a spare doesn't prove that new machines work.
         needsCanary = !members.contains { $0.isHealthy && $0.outdated == nil && !rolled.contains($0.entry.name) }
+        let done = Set(swaps.map(\.old.entry.name) + changes.map(\.machine.entry.name) + started.map(\.name))
+        outdated.removeAll { done.contains($0.name) }
     }
 
     /// Interleaves the machines by zone, so that no zone loses all its old machines at once.
