@@ -44,10 +44,8 @@ public struct Inspect: Sendable {
         var all: [ClusterSummary] = []
         for name in try await context.store.clusters() {
             do {
-                async let status = KeeperFiles(name, in: context.store).status(uid: nil)
-                if let state = try await context.store.readState(name) {
-                    all.append(await markingIfStopped(summary(state, keeper: await status)))
-                }
+                let (state, status) = try await KeeperFiles(name, in: context.store).status { try await context.store.readState(name) }
+                if let state { all.append(await markingIfStopped(summary(state, keeper: status))) }
             } catch let error as SlipwayError {
                 all.append(
                     ClusterSummary(
@@ -59,9 +57,8 @@ public struct Inspect: Sendable {
     }
 
     public func cluster(_ name: String) async throws -> ClusterSummary {
-        async let status = KeeperFiles(name, in: context.store).status(uid: nil)
-        let state = try await context.recoveredState(of: name)
-        return await markingIfStopped(summary(state, keeper: await status))
+        let (state, status) = try await KeeperFiles(name, in: context.store).status { try await context.recoveredState(of: name) }
+        return await markingIfStopped(summary(state, keeper: status))
     }
 
     /// Sets `isStopped` from the run logs, because listing clusters must work without access to their clouds.

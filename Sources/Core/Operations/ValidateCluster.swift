@@ -35,10 +35,8 @@ public struct ValidateCluster: Sendable {
     public func inspect(_ name: String, spec: Cluster? = nil) async throws -> Inspection {
         // Measure the keeper's silence from this time, because observing the cluster may take minutes.
         let asked = context.run.now()
-        async let status = KeeperFiles(name, in: context.store).status(uid: nil)
-        let state = try await context.recoveredState(of: name)
-        let keeperStatus: KeeperStatus? = await status
-        let keeper: KeeperStatus? = keeperStatus?.ifApplicable(state, at: asked)
+        let (state, status) = try await KeeperFiles(name, in: context.store).status { try await context.recoveredState(of: name) }
+        let keeper: KeeperStatus? = status?.ifApplicable(state, at: asked)
         // A command that ends during the check leaves problems in the report that are already gone.
         let earlierHolder = try await context.store.lockHolder(name)
         let secrets = try await context.store.readSecrets(name)

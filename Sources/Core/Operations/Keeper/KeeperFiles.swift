@@ -45,6 +45,14 @@ struct KeeperFiles: Sendable {
         return status
     }
 
+    /// Reads the status while `read` runs, which saves a round trip on S3. The status may belong to an earlier cluster with this name.
+    func status<Value: Sendable>(alongside read: () async throws -> Value) async throws -> (Value, KeeperStatus?) {
+        try await withChildTasks { (tasks: inout TaskGroup<Void>) async throws -> (Value, KeeperStatus?) in
+            let status = tasks.start { await self.status(uid: nil) }
+            return (try await read(), await status.value)
+        }
+    }
+
     /// Returns the last status for a keeper. Throws if the store is unreachable, which must not be mistaken for having no keeper.
     func lastStatus(uid: String) async throws -> KeeperStatus? {
         guard let bytes = try await files.read(path(.status)) else { return nil }
