@@ -58,9 +58,7 @@ public enum Planner {
         // Don't remove machines whose workload is unknown, because they may be in use.
         let isBlocked = !input.knowsWorkload && fleet.disruptsMachines
         if isBlocked { fleet = try Fleet(input, scope: .grow) }
-        // An update also completes an interrupted restore. Only the API knows which nodes the backup brought back.
-        let isRestoring = input.state.restoring != nil
-        let isBlind = isRestoring && [.update, .restore, .roll].contains(intent) && !input.knowsWorkload
+        let unknownNodes = deferralForUnknownNodes(input, intent: intent)
         var converge = try Converge(input, fleet: fleet)
         if stoppedEtcdMachines.isEmpty {
             // A repair only replaces what was lost, and a start changes nothing.
@@ -68,9 +66,9 @@ public enum Planner {
             try converge.build(
                 updatesRecoveryBundles: isFullUpdate,
                 // Also without a recorded restore, because an older copy of the store doesn't know about it.
-                forgetsNodes: isFullUpdate || isRestoring,
+                forgetsNodes: isFullUpdate || input.state.restoring != nil,
                 // The next plan will see which add-ons are installed.
-                removesAddons: intent != .start && !isBlind)
+                removesAddons: intent != .start && unknownNodes != .restore)
         } else {
             try converge.buildStart(ofEtcdOn: stoppedEtcdMachines)
         }
@@ -90,10 +88,8 @@ public enum Planner {
         }
         var deferrals = fleet.deferrals
         if !stoppedEtcdMachines.isEmpty { deferrals.append(.etcdStopped) }
-        // Only the API knows the nodes of lost machines that an older or rebuilt state doesn't list.
-        let mayMissNodes = intent == .update && !input.knowsWorkload && !isBlind
-        if isBlocked || mayMissNodes { deferrals.append(.apiDown) }
-        if isBlind { deferrals.append(.restore) }
+        if isBlocked, unknownNodes != .apiDown { deferrals.append(.apiDown) }
+        if let unknownNodes { deferrals.append(unknownNodes) }
         if intent != .repair, try leavesZone(fleet, input) { deferrals.append(.networkZones) }
         // A failed publication would block a rolling update's replacements.
         let publishes: Bool = [.create, .update, .restore].contains(intent) || (intent == .roll && !converge.mark.isInitialised)
@@ -114,6 +110,15 @@ public enum Planner {
             deferrals: deferrals,
             deletesVolumes: input.drain.deletesVolumes, needsRoll: fleet.needsRoll, givesHostsBack: input.usesExistingHosts,
             networkSummary: converge.networkSummary)
+    }
+
+    /// Returns the reason to plan again once the API is back, if the command has to delete nodes that the state doesn't list. Only the API
+    /// knows them: a backup may have brought them back, or an older or rebuilt state may lack their lost machines.
+    private static func deferralForUnknownNodes(_ input: PlanningInput, intent: Plan.Intent) -> Deferral? {
+        guard !input.knowsWorkload else { return nil }
+        // An update or a rolling update also completes an interrupted restore.
+        if input.state.restoring != nil, [.update, .restore, .roll].contains(intent) { return .restore }
+        return intent == .update ? .apiDown : nil
     }
 
     /// Whether the plan removes a control plane machine from a zone that the network keeps only for such machines.
