@@ -15,7 +15,7 @@ public enum Validation {
         let isLost = (try? ControlPlaneRules.check(input, mark: ControlPlaneRules.mark(input))) == nil
         let view = View(
             desired: desired, state: input.state, observation: observation, content: content, now: now,
-            running: Set(observation.cloud.machines.filter { $0.status == .running }.map(\.name)))
+            statuses: input.seen.machines.mapValues(\.status))
         var conditions = [
             view.network(), view.machines(), view.logins(), view.services(), view.etcd(), view.files(), view.certificates(), view.api(),
             view.nodes(), view.systemPods(), view.routes(),
@@ -35,8 +35,8 @@ public enum Validation {
         let observation: Observation
         let content: DesiredContent
         let now: Date
-        /// The machines that a user can log in to.
-        let running: Set<String>
+        /// The status of each machine that the cloud has, by name.
+        let statuses: [String: MachineRecord.Status]
 
         var update: String { "run: slipway update cluster \(state.name) --yes" }
         var entries: [MachineEntry] { state.machines.values.sorted { $0.name < $1.name } }
@@ -52,17 +52,14 @@ public enum Validation {
         }
 
         func log(_ machine: String, _ service: NodeService) -> String {
-            guard running.contains(machine) else { return update }
+            guard statuses[machine] == .running else { return update }
             return "check the log: slipway ssh \(state.name) \(machine) -- journalctl -u \(service.rawValue) -n 50; then \(update)"
         }
 
         /// Whether every created machine is stopped, as after `slipway stop` or a host reboot.
         var isStopped: Bool {
             let created = entries.filter { $0.providerID != nil }
-            return !created.isEmpty
-                && created.allSatisfy { entry in
-                    observation.cloud.machines.contains { $0.name == entry.name && $0.status == .stopped }
-                }
+            return !created.isEmpty && created.allSatisfy { statuses[$0.name] == .stopped }
         }
 
         /// Collapses a failed condition into one problem and remedy, because only the cloud can be queried about a stopped cluster. A host
@@ -134,8 +131,6 @@ public enum Validation {
                 problems.append(
                     problem(Address(.cluster, state.name), "the cluster has \(bastions.0) bastions and should have \(bastions.1)"))
             }
-            let statuses = Dictionary(
-                observation.cloud.machines.map { ($0.name, $0.status) }, uniquingKeysWith: { first, _ in first })
             for entry in entries {
                 let address = Address(.machine, entry.name)
                 switch statuses[entry.name] {
@@ -248,9 +243,8 @@ public enum Validation {
 
         func routes() -> ValidationReport.Condition {
             // Clouds don't report the route to a lost machine, and the machine is already listed as a problem.
-            let existing = Set(observation.cloud.machines.map(\.name))
             let problems = nodeEntries.compactMap { entry -> ValidationReport.Problem? in
-                guard let network = observation.cloud.network, network.isUp, existing.contains(entry.name),
+                guard let network = observation.cloud.network, network.isUp, statuses[entry.name] != nil,
                     observation.cloud.routes["\(entry.podCIDR)"] != entry.name
                 else { return nil }
                 return problem(Address(.route, entry.name), "no route sends \(entry.podCIDR) to it")
