@@ -30,9 +30,9 @@ public struct MoveState: Sendable {
         var there = context
         there.store = destination
         return try await context.locked(name, "move", whileMoving: true) { session in
-            let (state, secrets) = (try await session.known(), try await session.secrets())
+            let state = try await session.known()
             // A move would leave the spare copy behind and then delete it. Once a move is under way, the source may be half removed.
-            if state.movingTo == nil { try state.checkSecrets(secrets, doing: "moving the state") }
+            let secrets = try await state.movingTo == nil ? session.secretsIfCreated(doing: "moving the state") : session.secrets()
             return try await there.locked(name, "move") { target in try await move(session, secrets: secrets, to: target) }
         }
     }

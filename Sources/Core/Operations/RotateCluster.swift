@@ -66,8 +66,7 @@ public struct RotateCluster: Sendable {
         func refusal(_ code: SlipwayError.Code, _ cause: String, _ hint: String) -> SlipwayError {
             SlipwayError(code, at: Address(.secrets, state.name), doing: "planning the rotation", cause: cause, hint: hint)
         }
-        guard let stored = try await session.secrets() else {
-            try state.checkSecrets(nil, doing: "planning the rotation")
+        guard let stored = try await session.secretsIfCreated(doing: "planning the rotation") else {
             throw refusal(.failed, "the secrets have not been created yet", "create them with: slipway update cluster \(state.name) --yes")
         }
         var secrets = try ClusterSecrets(decoding: stored)

@@ -59,8 +59,7 @@ public struct StoreLogin: Sendable {
     /// Saves the login before the spec refers to it. The spec's current logins stay until the machines have the new one.
     private func save(_ login: Secret, named id: String, in session: any StateSession) async throws {
         let state = try await session.known()
-        guard let secrets = try await session.secrets() else {
-            try state.checkSecrets(nil, doing: "saving the login")
+        guard let secrets = try await session.secretsIfCreated(doing: "saving the login") else {
             throw SlipwayError(
                 .notFound, at: Address(.secrets, state.name), doing: "saving the login", cause: "the cluster has no secrets yet",
                 hint: "run slipway update cluster \(state.name) --yes first")
