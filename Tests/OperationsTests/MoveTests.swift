@@ -82,6 +82,22 @@ import Testing
         }
     }
 
+    @Test(arguments: [true, false]) func refusedMoveCreatesNothingAtDestination(isOlderCopy: Bool) async throws {
+        try await Harness.withCluster { harness in
+            if isOlderCopy {
+                harness.simulator.with { contents in
+                    for uid in contents.networks.keys { contents.networks[uid]?.tags[Tag.appliedSerial] = "1000000" }
+                }
+            } else {
+                try await harness.context.locked("demo", "test") { try await $0.record(.moving(to: "file:///third")) }
+            }
+            let other = harness.other(store: "elsewhere")
+            let error = try await expectError(.refused) { try await move(harness, to: other) }
+            #expect(error.cause.contains(isOlderCopy ? "older copy" : "did not finish"), "\(error)")
+            #expect(!FileManager.default.fileExists(atPath: other.store.root))
+        }
+    }
+
     /// The state moves and immediately moves back, while the cloud still returns stale tags.
     @Test func staleCloudReadsDoNotSkipTagUpdates() async throws {
         try await Harness.with { harness in

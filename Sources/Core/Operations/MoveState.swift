@@ -33,6 +33,8 @@ public struct MoveState: Sendable {
             let state = try await session.known()
             // A move would leave the spare copy behind and then delete it. Once a move is under way, the source may be half removed.
             let secrets = try await state.movingTo == nil ? session.secretsIfCreated(doing: "moving the state") : session.secrets()
+            // Locking creates the destination store, so refuse first.
+            try await admit(state)
             return try await there.locked(name, "move") { target in try await move(session, secrets: secrets, to: target) }
         }
     }
@@ -64,10 +66,7 @@ public struct MoveState: Sendable {
     private func move(_ session: any StateSession, secrets: [String: Secret]?, to target: any StateSession) async throws -> KeyInfo? {
         let state = try await session.known()
         try await check(state, at: target)
-        if state.movingTo == nil {
-            try await admit(state)
-            try await session.record(.moving(to: destination.location))
-        }
+        if state.movingTo == nil { try await session.record(.moving(to: destination.location)) }
         let images = ImageStore(state.name, in: context.store)
         try await images.copy(to: ImageStore(state.name, in: destination))
         let backups = try await backups(of: state.name)
@@ -99,8 +98,16 @@ public struct MoveState: Sendable {
         return use
     }
 
-    /// A move makes the destination the cluster's store, so an older or abandoned copy must not begin one.
+    /// A move makes the destination the cluster's store, so an older or abandoned copy must not begin one. Neither may a store that is
+    /// already moving the cluster elsewhere.
     private func admit(_ state: ClusterState) async throws {
+        if let other = state.movingTo {
+            guard other != destination.location else { return }
+            throw SlipwayError(
+                .refused, at: Address(.state, state.name), doing: "moving the state",
+                cause: "a move to \(other) was started and did not finish",
+                hint: "finish it first: \(command: "slipway state move \(state.name) --to \(other)"); then move it on from there")
+        }
         // If the cloud can't be reached, the move fails later, when it updates the tags.
         guard state.network != nil, let cloud = try? context.infrastructure(state.place).cloud,
             let seen = try? await cloud.observe(state.identity)
@@ -155,11 +162,6 @@ public struct MoveState: Sendable {
     private func check(_ state: ClusterState, at target: any StateSession) async throws {
         func problem(_ code: SlipwayError.Code, _ cause: String, _ hint: String) -> SlipwayError {
             SlipwayError(code, at: Address(.state, state.name), doing: "moving the state", cause: cause, hint: hint)
-        }
-        if let other = state.movingTo, other != destination.location {
-            throw problem(
-                .refused, "a move to \(other) was started and did not finish",
-                "finish it first: \(command: "slipway state move \(state.name) --to \(other)"); then move it on from there")
         }
         guard let there = await target.state else { return }
         guard there.lineage == state.lineage else {
