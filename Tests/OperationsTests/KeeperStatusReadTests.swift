@@ -29,6 +29,16 @@ import Testing
             }
         }
     }
+
+    @Test func keeperThatHasExitedIsSilentImmediately() async throws {
+        try await Harness.withCluster { harness throws in
+            var keeper = LockInfo.current(operation: "serve", version: "0")
+            keeper.pid = .max
+            let status = KeeperStatus(uid: try await harness.uid, keeper: keeper, time: harness.clock.now, phase: .watching, detail: "")
+            try await KeeperFiles("demo", in: harness.store).save(status)
+            #expect(try await Inspect(harness.context).cluster("demo").keeper?.phase == "silent")
+        }
+    }
 }
 
 /// A store whose `readState` blocks until the keepers' files have been requested.

@@ -135,9 +135,9 @@ public struct Inspect: Sendable {
     func summary(_ state: ClusterState, keeper keeperStatus: KeeperStatus?) -> ClusterSummary {
         let status: KeeperStatus? = keeperStatus?.ifApplicable(state, at: context.run.now())
         let keeper = status.map { status in
-            KeeperSummary(
-                phase: status.isSilent(at: context.run.now()) ? "silent" : status.phase.rawValue, detail: status.detail, who: status.who,
-                time: status.time)
+            let isGone = status.isSilent(at: context.run.now()) || status.keeper.isHolderDead
+            return KeeperSummary(
+                phase: isGone ? "silent" : status.phase.rawValue, detail: status.detail, who: status.who, time: status.time)
         }
         return ClusterSummary(
             name: state.name, uid: state.uid, provider: state.desired.spec.cloud.provider,
