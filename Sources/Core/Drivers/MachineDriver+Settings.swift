@@ -82,13 +82,7 @@ extension MachineDriver {
     func settingsFailure(of service: NodeService, _ delivery: Delivery) async -> SlipwayError {
         SlipwayError(
             .failed, doing: "applying the new settings", cause: "\(service.rawValue) doesn't become healthy with them",
-            log: Self.excerpt(of: await login.unitLog(service, on: delivery.machine, state: delivery.state, lines: 500)))
-    }
-
-    /// Returns the lines up to systemd's last report of a crash, because a service that has just restarted logs nothing wrong yet.
-    static func excerpt(of log: [String]) -> [String] {
-        let end = log.lastIndex { $0.contains("Main process exited") }.map { $0 + 1 } ?? log.count
-        return Array(log[..<end].suffix(15))
+            log: await login.unitLog(service, on: delivery.machine, state: delivery.state))
     }
 
     private static func correction(_ state: ClusterState) -> String {

@@ -55,12 +55,21 @@ public struct MachineLogin: Sendable {
         return result
     }
 
-    /// Returns the last lines of a unit's log, or an empty array if it is unavailable.
-    func unitLog(_ service: NodeService, on machine: String?, state: ClusterState, lines: Int = 15) async -> [String] {
+    /// Returns an excerpt of a unit's log, or an empty array if it is unavailable.
+    func unitLog(_ service: NodeService, on machine: String?, state: ClusterState) async -> [String] {
         guard let machine, let endpoint = try? await endpoint(machine, state: state) else { return [] }
-        let script = UnitLog.script(for: service, lines: lines)
+        let script = UnitLog.script(for: service, lines: 500)
         let result = try? await hosts.run(script, on: endpoint, timeout: .seconds(20))
-        return result?.text.split(separator: "\n").map(String.init) ?? []
+        return Self.excerpt(of: result?.text.split(separator: "\n").map(String.init) ?? [])
+    }
+
+    /// Returns the lines up to systemd's last report of a crash, and the latest lines. Neither is enough alone: a service that has just
+    /// restarted logs nothing wrong yet, and an old crash may have nothing to do with the failure.
+    static func excerpt(of log: [String]) -> [String] {
+        let length = 15
+        let end = log.lastIndex { $0.contains("Main process exited") }.map { $0 + 1 } ?? log.count
+        let gap: [String] = log.count - end > length ? ["..."] : []
+        return Array(log[..<end].suffix(length)) + gap + Array(log[end...].suffix(length))
     }
 
     /// The timeout for a cloud route to take effect.
