@@ -53,6 +53,15 @@ private struct ScriptedDriver: Driver {
         #expect(report.outcomes == [id: .changed])
     }
 
+    @Test func warningOfAStepIsAMessage() async throws {
+        let events = Events()
+        _ = try await engine(journal: RecordingJournal(), events: events) { _, context in
+            context.warn("careful")
+            return .changed
+        }.run(Plans.plan([Plans.step("a")]))
+        #expect(events.kinds.contains(.message) && !events.kinds.contains(.stepProgress))
+    }
+
     /// Steps are confirmed one at a time until the first is declined. Running steps finish, and the rest is left for the next run.
     @Test func declinedStepStopsTheRun() async throws {
         let journal = RecordingJournal()

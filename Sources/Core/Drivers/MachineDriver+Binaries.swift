@@ -78,13 +78,17 @@ extension MachineDriver {
             let file = try await RunContext.waiting { try await source.binary(placement.binary) }
             guard there[placement.path] != file.sha256 else { continue }
             context.progress("\(placement.binary.name), \(file.size / 1_000_000) MB (\(index + 1) of \(missing.count))")
-            try await RunContext.waiting {
-                try await login.hosts.upload(
-                    .file(path: file.path, sha256: file.sha256), to: placement.path, mode: 0o755, on: endpoint,
-                    timeout: MachineDriver.uploadTimeout(file.size))
-            }
+            try await upload(file, to: placement.path, on: endpoint)
         }
         return staged
+    }
+
+    /// Uploads an executable or a library. An interrupt cancels the transfer.
+    func upload(_ file: AssetFile, to path: String, on endpoint: HostEndpoint) async throws {
+        try await RunContext.waiting {
+            try await login.hosts.upload(
+                .file(path: file.path, sha256: file.sha256), to: path, mode: 0o755, on: endpoint, timeout: Self.uploadTimeout(file.size))
+        }
     }
 
     /// A binary and its destination on the machine.

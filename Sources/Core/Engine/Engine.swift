@@ -144,7 +144,7 @@ public struct Engine: Sendable {
         }
         let context = StepContext(
             run: run, state: { [journal] in await journal.state() }, record: { [journal] in try await journal.record($0) },
-            progress: { clock.emit(.stepProgress, step: step, message: $0) })
+            progress: { clock.emit(.stepProgress, step: step, message: $0) }, warn: { clock.emit(.message, message: $0) })
         var attempt = 1
         while true {
             do {

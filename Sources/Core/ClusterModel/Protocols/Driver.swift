@@ -20,14 +20,18 @@ public struct StepContext: Sendable {
     public var record: @Sendable (StateChange) async throws -> Void
     /// Reports progress within a long step.
     public var progress: @Sendable (String) -> Void
+    /// Reports a problem that doesn't fail the step. Unlike progress, it stays on the screen. Defaults to `progress`.
+    public var warn: @Sendable (String) -> Void
 
     public init(
         run: RunContext, state: @escaping @Sendable () async -> ClusterState,
-        record: @escaping @Sendable (StateChange) async throws -> Void, progress: @escaping @Sendable (String) -> Void
+        record: @escaping @Sendable (StateChange) async throws -> Void, progress: @escaping @Sendable (String) -> Void,
+        warn: (@Sendable (String) -> Void)? = nil
     ) {
         self.run = run
         self.state = state
         self.record = record
         self.progress = progress
+        self.warn = warn ?? progress
     }
 }
