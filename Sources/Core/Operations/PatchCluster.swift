@@ -32,7 +32,9 @@ public struct PatchCluster: Sendable {
             }.map(\.name)
             let names = Set(selected + interrupted).sorted()
             let pending = try await RunContext.waiting {
-                try await names.concurrentMap(atOnce: Self.checksAtOnce) { try await Self.check($0, state: state, clients: open.clients) }
+                try await names.concurrentMap(atOnce: Self.checksAtOnce) {
+                    try await Self.check($0, facts: seen.hosts[$0]?.facts, state: state, clients: open.clients)
+                }
             }
             var plan = try await open.plan(desired, drain: drain, observation: seen) {
                 try Planner.patch($0, pending: Dictionary(uniqueKeysWithValues: zip(names, pending)), interrupted: Set(interrupted))
@@ -62,14 +64,20 @@ public struct PatchCluster: Sendable {
     }
 
     /// Returns a machine's pending updates, or nil if it doesn't respond.
-    private static func check(_ machine: String, state: ClusterState, clients: ClusterClients) async throws -> SystemPatch.Pending? {
+    /// - Parameter facts: nil if the observation didn't reach the machine. It is then tried again, so that a refused login is an error.
+    private static func check(_ machine: String, facts: HostFacts?, state: ClusterState, clients: ClusterClients) async throws
+        -> SystemPatch.Pending?
+    {
         let hosts = clients.infrastructure.hosts
         do {
             let endpoint = try await clients.login.endpoint(machine, state: state)
-            let facts = try ObservationScript.facts(
-                from: try await hosts.run(ObservationScript.text, on: endpoint, timeout: .seconds(15)).text)
+            var facts = facts
+            if facts == nil {
+                facts = try ObservationScript.facts(
+                    from: try await hosts.run(ObservationScript.text, on: endpoint, timeout: .seconds(15)).text)
+            }
             let result = try await hosts.run(SystemPatch.checkScript, on: endpoint, timeout: checkTimeout)
-            var pending = SystemPatch.Pending(result.text, needsReboot: facts.needsReboot == true)
+            var pending = SystemPatch.Pending(result.text, needsReboot: facts?.needsReboot == true)
             if result.exitStatus != 0 { pending.problem = pending.problem ?? TerminalText.clean(result.errorText) }
             return pending
         } catch let error as SlipwayError where error.code != .tryAgain && !error.isLoginRefused {
