@@ -28,8 +28,8 @@ extension ClusterSession {
         var isAnyLeft = false
         for machine in refused {
             guard let pool = desired.spec.pools.first(where: { $0.name == machine.pool }) else { continue }
-            let isExhausted = Set(pool.zones).isSubset(of: full[pool.name] ?? [])
-            guard !isExhausted || pool.fallsBackToOnDemand && machine.market == .spot else { continue }
+            let isExhausted = pool.isExhausted(by: full)
+            guard !isExhausted || pool.fallsBack(from: full) && machine.market == .spot else { continue }
             let next =
                 isExhausted
                 ? "pool \(pool.name) uses on-demand machines until its next rolling update"

@@ -76,9 +76,10 @@ struct Outdated: Equatable {
 
 extension PoolSpec {
     /// Returns whether new machines are on-demand, because this command found no spot capacity in any of the pool's zones.
-    public func fallsBack(from fullZones: [String: Set<String>]) -> Bool {
-        fallsBackToOnDemand && fullZones[name]?.isSuperset(of: zones) == true
-    }
+    public func fallsBack(from fullZones: [String: Set<String>]) -> Bool { fallsBackToOnDemand && isExhausted(by: fullZones) }
+
+    /// Returns whether this command found no capacity in any of the pool's zones.
+    public func isExhausted(by fullZones: [String: Set<String>]) -> Bool { fullZones[name]?.isSuperset(of: zones) == true }
 }
 
 extension PlanningInput {
