@@ -88,6 +88,21 @@ import Testing
         }
     }
 
+    @Test func otherManifestsOnTheHostNetworkWaitForTheWebhook() async throws {
+        func agent(_ name: String, mounting path: String) -> String {
+            let pod = "{hostNetwork: true, volumes: [{name: host, hostPath: {path: \(path)}}]}"
+            return "{apiVersion: v1, kind: ServiceAccount, metadata: {name: \(name), annotations: {\(Addon.roleAnnotation): x}}}\n---\n"
+                + "{apiVersion: apps/v1, kind: DaemonSet, metadata: {name: \(name)}, spec: {template: {spec: \(pod)}}}"
+        }
+        let manifests = ["logs": agent("logs", mounting: "/var/log"), "network": agent("network", mounting: "/etc/cni/net.d")]
+        var cluster = Self.spec([Self.webhook], manifests: manifests)
+        cluster.spec.network.provider = .other
+        try await Self.made.copy { harness in
+            let content = try DesiredContent(desired: cluster, state: try await harness.state(), secretsVersion: nil)
+            #expect(content.addons.filter { $0.needs.contains(Self.webhook) }.map(\.name) == ["logs"])
+        }
+    }
+
     @Test(arguments: AddonSpec.optionalNames) func manifestsMayHaveTheNameOfAnAddonThatIsNotListed(name: String) {
         let manifests = [name: "{apiVersion: networking.k8s.io/v1, kind: IngressClass, metadata: {name: alb}}"]
         func problems(_ addons: [String]?) -> [String] {

@@ -42,14 +42,29 @@ extension DesiredContent {
         }
         // A pod gets its role only if the webhook runs when the pod is created.
         if desired.spec.lists(addon: AddonSpec.podIdentityWebhook) {
-            for (name, objects) in addons where objects.contains(where: Addon.requestsRole) {
-                // These may install the pod network, which the webhook needs.
-                if !desired.spec.network.connectsPods, objects.contains(where: Addon.usesHostNetwork) { continue }
+            // The webhook needs the pod network, so the manifests that install it can't wait.
+            let network: Set<String> = desired.spec.network.connectsPods ? [] : possiblePodNetworks(among: addons)
+            for (name, objects) in addons where objects.contains(where: Addon.requestsRole) && !network.contains(name) {
                 needs[name, default: []].insert(AddonSpec.podIdentityWebhook)
             }
         }
         return addons.map { name, objects in
             DesiredAddon(name: name, digest: ClusterManifests.digest(of: objects), needs: needs[name] ?? [], version: version)
+        }
+    }
+
+    /// Returns the add-ons that mount the host's CNI configuration. If none does, an operator may install the pod network, and any add-on
+    /// that can start without one may be that operator.
+    private static func possiblePodNetworks(among addons: [(name: String, objects: [JSONValue])]) -> Set<String> {
+        let candidates = addons.filter { $0.objects.contains(where: Addon.usesHostNetwork) }
+        let certain = candidates.filter { $0.objects.contains(where: mountsCNIConfiguration) }
+        return Set((certain.isEmpty ? candidates : certain).map(\.name))
+    }
+
+    private static func mountsCNIConfiguration(_ object: JSONValue) -> Bool {
+        guard case .array(let volumes)? = object["spec"]?["template"]?["spec"]?["volumes"] else { return false }
+        return volumes.contains { volume in
+            if case .string(let path)? = volume["hostPath"]?["path"] { path.hasPrefix("/etc/cni") } else { false }
         }
     }
 }
