@@ -1,3 +1,4 @@
+internal import ClusterModel
 internal import Glibc
 
 /// The algorithms that a host's sshd offers, read from its unencrypted first packet (RFC 4253, section 7.1). libssh2 reports only that

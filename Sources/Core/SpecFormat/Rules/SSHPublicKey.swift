@@ -51,17 +51,14 @@ enum SSHPublicKey {
 
     /// Whether the blob repeats its type and has exactly the fields of that type (RFC 4253, RFC 8709, RFC 5656).
     private static func isKey(_ blob: [UInt8], type: String) -> Bool {
-        var fields: [ArraySlice<UInt8>] = []
-        var rest = blob[...]
-        while !rest.isEmpty {
-            guard rest.count >= 4 else { return false }
-            let length = rest.prefix(4).reduce(0) { $0 << 8 | Int($1) }
-            rest = rest.dropFirst(4)
-            guard length <= rest.count else { return false }
-            fields.append(rest.prefix(length))
-            rest = rest.dropFirst(length)
+        var fields: [[UInt8]] = []
+        var reader = SSHFields(blob)
+        // No key type has more than three fields.
+        while fields.count < 3, !reader.rest.isEmpty {
+            guard let field = reader.string() else { return false }
+            fields.append(field)
         }
-        guard let name = fields.first, name.elementsEqual(type.utf8) else { return false }
+        guard reader.rest.isEmpty, let name = fields.first, name.elementsEqual(type.utf8) else { return false }
         if type == ed25519 { return fields.count == 2 && fields[1].count == 32 }
         // OpenSSH refuses a modulus of less than 1,024 bits.
         if type == rsa { return fields.count == 3 && fields[2].count >= 128 }

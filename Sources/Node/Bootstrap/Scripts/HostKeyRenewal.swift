@@ -40,7 +40,7 @@ public enum HostKeyRenewal {
     public static func fingerprint(of key: String) -> String? {
         let fields = key.split(separator: " ", omittingEmptySubsequences: false)
         // The blob repeats the key type before the 32 key bytes.
-        let head: [UInt8] = [0, 0, 0, 11] + Array("ssh-ed25519".utf8) + [0, 0, 0, 32]
+        let head = SSHFields.encode("ssh-ed25519") + SSHFields.encode(number: 32)
         guard fields.count == 2, fields[0] == "ssh-ed25519", let blob = Data(base64Encoded: String(fields[1])),
             blob.starts(with: head), blob.count == head.count + 32
         else { return nil }
