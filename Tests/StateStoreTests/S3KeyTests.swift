@@ -109,7 +109,7 @@ import Testing
             let whole = try #require(try await fixture.objects.get(fixture.keys.secrets)).bytes
             let copy = try #require(try await fixture.objects.get(fixture.keys.secretsCopy)).bytes
             #expect(copy == whole)
-            #expect(try await fixture.store.history("demo").count == ClusterFolder.maxBackups + 1)
+            #expect(try await fixture.store.history("demo").count == StoreNames.maxBackups + 1)
 
             func damaged() async throws -> SlipwayError {
                 try await expectError(.refused) { _ = try await fixture.store.readSecrets("demo") }

@@ -171,7 +171,7 @@ import Testing
             }
             await session.release()
             let history = try await fixture.names(fixture.keys.history)
-            #expect(history.count == ClusterFolder.maxBackups)
+            #expect(history.count == StoreNames.maxBackups)
             #expect(history == history.sorted() && history.last.map { $0 > "state-000000000090.json" } == true)
             #expect(try await fixture.store.readState("demo")?.serial == 100)
         }

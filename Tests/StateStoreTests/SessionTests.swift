@@ -138,7 +138,7 @@ import Testing
             }
             try await session.checkpoint()
             let names = try fixture.folder.backupNames(FileSystem())
-            #expect(names == (4...13).reversed().map { ClusterFolder.backupName(serial: $0) })
+            #expect(names == (4...13).reversed().map { StoreNames.backup(serial: $0) })
             let oldest = try StateDocument(fixture.read("\(fixture.folder.backups)/\(names[9])"))
             #expect(oldest.state.serial == 4 && oldest.state.machines.count == 4)
             await session.release()

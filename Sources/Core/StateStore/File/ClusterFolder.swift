@@ -5,37 +5,16 @@ import HostFiles
 struct ClusterFolder: Sendable, Equatable {
     var path: String
 
-    var state: String { "\(path)/state.json" }
+    var state: String { "\(path)/\(StoreNames.state)" }
     var journal: String { "\(path)/journal.jsonl" }
-    var secrets: String { "\(path)/secrets.enc" }
-    var secretsCopy: String { "\(backups)/secrets.enc" }
+    var secrets: String { "\(path)/\(StoreNames.secrets)" }
+    var secretsCopy: String { "\(backups)/\(StoreNames.secrets)" }
     var lock: String { "\(path)/lock" }
     var owner: String { "\(path)/lock.owner" }
     var backups: String { "\(path)/backups" }
     var runs: String { "\(path)/runs" }
 
-    static let maxBackups = 10
-
-    /// Returns a backup's file name, zero-padded so that names sort by serial.
-    static func backupName(serial: Int) -> String {
-        let digits = String(serial)
-        return "state-\(String(repeating: "0", count: max(0, 12 - digits.count)))\(digits).json"
-    }
-
-    /// Returns the name for a backup after a rollback to an earlier state, which takes it out of the current history.
-    /// - Parameter id: The ID of the lock under which the rollback was detected.
-    static func abandonedName(_ name: String, id: String) -> String { "abandoned-\(id)-\(name)" }
-
-    /// Returns the serial in a backup's name, or nil if the name isn't a backup's.
-    static func serial(ofBackup name: String) -> Int? {
-        guard name.hasPrefix("state-"), name.hasSuffix(".json") else { return nil }
-        let digits = name.dropFirst("state-".count).dropLast(".json".count)
-        // `Int` rejects everything but digits and a leading sign, so only the sign needs a check.
-        guard digits.utf8.count >= 12, !digits.hasPrefix("+"), !digits.hasPrefix("-") else { return nil }
-        return Int(digits)
-    }
-
-    func backup(serial: Int) -> String { "\(backups)/\(Self.backupName(serial: serial))" }
+    func backup(serial: Int) -> String { "\(backups)/\(StoreNames.backup(serial: serial))" }
     func run(_ id: String) -> String { "\(runs)/\(id).jsonl" }
 
     /// Returns the names of the backups, newest first.
@@ -47,7 +26,7 @@ struct ClusterFolder: Sendable, Equatable {
     func traces(_ files: FileSystem) throws -> [String] {
         var traces: [String] = []
         if (files.size(journal) ?? 0) > 0 { traces.append("journal.jsonl") }
-        if files.size(secrets) != nil { traces.append("secrets.enc") }
+        if files.size(secrets) != nil { traces.append(StoreNames.secrets) }
         if try !backupNames(files).isEmpty { traces.append("backups/") }
         return traces
     }
@@ -55,7 +34,7 @@ struct ClusterFolder: Sendable, Equatable {
 
 /// Distinguishes Slipway's files from files that users keep next to them, which are never removed.
 extension ClusterFolder {
-    private static let names: Set<String> = ["state.json", "journal.jsonl", "secrets.enc", "lock", "lock.owner"]
+    private static let names: Set<String> = [StoreNames.state, "journal.jsonl", StoreNames.secrets, "lock", "lock.owner"]
 
     /// A file or folder that doesn't belong to Slipway.
     struct Foreign {
@@ -90,11 +69,10 @@ extension ClusterFolder {
     }
 
     private static func isOwnBackup(_ name: String) -> Bool {
-        name == "secrets.enc" || isState(name) || isAbandonedState(name) || FileSystem.finalName(name).map(isOwnBackup) ?? false
+        name == StoreNames.secrets || isState(name) || StoreNames.isAbandoned(name) || FileSystem.finalName(name).map(isOwnBackup) ?? false
     }
 
-    private static func isState(_ name: String) -> Bool { serial(ofBackup: name) != nil }
-    private static func isAbandonedState(_ name: String) -> Bool { name.wholeMatch(of: /abandoned-.+-state-[0-9]{12,}\.json/) != nil }
+    private static func isState(_ name: String) -> Bool { StoreNames.serial(ofBackup: name) != nil }
 }
 
 /// Validates names that are used as file names.

@@ -107,13 +107,13 @@ extension FileStateSession {
     /// They are kept for inspection.
     func abandonBackups(after serial: Int) throws {
         for name in try folder.backupNames(files) {
-            guard let later = ClusterFolder.serial(ofBackup: name), later > serial else { return }
-            try files.rename("\(folder.backups)/\(name)", "\(folder.backups)/\(ClusterFolder.abandonedName(name, id: owner.id))")
+            guard let later = StoreNames.serial(ofBackup: name), later > serial else { return }
+            try files.rename("\(folder.backups)/\(name)", "\(folder.backups)/\(StoreNames.abandoned(name, id: owner.id))")
         }
     }
 
     private func pruneBackups() throws {
-        for name in try folder.backupNames(files).dropFirst(ClusterFolder.maxBackups) { try files.remove("\(folder.backups)/\(name)") }
+        for name in try folder.backupNames(files).dropFirst(StoreNames.maxBackups) { try files.remove("\(folder.backups)/\(name)") }
     }
 
     /// Replaces the folded journal with an empty one. The old file isn't truncated, because a reader that has it open must not see it

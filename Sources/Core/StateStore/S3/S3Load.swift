@@ -96,7 +96,7 @@ extension S3StateStore {
         }
         var traces: [String] = []
         if try await hasObjects(below: keys.journal) { traces.append("journal/") }
-        if listing.entries.contains(where: { $0.key == keys.secrets }) { traces.append("secrets.enc") }
+        if listing.entries.contains(where: { $0.key == keys.secrets }) { traces.append(StoreNames.secrets) }
         if try await hasObjects(below: keys.history) { traces.append("history/") }
         return traces
     }

@@ -141,7 +141,7 @@ extension S3StateSession {
             guard let object = try await objects.get(key) else { continue }
             _ = try await objects.put(keys.abandoned(key, id: owner.id), object.bytes, if: .none)
         }
-        let old = later + kept.dropLast(later.count).dropLast(ClusterFolder.maxBackups)
+        let old = later + kept.dropLast(later.count).dropLast(StoreNames.maxBackups)
         if !old.isEmpty { try await objects.delete(old) }
     }
 
