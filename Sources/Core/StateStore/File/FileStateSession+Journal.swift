@@ -4,19 +4,16 @@ import HostFiles
 
 extension FileStateSession {
     public func record(_ change: StateChange) async throws {
-        try await append(change: change, mark: nil, mustBeDurable: true)
+        try await append(change: change, mark: nil)
     }
 
     public func journal(_ mark: JournalMark) async throws {
         if case .removed = phase { return }
-        try await append(change: nil, mark: mark, mustBeDurable: mark.mustBeDurable)
+        try await append(change: nil, mark: mark)
     }
 
-    private func append(change: StateChange?, mark: JournalMark?, mustBeDurable: Bool) async throws {
-        guard case .live(let document) = phase else { throw misuse("recording a change") }
-        if let failure { throw failure }
-        var entry = try tail.next(
-            change: change, mark: mark, mustBeDurable: mustBeDurable, lineage: document.state.lineage, time: store.context.now())
+    private func append(change: StateChange?, mark: JournalMark?) async throws {
+        var entry = try nextRecord(change: change, mark: mark, time: store.context.now())
         try await withCheckedThrowingContinuation { continuation in
             entry.done = continuation
             pending.append(entry)
@@ -46,7 +43,7 @@ extension FileStateSession {
 
     private func write(_ batch: [PendingRecord]) throws {
         if let failure { throw failure }
-        guard case .live(var document) = phase, let journalFile else { throw misuse("writing the journal") }
+        guard case .live = phase, let journalFile else { throw misuse("writing the journal") }
         try checkLock()
         let bytes = batch.flatMap(\.line)
         do {
@@ -61,9 +58,7 @@ extension FileStateSession {
             throw error
         }
         journalSize += bytes.count
-        phase = .empty  // Keeps the document uniquely referenced, to avoid a copy.
-        for entry in batch { document.apply(entry.record) }
-        phase = .live(document)
+        apply(batch)
     }
 
     public func checkpoint() throws { try fold() }

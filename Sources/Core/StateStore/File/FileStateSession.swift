@@ -4,7 +4,7 @@ import Glibc
 import HostFiles
 
 /// A session on a file store. It does blocking I/O on its own executor.
-public actor FileStateSession: StateSession {
+public actor FileStateSession: StateSession, JournalingSession {
     public nonisolated let cluster: String
     public nonisolated let owner: LockInfo
     let store: FileStateStore
@@ -21,7 +21,6 @@ public actor FileStateSession: StateSession {
     /// The sequence number of the last record in the document on disk.
     var foldedSequence = 0
     var documentSize = 0
-    /// The failure that prevents further writes.
     var failure: SlipwayError?
     /// The number of journal syncs.
     public private(set) var syncs = 0
@@ -57,8 +56,7 @@ public actor FileStateSession: StateSession {
     }
 
     func begin(_ document: StateDocument, foldedSequence: Int, size: Int) {
-        phase = .live(document)
-        tail = JournalTail(document)
+        adopt(document)
         self.foldedSequence = foldedSequence
         documentSize = size
     }
@@ -90,8 +88,7 @@ public actor FileStateSession: StateSession {
         let use = try seal(secrets, lineage: state.lineage)
         try fold()
         guard let document = phase.followed(by: state) else { throw misuse("rebuilding the state") }
-        phase = .live(document)
-        tail = JournalTail(document)
+        adopt(document)
         do {
             try fold()
         } catch {
@@ -253,8 +250,6 @@ public actor FileStateSession: StateSession {
             cause: "the lock is held by \(holder) now: the file system of \(folder.path) lost this run's lock",
             hint: "let that run end, then run this again; keep the state on a disk of this machine or in a bucket")
     }
-
-    func misuse(_ doing: String) -> SlipwayError { phase.misuse(doing, cluster: cluster) }
 
     func countSync() { syncs += 1 }
 }

@@ -3,20 +3,17 @@ public import ClusterModel
 
 extension S3StateSession {
     public func record(_ change: StateChange) async throws {
-        try await append(change: change, mark: nil, mustBeDurable: true)
+        try await append(change: change, mark: nil)
     }
 
     public func journal(_ mark: JournalMark) async throws {
         if case .removed = phase { return }
-        try await append(change: nil, mark: mark, mustBeDurable: mark.mustBeDurable)
+        try await append(change: nil, mark: mark)
     }
 
-    private func append(change: StateChange?, mark: JournalMark?, mustBeDurable: Bool) async throws {
-        guard case .live(let document) = phase else { throw misuse("recording a change") }
-        if let failure { throw failure }
-        var entry = try tail.next(
-            change: change, mark: mark, mustBeDurable: mustBeDurable, lineage: document.state.lineage, time: store.context.now())
-        guard mustBeDurable else {
+    private func append(change: StateChange?, mark: JournalMark?) async throws {
+        var entry = try nextRecord(change: change, mark: mark, time: store.context.now())
+        guard entry.mustBeDurable else {
             // The record is written with the next one that must be durable.
             pending.append(entry)
             return
@@ -65,7 +62,7 @@ extension S3StateSession {
 
     private func write(_ batch: [PendingRecord]) async throws {
         if let failure { throw failure }
-        guard case .live(var document) = phase, let first = batch.first?.record.sequence else { throw misuse("writing the journal") }
+        guard case .live = phase, let first = batch.first?.record.sequence else { throw misuse("writing the journal") }
         let key = ClusterKeys.segment(from: first, in: segmentFolder)
         let bytes = batch.flatMap(\.line)
         try await lease.ensure(for: S3Bucket.timeout)
@@ -75,9 +72,7 @@ extension S3StateSession {
         puts += 1
         segments.append(key)
         journalSize += bytes.count
-        phase = .empty  // Keeps the document uniquely referenced, to avoid a copy.
-        for entry in batch { document.apply(entry.record) }
-        phase = .live(document)
+        apply(batch)
     }
 
     public func checkpoint() async throws { try await fold() }

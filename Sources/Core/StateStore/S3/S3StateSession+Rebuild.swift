@@ -21,8 +21,7 @@ extension S3StateSession {
         let use = try await seal(secrets, lineage: state.lineage)
         try await fold()
         guard let document = phase.followed(by: state) else { throw misuse("rebuilding the state") }
-        phase = .live(document)
-        tail = JournalTail(document)
+        adopt(document)
         do {
             try await fold()
         } catch {

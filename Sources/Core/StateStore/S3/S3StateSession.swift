@@ -2,7 +2,7 @@ import AWSAPI
 public import ClusterModel
 
 /// A session on an S3 store.
-public actor S3StateSession: StateSession {
+public actor S3StateSession: StateSession, JournalingSession {
     public nonisolated let cluster: String
     public nonisolated let owner: LockInfo
     let store: S3StateStore
@@ -27,7 +27,6 @@ public actor S3StateSession: StateSession {
     var pending: [PendingRecord] = []
     var isFlushing = false
     var tail = JournalTail()
-    /// The failure that prevents further writes.
     var failure: SlipwayError?
     /// The number of journal segments written.
     var puts = 0
@@ -76,9 +75,8 @@ public actor S3StateSession: StateSession {
     }
 
     func begin(_ document: StateDocument, stored object: S3Object, foldedSequence: Int) {
-        phase = .live(document)
+        adopt(document)
         stored = object
-        tail = JournalTail(document)
         self.foldedSequence = foldedSequence
     }
 
@@ -222,8 +220,6 @@ public actor S3StateSession: StateSession {
         phase = .released
         lease.stop()
     }
-
-    func misuse(_ doing: String) -> SlipwayError { phase.misuse(doing, cluster: cluster) }
 
     /// Returns the error for a failed conditional write: another process wrote although this one holds the lock.
     func writeConflict(_ doing: String) -> SlipwayError {

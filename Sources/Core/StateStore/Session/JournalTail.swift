@@ -23,13 +23,11 @@ struct JournalTail {
         serial = document.state.serial
     }
 
-    /// Creates the next record and advances the tail.
-    mutating func next(
-        change: StateChange?, mark: JournalMark?, mustBeDurable: Bool, lineage: String, time: Date
-    ) throws -> PendingRecord {
+    /// Creates the next record and advances the tail. A change must always be durable.
+    mutating func next(change: StateChange?, mark: JournalMark?, lineage: String, time: Date) throws -> PendingRecord {
         let record = JournalRecord(
             sequence: sequence + 1, lineage: lineage, serial: serial + (change == nil ? 0 : 1), time: time, change: change, mark: mark)
-        let pending = PendingRecord(record: record, line: try record.line(), mustBeDurable: mustBeDurable, done: nil)
+        let pending = PendingRecord(record: record, line: try record.line(), mustBeDurable: mark?.mustBeDurable ?? true, done: nil)
         sequence = record.sequence
         serial = record.serial
         return pending
