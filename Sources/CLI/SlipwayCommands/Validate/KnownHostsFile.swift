@@ -6,8 +6,8 @@ import HostFiles
 enum KnownHostsFile {
     static func add(_ keys: [UnknownHostKey]) throws {
         for (path, keys) in Dictionary(grouping: keys, by: \.file) {
-            let folder = (path as NSString).deletingLastPathComponent
-            if mkdir(folder, 0o700) == 0 { SudoUser.current?.adopt(folder) }
+            // If this fails, the write reports the problem.
+            try? Folders.create((path as NSString).deletingLastPathComponent, mode: 0o700)
             do throws(UserFile.Problem) {
                 var bytes = FileManager.default.fileExists(atPath: path) ? try UserFile.read(path) : []
                 if let last = bytes.last, last != UInt8(ascii: "\n") { bytes.append(UInt8(ascii: "\n")) }
