@@ -120,18 +120,7 @@ extension SpecField {
         without placeholderComment: String?
     ) {
         let list = SpecField<ListBox<Item>>(key, listOf: \.items, blank: blank, fields, name: name, summary: summary, example: example)
-        outline = list.outline
-        read = { reader, entry, root in
-            var box = ListBox<Item>()
-            list.read(&reader, entry, &box)
-            if reader.values.contains(entry.path) { root[keyPath: path] = box.items }
-        }
-        write = { root, cloud in
-            guard let items = root[keyPath: path] else {
-                return placeholderComment.map { SpecValue.Entry(key: key, placeholderComment: $0, isKept: true) }
-            }
-            return list.write(ListBox(items: items), cloud)
-        }
+        self.init(optional: list, at: path, without: placeholderComment)
     }
 
     /// Creates a list of mappings without names.
@@ -156,13 +145,25 @@ extension SpecField {
         _ key: String, listOf path: any WritableKeyPath<Root, [Item]?> & Sendable, blank: Item, _ fields: [SpecField<Item>], example: String
     ) {
         let list = SpecField<ListBox<Item>>(key, listOf: \.items, blank: blank, fields, example: example)
+        self.init(optional: list, at: path, without: nil)
+    }
+
+    /// Makes a list field optional.
+    private init<Item>(
+        optional list: SpecField<ListBox<Item>>, at path: any WritableKeyPath<Root, [Item]?> & Sendable, without placeholderComment: String?
+    ) {
         outline = list.outline
         read = { reader, entry, root in
             var box = ListBox<Item>()
             list.read(&reader, entry, &box)
             if reader.values.contains(entry.path) { root[keyPath: path] = box.items }
         }
-        write = { root, cloud in root[keyPath: path].flatMap { list.write(ListBox(items: $0), cloud) } }
+        write = { root, cloud in
+            guard let items = root[keyPath: path] else {
+                return placeholderComment.map { SpecValue.Entry(key: list.key, placeholderComment: $0, isKept: true) }
+            }
+            return list.write(ListBox(items: items), cloud)
+        }
     }
 }
 
@@ -180,7 +181,7 @@ extension SpecField {
     }
 }
 
-/// A non-optional list, so that the optional initializer can reuse the required one.
+/// A non-optional list, so that the optional initializers can reuse the required ones.
 private struct ListBox<Item: Sendable>: Sendable {
     var items: [Item] = []
 }
