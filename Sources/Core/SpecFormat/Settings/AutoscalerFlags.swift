@@ -4,15 +4,11 @@ import ClusterModel
 enum AutoscalerFlags {
     /// Returns the flags that go with a Kubernetes release, or those of all releases for nil.
     static func names(for release: KubernetesVersion?) -> [String] {
-        let minor = release.flatMap { KubernetesVersion(ReleaseTable.autoscaler(for: $0)) }.map { "\($0.minor)"[...] }
-        return list.split(whereSeparator: \.isWhitespace).compactMap { word in
-            let parts = word.split { $0 == ":" || $0 == "," }
-            return parts.count == 1 || minor.map(parts.contains) != false ? String(parts[0]) : nil
-        }
+        list.names(minor: release.flatMap { KubernetesVersion(ReleaseTable.autoscaler(for: $0)) }?.minor)
     }
 
-    /// A name that only some releases have is followed by a colon and their minor numbers.
-    private static let list = """
+    private static let list = NamesByRelease(
+        """
         add-dir-header address allowed-scheduler-names:35,36 alsologtostderr async-node-groups aws-use-static-instance-list
         balance-similar-node-groups balancing-ignore-label balancing-label blocking-system-pod-distruption-timeout
         bulk-mig-instances-listing-enabled bypassed-scheduler-names capacity-buffer-controller-enabled:34,35,36
@@ -48,5 +44,5 @@ enum AutoscalerFlags {
         skip-nodes-with-custom-controller-pods skip-nodes-with-local-storage skip-nodes-with-system-pods startup-taint
         startup-taint-prefix:36 status-config-map-name status-taint stderrthreshold unremovable-node-recheck-timeout user-agent v vmodule
         write-status-configmap
-        """
+        """)
 }
