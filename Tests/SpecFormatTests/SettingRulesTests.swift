@@ -8,6 +8,13 @@ import Testing
         Specs.findings(Specs.text(lines)).map { "\($0.message) = \($0.suggestion ?? "")" }
     }
 
+    @Test(arguments: [(100, true), (200, false)]) func typosAreCorrectedOnlyAmongTheFirstErrors(earlier: Int, isCorrected: Bool) throws {
+        let gates = (1...earlier).map { "gate\($0): true" }.joined(separator: ", ")
+        let found = errors("components: {featureGates: {\(gates)}, apiServer: {flags: {event-tll: 2h}}}")
+        let typo = try #require(found.first { $0.contains("has no flag 'event-tll'") })
+        #expect(typo.hasSuffix("did you mean 'event-ttl'?") == isCorrected)
+    }
+
     @Test func settingsSurviveYAMLAndTheState() throws {
         let cluster = try Specs.cluster(
             #"""

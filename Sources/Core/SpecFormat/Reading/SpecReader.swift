@@ -122,8 +122,7 @@ struct SpecReader {
         if name == "<<" {
             report(path.field(name), "merge keys are not supported", suggestion: "write the fields out", at: key, unreadable: false)
         } else {
-            // Finding a suggestion is slow, and only the first errors are shown.
-            let isShown = findings.count < 200
+            let isShown = findings.count < Suggestion.findingLimit
             report(
                 path.field(TerminalText.clean(name)), "unknown key \(TerminalText.quoted(name))",
                 suggestion: isShown ? FieldNames.suggestion(forUnknown: name, known: known) : nil, at: key, unreadable: false)

@@ -2,6 +2,9 @@ import ClusterModel
 
 /// Suggests corrections for typos.
 public enum Suggestion {
+    /// The number of findings after which a spec gets no more corrections. Finding one is slow, and only the first errors are shown.
+    static let findingLimit = 200
+
     /// Returns the candidate closest to `word`, or nil if none is close enough.
     public static func nearest(to word: String, among candidates: [String]) -> String? {
         guard word.count <= 64 else { return nil }

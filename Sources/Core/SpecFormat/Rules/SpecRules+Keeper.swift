@@ -61,10 +61,10 @@ extension SpecRules {
             let known = AutoscalerFlags.names(for: spec.kubernetesVersion)
             for name in flags.keys.sorted() {
                 if !known.contains(name) {
+                    let near = correctsTypos ? Suggestion.nearest(to: name, among: known) : nil
                     error(
                         path.key(name), "cluster-autoscaler has no flag \(TerminalText.quoted(name))",
-                        Suggestion.nearest(to: name, among: known).map { "did you mean '\($0)'?" } ?? "for example scale-down-unneeded-time"
-                    )
+                        near.map { "did you mean '\($0)'?" } ?? "for example scale-down-unneeded-time")
                 } else if Addon.reservedAutoscalerFlags.contains(name) {
                     error(path.key(name), "\(name) connects the autoscaler to the cluster and its keeper", "leave it out")
                 }

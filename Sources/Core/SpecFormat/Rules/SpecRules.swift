@@ -20,6 +20,8 @@ struct SpecRules {
 
     var spec: ClusterSpec { cluster.spec }
     var format: any CloudFormat { spec.cloud.provider.format }
+    /// Whether to look for the name that a typo stands for.
+    var correctsTypos: Bool { findings.count < Suggestion.findingLimit }
 
     mutating func checkAll(expectedName: String?) {
         checkName(expectedName: expectedName)

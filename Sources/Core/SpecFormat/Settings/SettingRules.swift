@@ -15,6 +15,8 @@ public struct SettingRules: Sendable {
     private let minor: Int?
     /// Whether the release is newer than the lists of names. It may have other names, so only likely typos are refused.
     private let acceptsUnknownNames: Bool
+    /// Whether to look for the name that a typo stands for.
+    var correctsTypos = true
 
     /// - Parameter release: the Kubernetes release, or nil to accept the names of every known release.
     public init(release: KubernetesVersion?) {
@@ -28,7 +30,7 @@ public struct SettingRules: Sendable {
         let program = component.service.rawValue
         guard name.wholeMatch(of: /[a-z0-9][a-z0-9-]*/) != nil else {
             let bare = String(name.drop { $0 == "-" })
-            let near = Suggestion.nearest(to: bare, among: names(in: program))
+            let near = correctsTypos ? Suggestion.nearest(to: bare, among: names(in: program)) : nil
             return Problem(
                 message: "\(TerminalText.quoted(name)) is not the name of a flag",
                 suggestion: near.map { "did you mean '\($0)'?" } ?? "write it in lower case, without the leading dashes")
@@ -133,7 +135,7 @@ public struct SettingRules: Sendable {
         if let minor, KnownSettings.names(in: list, minor: nil).contains(name) {
             return Problem(message: "\(message) in Kubernetes 1.\(minor)", suggestion: "leave it out")
         }
-        let near = Suggestion.nearest(to: name, among: known.map { $0.replacing("[]", with: "") })
+        let near = correctsTypos ? Suggestion.nearest(to: name, among: known.map { $0.replacing("[]", with: "") }) : nil
         return Problem(message: message, suggestion: near.map { "did you mean '\($0)'?" } ?? "see the reference of \(owner)")
     }
 }

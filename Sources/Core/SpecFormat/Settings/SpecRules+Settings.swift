@@ -12,15 +12,20 @@ extension SpecRules {
         [(spec.controlPlane, .controlPlane)] + spec.pools.enumerated().map { ($1, FieldPath.pools.index($0)) }
     }
 
+    private var rules: SettingRules {
+        var rules = SettingRules(release: spec.kubernetesVersion)
+        rules.correctsTypos = correctsTypos
+        return rules
+    }
+
     mutating func checkSettings() {
-        let rules = SettingRules(release: spec.kubernetesVersion)
         for name in (spec.components?.featureGates ?? [:]).keys.sorted() where name.wholeMatch(of: /[A-Z][A-Za-z0-9]*/) == nil {
             let problem = SpecTextProblem("\(TerminalText.quoted(name)) is not the name of a feature gate", "for example ImageVolume")
             error(FieldPath.components.field("featureGates").key(name), problem, isAboutKey: true)
         }
-        for component in FlagComponent.allCases { checkFlags(of: component, rules) }
+        for component in FlagComponent.allCases { checkFlags(of: component) }
         for (group, path) in groups {
-            checkKubelet(group.kubelet ?? [:], at: path.field("kubelet"), rules)
+            checkKubelet(group.kubelet ?? [:], at: path.field("kubelet"))
             checkFiles(of: group, at: path)
             guard spec.cloud.provider != .aws else { continue }
             let awsFields: [(String, Any?)] = [
@@ -35,7 +40,7 @@ extension SpecRules {
         }
     }
 
-    private mutating func checkFlags(of component: FlagComponent, _ rules: SettingRules) {
+    private mutating func checkFlags(of component: FlagComponent) {
         for (name, value) in (spec.components?[keyPath: component.path]?.flags ?? [:]).sorted(by: { $0.key < $1.key }) {
             let path = FieldPath.components.field(component.rawValue).field("flags").key(name)
             if let problem = rules.problem(flag: name, value: value, of: component) {
@@ -49,7 +54,7 @@ extension SpecRules {
         }
     }
 
-    private mutating func checkKubelet(_ fields: [String: JSONValue], at path: FieldPath, _ rules: SettingRules) {
+    private mutating func checkKubelet(_ fields: [String: JSONValue], at path: FieldPath) {
         for (name, value) in fields.sorted(by: { $0.key < $1.key }) {
             if name.contains(".") {
                 error(path.key(name), "\(TerminalText.quoted(name)) is not the name of a field", "nest the fields instead of using dots")
