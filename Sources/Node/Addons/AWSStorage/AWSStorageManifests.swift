@@ -95,24 +95,17 @@ struct AWSStorageManifests {
         allowVolumeExpansion: true
         volumeBindingMode: WaitForFirstConsumer
         ---
-        apiVersion: v1
-        kind: ServiceAccount
-        metadata: {name: \(Self.node), namespace: kube-system}
-        ---
-        apiVersion: rbac.authorization.k8s.io/v1
-        kind: ClusterRole
-        metadata: {name: "slipway:\(Self.node)"}
-        rules:
-          - {apiGroups: [""], resources: [nodes], verbs: [get, list, watch]}
-          - {apiGroups: [storage.k8s.io], resources: [csinodes, volumeattachments], verbs: [get, list, watch]}
-        ---
-        apiVersion: rbac.authorization.k8s.io/v1
-        kind: ClusterRoleBinding
-        metadata: {name: "slipway:\(Self.node)"}
-        roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "slipway:\(Self.node)"}
-        subjects: [{kind: ServiceAccount, name: \(Self.node), namespace: kube-system}]
-
+        \(nodeAccount)
         """
+    }
+
+    private var nodeAccount: String {
+        ServiceAccountManifests.text(
+            Self.node, role: "slipway:\(Self.node)",
+            clusterRules: """
+                - {apiGroups: [""], resources: [nodes], verbs: [get, list, watch]}
+                - {apiGroups: [storage.k8s.io], resources: [csinodes, volumeattachments], verbs: [get, list, watch]}
+                """)
     }
 
     /// Returns the service account and RBAC objects of a controller, including access to leases for leader election.

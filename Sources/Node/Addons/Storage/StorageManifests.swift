@@ -17,6 +17,22 @@ struct StorageManifests {
         return #"{"nodePathMap": [{"node": "DEFAULT_PATH_FOR_NON_LISTED_NODES", "paths": ["\#(LocalVolumes.onMachines)"]}]}"#
     }
 
+    private var account: String {
+        ServiceAccountManifests.text(
+            Self.name, namespace: Self.namespace, role: "slipway:\(Self.name)",
+            clusterRules: """
+                - {apiGroups: [""], resources: [nodes, persistentvolumeclaims], verbs: [get, list, watch]}
+                - {apiGroups: [""], resources: [persistentvolumes], verbs: [get, list, watch, create, patch, update, delete]}
+                - {apiGroups: [""], resources: [events], verbs: [create, patch]}
+                - {apiGroups: [storage.k8s.io], resources: [storageclasses], verbs: [get, list, watch]}
+                """,
+            namespaceRules: """
+                - {apiGroups: [""], resources: [pods], verbs: [get, list, watch, create, delete]}
+                - {apiGroups: [""], resources: [pods/log], verbs: [get]}
+                - {apiGroups: [""], resources: [configmaps], verbs: [get, list]}
+                """)
+    }
+
     var text: String {
         let name = Self.name
         return """
@@ -33,38 +49,7 @@ struct StorageManifests {
             reclaimPolicy: Delete
             volumeBindingMode: WaitForFirstConsumer
             ---
-            apiVersion: v1
-            kind: ServiceAccount
-            metadata: {name: \(name), namespace: \(Self.namespace)}
-            ---
-            apiVersion: rbac.authorization.k8s.io/v1
-            kind: ClusterRole
-            metadata: {name: "slipway:\(name)"}
-            rules:
-              - {apiGroups: [""], resources: [nodes, persistentvolumeclaims], verbs: [get, list, watch]}
-              - {apiGroups: [""], resources: [persistentvolumes], verbs: [get, list, watch, create, patch, update, delete]}
-              - {apiGroups: [""], resources: [events], verbs: [create, patch]}
-              - {apiGroups: [storage.k8s.io], resources: [storageclasses], verbs: [get, list, watch]}
-            ---
-            apiVersion: rbac.authorization.k8s.io/v1
-            kind: ClusterRoleBinding
-            metadata: {name: "slipway:\(name)"}
-            roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "slipway:\(name)"}
-            subjects: [{kind: ServiceAccount, name: \(name), namespace: \(Self.namespace)}]
-            ---
-            apiVersion: rbac.authorization.k8s.io/v1
-            kind: Role
-            metadata: {name: "slipway:\(name)", namespace: \(Self.namespace)}
-            rules:
-              - {apiGroups: [""], resources: [pods], verbs: [get, list, watch, create, delete]}
-              - {apiGroups: [""], resources: [pods/log], verbs: [get]}
-              - {apiGroups: [""], resources: [configmaps], verbs: [get, list]}
-            ---
-            apiVersion: rbac.authorization.k8s.io/v1
-            kind: RoleBinding
-            metadata: {name: "slipway:\(name)", namespace: \(Self.namespace)}
-            roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: "slipway:\(name)"}
-            subjects: [{kind: ServiceAccount, name: \(name), namespace: \(Self.namespace)}]
+            \(account)
             ---
             apiVersion: v1
             kind: ConfigMap
