@@ -58,7 +58,7 @@ extension AWSCloudSpec {
         SpecField("pullFromECR", \.pullFromECR, .flag, "Whether nodes pull images from ECR with their machine's role. Default: false."),
         SpecField(
             "podMTU", \.podMTU, .integer(from: 1280),
-            "The MTU of pods, in bytes. Up to 9001 for jumbo frames within the VPC. Default: 1500."),
+            "The MTU of pods, in bytes. Up to 9001 for jumbo frames within the VPC. Default: \(AWSCloudSpec.defaultPodMTU)."),
         SpecField("apiPrefixLists", \.apiPrefixLists, .lines, "The id of a managed prefix list that may reach the API."),
         SpecField("sshPrefixLists", \.sshPrefixLists, .lines, "The id of a managed prefix list that may reach SSH."),
         SpecField(

@@ -23,7 +23,7 @@ extension AWSCloudSpec: CloudSettings {
             old.isPrivate ? Self.change("natGateways", (old.natGateways ?? .perZone).rawValue, (natGateways ?? .perZone).rawValue) : nil,
             Self.change("apiExposure", old.apiExposure.rawValue, apiExposure.rawValue),
             // Running pods keep their MTU.
-            Self.change("podMTU", "\(old.podMTU ?? 1500)", "\(podMTU ?? 1500)"),
+            Self.change("podMTU", "\(old.podMTU ?? Self.defaultPodMTU)", "\(podMTU ?? Self.defaultPodMTU)"),
             // IAM can't move a role to another path.
             Self.change("rolePath", old.rolePath ?? "/", rolePath ?? "/"),
             // The key of a volume or a storage class can't be changed.

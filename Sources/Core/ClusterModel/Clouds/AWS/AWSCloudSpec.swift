@@ -51,8 +51,10 @@ public struct AWSCloudSpec: Codable, Sendable, Equatable {
     public var issuerURL: String?
     /// Whether nodes pull images from ECR with their machine's role. Off by default.
     public var pullFromECR: Bool?
-    /// The MTU of pods, or nil for 1500.
+    /// The MTU of pods, or nil for `defaultPodMTU`.
     public var podMTU: Int?
+    /// The MTU that the bridge plugin uses if none is configured.
+    public static let defaultPodMTU = 1500
 
     public init(
         region: String, vpcID: String? = nil, vpcCIDR: IPv4CIDR = SpecDefaults.vpcCIDR, subnets: [String: String]? = nil,
