@@ -2,7 +2,6 @@ import ArgumentParser
 import ClusterModel
 import Operations
 import Planning
-import SpecFormat
 import StateStore
 
 struct DeletePoolCommand: AsyncParsableCommand {
@@ -23,23 +22,7 @@ struct DeletePoolCommand: AsyncParsableCommand {
     func run() async throws {
         let preview = Preview(console: Console.current, options: run)
         try await CommandContext.building(name, store, run: run) { context in
-            let state = try await Inspect(context).state(name, serial: nil)
-            let stored = state.desired
-            // After an interrupted run, only the machines are left of the pool.
-            let workers = state.machines.values.filter { $0.role == .worker }
-            let pools = Set(stored.spec.pools.map(\.name) + workers.map(\.pool))
-            guard pools.contains(pool) else {
-                throw SlipwayError(
-                    .notFound, at: Address(.cluster, name), doing: "removing the pool",
-                    cause: "it has no pool of workers named \(TerminalText.quoted(pool))", hint: "list the pools: slipway get pools \(name)"
-                )
-            }
-            var changed = stored
-            changed.spec.pools.removeAll { $0.name == pool }
-            _ = try SpecValidation.check(changed)
-            let result = try await UpdateCluster(context)(name, spec: changed, basis: stored, yes: run.yes, drain: drain.overrides) {
-                preview.show($0)
-            }
+            let result = try await DeletePool(context)(name, pool: pool, yes: run.yes, drain: drain.overrides) { preview.show($0) }
             try preview.finish(result)
         }
     }
