@@ -59,6 +59,18 @@ import Testing
         }
     }
 
+    @Test func hostThatRefusesTheLoginFailsPlan() async throws {
+        try await Harness.withCluster { harness in
+            let cloud = FakeCloud { answers in
+                answers.provider = .simulatedHosts
+                answers.preflight = { _ in throw SlipwayError(.refused, doing: "logging in", cause: "the host refused the key") }
+            }
+            let apply = ApplyPlan(context(harness, on: cloud))
+            let error = try await expectError(.refused) { _ = try await apply.plan("demo") }
+            #expect(error.cause == "the host refused the key")
+        }
+    }
+
     @Test func deletePreviewShowsCloudWarnings() async throws {
         try await Harness.withCluster { harness in
             let simulator = harness.simulator
