@@ -68,6 +68,15 @@ import Testing
         }
     }
 
+    @Test func poolNameIsRecognizedAmongSeveralClusters() async throws {
+        try await Shell.with { shell in
+            for name in ["demo", "second"] { await shell.run("create", "cluster", name, "--assets", "/mirror") }
+            let run = await shell.run("get", "ig", "nodes")
+            let messages = run.messages.replacing(/\s+/, with: " ")
+            #expect(run.code == 66 && messages.contains("slipway get pools demo") && !messages.contains("--recover"), "\(run)")
+        }
+    }
+
     @Test func awsZonesWithoutTheCloudGetAWarning() async throws {
         try await Shell.with { shell in
             let run = await shell.run(words("create cluster x --zones us-east-1a --dry-run"))

@@ -85,14 +85,7 @@ public struct OperationContext: Sendable {
         if let recovery { try await RecoverCluster(self, recovery)(name, spec: spec) }
         guard let state = try await store.readState(name) else {
             let known = try await store.clusters()
-            // kops names a pool where Slipway names the cluster.
-            if known.count == 1, let only = try? await store.readState(known[0]),
-                only.desired.spec.pools.contains(where: { $0.name == name })
-            {
-                throw SlipwayError(
-                    .notFound, at: Address(.cluster, name), doing: "reading the state",
-                    cause: "\(name) is not a cluster, but a pool of cluster \(only.name)", hint: "slipway get pools \(only.name)")
-            }
+            try await refusePoolName(name, among: known)
             throw SlipwayError(
                 .notFound, at: Address(.cluster, name), doing: "reading the state", cause: "\(store.location) has no such cluster",
                 hint: (known.isEmpty ? "the store has none at all (is --state right?)" : "the store has: \(known.joined(separator: ", "))")
@@ -100,6 +93,18 @@ public struct OperationContext: Sendable {
                     + "; if its state was lost: slipway update cluster \(name) --recover")
         }
         return state
+    }
+
+    /// Throws `.notFound` if one of the clusters has a pool of this name. kops names a pool where Slipway names the cluster.
+    private func refusePoolName(_ name: String, among clusters: [String]) async throws {
+        for cluster in clusters {
+            guard let state = try? await store.readState(cluster), state.desired.spec.pools.contains(where: { $0.name == name }) else {
+                continue
+            }
+            throw SlipwayError(
+                .notFound, at: Address(.cluster, name), doing: "reading the state",
+                cause: "\(name) is not a cluster, but a pool of cluster \(cluster)", hint: "slipway get pools \(cluster)")
+        }
     }
 
     /// Returns the cluster's secrets, or nil if they haven't been created yet.
