@@ -9,6 +9,11 @@ import Testing
 @Suite struct CommandReferenceTests {
     /// An option that at least this many commands have is described once, at the top.
     private static let sharedThreshold = 10
+    /// The options of `DrainLimits`, which have a section of their own.
+    private static let drainFlags: Set = [
+        "--drain-timeout", "--delete-emptydir-data", "--delete-unmanaged-pods", "--delete-volumes", "--delete-custom-objects",
+        "--force-drain", "--skip-pod-wait",
+    ]
 
     @Test func referenceMatchesTheHelp() throws {
         let text = try Self.reference()
@@ -19,7 +24,9 @@ import Testing
     private static func reference() throws -> String {
         let pages = try ManPage.all().dropFirst().filter { $0.command.configuration.subcommands.isEmpty }
         let rows = Dictionary(grouping: pages.flatMap(\.options).filter { $0.kind != "positional" }, by: row)
-        let shared = Set(rows.filter { $0.value.count >= sharedThreshold }.keys)
+        let update = try #require(pages.first { title($0) == "update cluster" })
+        let drain = update.options.filter { !drainFlags.isDisjoint(with: $0.flags) }.map(row)
+        let shared = Set(rows.filter { $0.value.count >= sharedThreshold }.keys).subtracting(drain)
         var lines = [
             "# Commands", "", "<!-- Generated from the program's help by `make golden`. Don't edit. -->", "",
             "Each command prints the same text with `--help`. Exit codes and variables are in [environment](environment.md).", "",
@@ -27,13 +34,17 @@ import Testing
         ]
         lines += pages.map { "| [\(title($0))](#\(title($0).replacing(" ", with: "-"))) | \(cell($0.command.configuration.abstract)) |" }
         lines += ["", "## Common options", ""] + header + shared.sorted()
+        lines += ["", "## Drain options", ""] + header + drain
         for page in pages {
             let configuration = page.command.configuration
             let usage = configuration.usage ?? "\(page.path.joined(separator: " ")) [options]"
             let text = [usage, configuration.discussion].filter { !$0.isEmpty }.joined(separator: "\n\n")
             lines += ["", "## \(title(page))", "", cell(configuration.abstract), "", "```text", text, "```"]
-            let own = page.options.map(row).filter { !shared.contains($0) }
+            var own = page.options.map(row).filter { !shared.contains($0) }
+            let drains = drain.allSatisfy { own.contains($0) }
+            if drains { own.removeAll { drain.contains($0) } }
             if !own.isEmpty { lines += [""] + header + own }
+            if drains { lines += ["", "Also accepts the [drain options](#drain-options)."] }
             let common = page.options.filter { shared.contains(row($0)) }.compactMap { $0.flags.first { $0.hasPrefix("--") } }
                 .filter { !["--help", "--version"].contains($0) }
             if !common.isEmpty { lines += ["", "[Common options](#common-options): \(common.map { "`\($0)`" }.joined(separator: ", "))"] }
