@@ -18,6 +18,7 @@ from .evaluation import Principal, listed, of_role
 # Who signs with this key has that policy. Who is neither this nor a role that IAM has, as tests that look behind, may do anything.
 OPERATOR = "AKIASLIPWAYOPERATOR0"
 DOCUMENT = pathlib.Path(__file__).resolve().parents[3] / "docs/reference/aws.md"
+POLICY = DOCUMENT.with_name("aws-policy.json")
 # What was refused, each once, as its caller heard it.
 denials = []
 # Roles that AWS makes for itself, with the rights of whoever asks first.
@@ -66,7 +67,7 @@ def operator(call):
 
 @functools.cache
 def statements():
-    found = []
+    found = json.loads(POLICY.read_text())["Statement"]
     for block in re.findall(r"```json\n(.*?)```", DOCUMENT.read_text(), re.DOTALL):
         policy = json.loads(block)
         found += policy if isinstance(policy, list) else policy.get("Statement", [policy])
