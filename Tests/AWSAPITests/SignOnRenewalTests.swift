@@ -83,9 +83,11 @@ import Testing
         let old = Self.sso(until: time)
         try await with("sso", old, renewal: Self.granted) { home in
             // The state store and the cloud load credentials concurrently like this.
-            async let first = home.credentials()
-            async let second = home.credentials()
-            let ids = try await [first.accessKeyID, second.accessKeyID]
+            let ids = try await withChildTasks { tasks in
+                let first = tasks.start { try await home.credentials() }
+                let second = tasks.start { try await home.credentials() }
+                return try await [first.value.accessKeyID, second.value.accessKeyID]
+            }
             #expect(ids == ["NEW", "NEW"])
             #expect(home.server.count("/token") == 1)
             let request = try #require(home.server.requests.first)

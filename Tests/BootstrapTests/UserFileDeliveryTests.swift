@@ -72,12 +72,14 @@ import Testing
         defer { folder.remove() }
         let script = "opt/libexec/slipway-setup"
         try folder.write("touch \(folder.path)/started; sleep 300", to: script, mode: 0o755)
-        async let hanging = run(SetupScript.runner)
-        _ = try await run("timeout 100 sh -c 'until [ -e \(folder.path)/started ]; do sleep 0.1; done'")
-        try FileManager.default.removeItem(atPath: "\(folder.path)/\(script)")
-        try folder.write("true", to: script, mode: 0o755)
-        #expect(try await run(SetupScript.runner).status == 0)
-        #expect(try await hanging.status != 0)
+        try await withChildTasks { tasks in
+            let hanging = tasks.start { try await run(SetupScript.runner) }
+            _ = try await run("timeout 100 sh -c 'until [ -e \(folder.path)/started ]; do sleep 0.1; done'")
+            try FileManager.default.removeItem(atPath: "\(folder.path)/\(script)")
+            try folder.write("true", to: script, mode: 0o755)
+            #expect(try await run(SetupScript.runner).status == 0)
+            #expect(try await hanging.value.status != 0)
+        }
     }
 
     @Test(arguments: [

@@ -4,15 +4,15 @@ import Testing
 
 /// Rules for the sources that the compiler can't enforce.
 @Suite struct SourceRuleTests {
-    private static let sources = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../Sources").standardized
+    private static let root = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../..").standardized
 
-    /// Returns the matching lines of all sources. `Regex` would take many seconds in a debug build.
-    private static func lines(matching pattern: String) throws -> [(file: String, text: String)] {
+    /// Returns the matching lines of all Swift files in `folders`. `Regex` would take many seconds in a debug build.
+    private static func lines(matching pattern: String, in folders: [String] = ["Sources"]) throws -> [(file: String, text: String)] {
         let output = Pipe()
         let grep = Process()
         grep.executableURL = URL(filePath: "/bin/grep")
-        grep.arguments = ["-rE", "--include=*.swift", "-e", pattern, "."]
-        grep.currentDirectoryURL = sources
+        grep.arguments = ["-rE", "--include=*.swift", "-e", pattern] + folders
+        grep.currentDirectoryURL = root
         grep.standardOutput = output
         try grep.run()
         let found = String(decoding: output.fileHandleForReading.readDataToEndOfFile(), as: UTF8.self)
@@ -35,6 +35,12 @@ import Testing
         ]
         let direct = try Self.lines(matching: #"FileHandle\(forReading|fopen\(|Glibc\.read\(|= read\([a-z.]+, (&|[a-z.]+baseAddress)"#)
         #expect(Set(direct.map(\.file)) == streaming)
+    }
+
+    /// The runtime can crash on such a task. See `withChildTasks`.
+    @Test func nothingDeclaresAnAsyncLet() throws {
+        let found = try Self.lines(matching: #"(^|[{;]) *async +(let|var) "#, in: ["Sources", "Tests", "Benchmarks"])
+        #expect(found.map { "\($0.file): \($0.text)" } == [])
     }
 
     @Test func pathsAndURLsInHintsAreQuoted() throws {

@@ -72,20 +72,24 @@ import Testing
             try files.createFolder(folder)
             let (entered, enter) = AsyncStream.makeStream(of: Void.self)
             let (released, release) = AsyncStream.makeStream(of: Void.self)
-            async let holder: Void = FolderLock.with(folder) {
-                enter.finish()
-                for await _ in released {}
-                try FileManager.default.removeItem(atPath: folder)
+            try await withChildTasks { tasks in
+                let holder = tasks.start {
+                    try await FolderLock.with(folder) {
+                        enter.finish()
+                        for await _ in released {}
+                        try FileManager.default.removeItem(atPath: folder)
+                    }
+                }
+                for await _ in entered {}
+                let (waits, wait) = AsyncStream.makeStream(of: Void.self)
+                let waiter = Task { try await FolderLock.with(folder, waiting: { wait.finish() }) { true } }
+                for await _ in waits {}
+                release.finish()
+                try await holder.value
+                let error = await #expect(throws: SlipwayError.self) { try await waiter.value }
+                #expect(error?.code == .notFound)
+                #expect(try await FolderLock.with(folder, make: true) { files.exists(folder) })
             }
-            for await _ in entered {}
-            let (waits, wait) = AsyncStream.makeStream(of: Void.self)
-            let waiter = Task { try await FolderLock.with(folder, waiting: { wait.finish() }) { true } }
-            for await _ in waits {}
-            release.finish()
-            try await holder
-            let error = await #expect(throws: SlipwayError.self) { try await waiter.value }
-            #expect(error?.code == .notFound)
-            #expect(try await FolderLock.with(folder, make: true) { files.exists(folder) })
         }
     }
 

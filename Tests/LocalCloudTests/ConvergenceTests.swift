@@ -131,13 +131,17 @@ extension MachineTests {
             try await LocalHarness.with { harness in
                 try await LocalHarness.with { other in
                     let (one, two) = (harness.cluster("demo"), other.cluster("demo"))
-                    async let makingOne = harness.network(one)
-                    async let makingTwo = other.network(two)
-                    let (first, second) = (try await makingOne, try await makingTwo)
+                    let (first, second) = try await withChildTasks { tasks in
+                        let makingOne = tasks.start { try await harness.network(one) }
+                        let makingTwo = tasks.start { try await other.network(two) }
+                        return try await (makingOne.value, makingTwo.value)
+                    }
                     #expect(!first.cidr.overlaps(second.cidr))
-                    async let creatingOne = harness.create(one, "demo-nodes-a-1")
-                    async let creatingTwo = other.create(two, "demo-nodes-a-1")
-                    let (mine, theirs) = (try await creatingOne, try await creatingTwo)
+                    let (mine, theirs) = try await withChildTasks { tasks in
+                        let creatingOne = tasks.start { try await harness.create(one, "demo-nodes-a-1") }
+                        let creatingTwo = tasks.start { try await other.create(two, "demo-nodes-a-1") }
+                        return try await (creatingOne.value, creatingTwo.value)
+                    }
                     #expect(mine.providerID != theirs.providerID)
                     try await harness.cloud.deleteMachine(one, name: mine.name)
                     try await harness.cloud.deleteNetwork(one)

@@ -16,9 +16,11 @@ import Testing
             let cluster = harness.cluster()
             let network = try await harness.network(cluster)
             #expect(network.gateway == network.cidr.address(at: 1))
-            async let creatingA = harness.create(cluster, "demo-nodes-a-1", zone: "local-a")
-            async let creatingB = harness.create(cluster, "demo-nodes-b-1", zone: "local-b")
-            let (a, b) = (try await creatingA, try await creatingB)
+            let (a, b) = try await withChildTasks { tasks in
+                let creatingA = tasks.start { try await harness.create(cluster, "demo-nodes-a-1", zone: "local-a") }
+                let creatingB = tasks.start { try await harness.create(cluster, "demo-nodes-b-1", zone: "local-b") }
+                return try await (creatingA.value, creatingB.value)
+            }
             #expect(Set([a.address, b.address]) == Set([11, 12].compactMap { network.cidr.address(at: $0) }))
             #expect(a.providerID != b.providerID)
 
@@ -137,9 +139,11 @@ import Testing
         try await LocalHarness.with { harness in
             let cluster = harness.cluster()
             _ = try await harness.network(cluster)
-            async let creatingA = harness.create(cluster, "a")
-            async let creatingB = harness.create(cluster, "b")
-            let (a, b) = (try await creatingA, try await creatingB)
+            let (a, b) = try await withChildTasks { tasks in
+                let creatingA = tasks.start { try await harness.create(cluster, "a") }
+                let creatingB = tasks.start { try await harness.create(cluster, "b") }
+                return try await (creatingA.value, creatingB.value)
+            }
             let range = try cidr("10.244.7.0/24")
             try await harness.ssh(
                 cluster, b,

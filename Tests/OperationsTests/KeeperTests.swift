@@ -344,20 +344,22 @@ import Testing
             }
             harness.remove(Harness.worker)
             try await harness.runRound(keeper)
-            async let phase: KeeperStatus.Phase = {
-                defer { signal.finish() }
-                return try await harness.runRound(keeper)
-            }()
-            for await _ in made { break }
-            #expect(harness.context.lockTimeout == .zero)
-            _ = try await ReplaceSpec(harness.context)(try await harness.state().desired)
-            let interrupted = try await phase
-            #expect(interrupted == .waiting && keeper.status.detail.hasPrefix("interrupted"), "\(keeper.status.detail)")
-            harness.simulator.fail(nil)
-            harness.simulator.machine(Self.successor) { $0.hangs = false }
-            let next = harness.keeper()
-            #expect(try await harness.runRound(next, after: 200) == .watching, "\(next.status.detail)")
-            #expect(try await harness.validate() == [:])
+            try await withChildTasks { tasks in
+                let phase = tasks.start {
+                    defer { signal.finish() }
+                    return try await harness.runRound(keeper)
+                }
+                for await _ in made { break }
+                #expect(harness.context.lockTimeout == .zero)
+                _ = try await ReplaceSpec(harness.context)(try await harness.state().desired)
+                let interrupted = try await phase.value
+                #expect(interrupted == .waiting && keeper.status.detail.hasPrefix("interrupted"), "\(keeper.status.detail)")
+                harness.simulator.fail(nil)
+                harness.simulator.machine(Self.successor) { $0.hangs = false }
+                let next = harness.keeper()
+                #expect(try await harness.runRound(next, after: 200) == .watching, "\(next.status.detail)")
+                #expect(try await harness.validate() == [:])
+            }
         }
     }
 

@@ -21,17 +21,19 @@ import Testing
         let session = try await harness.store.lock("demo", as: .current(operation: "test", version: "0"), timeout: .zero, waiting: { _ in })
         let (waits, signal) = AsyncStream<Void>.makeStream()
         harness.events.watch { if $0.message.hasPrefix("waiting for the lock") { signal.yield() } }
-        async let other: Void = {
-            var left = count
-            for await _ in waits {
-                left -= 1
-                if left == 0 { break }
+        try await withChildTasks { tasks in
+            let other = tasks.start {
+                var left = count
+                for await _ in waits {
+                    left -= 1
+                    if left == 0 { break }
+                }
+                if let state = await session.state { try await session.record(change(state)) }
+                await session.release()
             }
-            if let state = await session.state { try await session.record(change(state)) }
-            await session.release()
-        }()
-        try await work(context)
-        try await other
+            try await work(context)
+            try await other.value
+        }
     }
 
     private static let oneMore: @Sendable (ClusterState) -> StateChange = { state in
@@ -72,9 +74,11 @@ import Testing
         try await Harness.withCluster { harness in
             let (web, api) = (try archive("web", in: harness), try archive("api", in: harness))
             try await withChange(Self.oneMore, waiting: 2, harness) { context in
-                async let first = LoadImages(context)("demo", [web], yes: true) { _ in }
-                async let second = LoadImages(context)("demo", [api], yes: true) { _ in }
-                _ = try await (first, second)
+                try await withChildTasks { tasks in
+                    let first = tasks.start { try await LoadImages(context)("demo", [web], yes: true) { _ in } }
+                    let second = tasks.start { try await LoadImages(context)("demo", [api], yes: true) { _ in } }
+                    _ = try await (first.value, second.value)
+                }
             }
             #expect(try await harness.state().desired.spec.images?.count == 2)
             let imageStore = ImageStore("demo", in: harness.store)
@@ -116,15 +120,17 @@ import Testing
                 "demo", as: .current(operation: "test", version: "0"), timeout: .zero, waiting: { _ in })
             let (waits, signal) = AsyncStream<Void>.makeStream()
             harness.events.watch { if $0.message.hasPrefix("waiting for the lock") { signal.yield() } }
-            async let other: Void = {
-                for await _ in waits { break }
-                _ = try await session.saveSecrets(secrets)
-                await session.release()
-            }()
-            // This command has no SSH key that the machines accept, so it couldn't recover the secrets itself.
-            _ = try await UpdateCluster(context)("demo", yes: false) { _ in }
-            try await other
-            #expect(try await harness.store.readSecrets("demo") == secrets)
+            try await withChildTasks { tasks in
+                let other = tasks.start {
+                    for await _ in waits { break }
+                    _ = try await session.saveSecrets(secrets)
+                    await session.release()
+                }
+                // This command has no SSH key that the machines accept, so it couldn't recover the secrets itself.
+                _ = try await UpdateCluster(context)("demo", yes: false) { _ in }
+                try await other.value
+                #expect(try await harness.store.readSecrets("demo") == secrets)
+            }
         }
     }
 }

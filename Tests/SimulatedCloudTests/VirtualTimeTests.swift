@@ -34,10 +34,12 @@ import Testing
         let counter = Counter()
         let start = time.now
         try await time.run {
-            async let first: Void = counter.wait(3, time.context, since: start)
-            async let second: Void = counter.wait(1, time.context, since: start)
-            async let third: Void = counter.wait(2, time.context, since: start)
-            _ = try await (first, second, third)
+            try await withChildTasks { tasks in
+                let first = tasks.start { try await counter.wait(3, time.context, since: start) }
+                let second = tasks.start { try await counter.wait(1, time.context, since: start) }
+                let third = tasks.start { try await counter.wait(2, time.context, since: start) }
+                _ = try await (first.value, second.value, third.value)
+            }
         }
         #expect(await counter.moments == [1, 2, 3])
     }

@@ -76,14 +76,18 @@ import Testing
         try await with(sendsTimestamps: false) { fixture, _ in
             let first = try await fixture.lock()
             let told = Shared(false)
-            async let second = fixture.store.lock("demo", as: Sample.owner("second"), timeout: .seconds(3600)) { _ in
-                told.change { $0 = true }
+            try await withChildTasks { tasks in
+                let second = tasks.start {
+                    try await fixture.store.lock("demo", as: Sample.owner("second"), timeout: .seconds(3600)) { _ in
+                        told.change { $0 = true }
+                    }
+                }
+                while !told.value { try await Task.sleep(for: .milliseconds(5)) }
+                fixture.clock.advance(.seconds(102))
+                let session = try await second.value
+                try await expectError(.tryAgain) { try await first.ensureHeld(for: .seconds(30)) }
+                await session.release()
             }
-            while !told.value { try await Task.sleep(for: .milliseconds(5)) }
-            fixture.clock.advance(.seconds(102))
-            let session = try await second
-            try await expectError(.tryAgain) { try await first.ensureHeld(for: .seconds(30)) }
-            await session.release()
         }
     }
 

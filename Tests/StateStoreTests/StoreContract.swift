@@ -8,17 +8,19 @@ enum StoreContract {
     static func checkWaiterAcquiresLock(_ store: any StateStore, _ first: any StateSession) async throws {
         let seen = Shared<[String?]>([])
         let (released, signal) = AsyncStream<Void>.makeStream()
-        async let release: Void = {
-            for await _ in released { break }
-            await first.release()
-        }()
-        let second = try await store.lock("demo", as: Sample.owner("second"), timeout: .seconds(600)) { holder in
-            seen.change { $0.append(holder?.id) }
-            signal.finish()
+        try await withChildTasks { tasks in
+            let release = tasks.start {
+                for await _ in released { break }
+                await first.release()
+            }
+            let second = try await store.lock("demo", as: Sample.owner("second"), timeout: .seconds(600)) { holder in
+                seen.change { $0.append(holder?.id) }
+                signal.finish()
+            }
+            await release.value
+            #expect(seen.value == [first.owner.id], "the holder is reported once")
+            await second.release()
         }
-        await release
-        #expect(seen.value == [first.owner.id], "the holder is reported once")
-        await second.release()
     }
 
     static func waitingCanBeCancelled(_ store: any StateStore, _ first: any StateSession) async throws {

@@ -12,10 +12,14 @@ extension Observer {
         _ access: any ClusterAccess, of state: ClusterState
     ) async throws -> (digests: [String: String]?, lost: [String: [String]]?, needs: [String: [String]]?, idle: [String: [IdleObject]]?) {
         let addonRecords = AddonRecord.all(in: try await access.get(path: AddonRecord.listPath), cluster: state.identity)
-        async let lost = AddonRecord.lostObjects(of: addonRecords, in: access).mapValues { $0.map(\.title).sorted() }
-        let idle = workload == .health ? try await idleObjects(of: addonRecords, spec: state.desired.spec, access) : [:]
-        let needs = AddonOrder.needs(of: addonRecords).filter { !$0.value.isEmpty }.mapValues { $0.sorted() }
-        return (addonRecords.isEmpty ? nil : addonRecords.digests, try await lost.nilIfEmpty, needs.nilIfEmpty, idle.nilIfEmpty)
+        return try await withChildTasks { tasks in
+            let lost = tasks.start {
+                try await AddonRecord.lostObjects(of: addonRecords, in: access).mapValues { $0.map(\.title).sorted() }
+            }
+            let idle = workload == .health ? try await idleObjects(of: addonRecords, spec: state.desired.spec, access) : [:]
+            let needs = AddonOrder.needs(of: addonRecords).filter { !$0.value.isEmpty }.mapValues { $0.sorted() }
+            return (addonRecords.isEmpty ? nil : addonRecords.digests, try await lost.value.nilIfEmpty, needs.nilIfEmpty, idle.nilIfEmpty)
+        }
     }
 
     private func idleObjects(of addonRecords: [AddonRecord], spec: ClusterSpec, _ access: any ClusterAccess) async throws -> [String:

@@ -30,9 +30,11 @@ struct Observer: Sendable {
         guard hasSecrets else { return Observation(cloud: inCloud) }
         // A machine that was stopped and started outside Slipway may have a new address.
         let located = state.refreshed(by: inCloud)
-        async let hosts = allHosts(inCloud, state: located)
-        async let cluster = cluster(inCloud, state: located)
-        return Observation(cloud: inCloud, hosts: await hosts, cluster: await cluster).withEndpoint
+        return await withChildTasks { tasks in
+            let hosts = tasks.start { await allHosts(inCloud, state: located) }
+            let cluster = tasks.start { await self.cluster(inCloud, state: located) }
+            return Observation(cloud: inCloud, hosts: await hosts.value, cluster: await cluster.value).withEndpoint
+        }
     }
 
     /// Adds the data that a drain needs: all pods, their disruption budgets, and the volumes that are bound to particular nodes.
@@ -42,13 +44,16 @@ struct Observer: Sendable {
         var whole = seen
         do {
             let access = try await api.access(state.refreshed(by: seen.cloud))
-            async let pods = access.pods(namespace: nil)
-            async let budgets = access.disruptionBudgets()
-            // Deleting a Node is the usual way to free the pods of a hung machine, whose disk still holds its volumes.
-            let unregistered = Set(state.machines.values.filter(\.isNode).map(\.name)).subtracting(seen.cluster.nodes.map(\.name))
-            let volumes = try await access.boundVolumes(among: seen.cluster.nodes + unregistered.sorted().map { NodeObservation(name: $0) })
-            whole.cluster.workload = ClusterObservation.Workload(
-                pods: try await pods, budgets: try await budgets, boundVolumes: volumes.isEmpty ? nil : volumes)
+            try await withChildTasks { tasks in
+                let pods = tasks.start { try await access.pods(namespace: nil) }
+                let budgets = tasks.start { try await access.disruptionBudgets() }
+                // Deleting a Node is the usual way to free the pods of a hung machine, whose disk still holds its volumes.
+                let unregistered = Set(state.machines.values.filter(\.isNode).map(\.name)).subtracting(seen.cluster.nodes.map(\.name))
+                let volumes = try await access.boundVolumes(
+                    among: seen.cluster.nodes + unregistered.sorted().map { NodeObservation(name: $0) })
+                whole.cluster.workload = ClusterObservation.Workload(
+                    pods: try await pods.value, budgets: try await budgets.value, boundVolumes: volumes.isEmpty ? nil : volumes)
+            }
         } catch {
             whole.cluster = Self.unread(because: error)
         }
@@ -87,25 +92,27 @@ struct Observer: Sendable {
         guard cloud.network?.isUp == true, state.network != nil, state.etcd.isInitialised else { return .unknown }
         do {
             let access = try await api.access(state)
-            async let each = controlPlane(cloud, state: state)
-            let health = await access.health()
-            let controlPlane = await each
-            guard health.status != .unreachable else { return ClusterObservation(api: health, controlPlane: controlPlane) }
-            if let machines {
-                let named = try await machines.sorted().concurrentMap { try await access.node($0) }
-                return ClusterObservation(api: health, controlPlane: controlPlane, nodes: named.compactMap(\.self))
+            return try await withChildTasks { tasks in
+                let each = tasks.start { await self.controlPlane(cloud, state: state) }
+                let health = await access.health()
+                let controlPlane = await each.value
+                guard health.status != .unreachable else { return ClusterObservation(api: health, controlPlane: controlPlane) }
+                if let machines {
+                    let named = try await machines.sorted().concurrentMap { try await access.node($0) }
+                    return ClusterObservation(api: health, controlPlane: controlPlane, nodes: named.compactMap(\.self))
+                }
+                let nodes = tasks.start { try await access.nodes() }
+                let marker = tasks.start { try await access.get(path: ClusterManifests.recordPath) }
+                let addons = tasks.start { try await self.addons(access, of: state) }
+                let names = tasks.start { await self.names(cloud, state: state) }
+                let workload = tasks.start { try await self.workload(access) }
+                var seen = ClusterObservation(
+                    api: health, controlPlane: controlPlane, nodes: try await nodes.value,
+                    manifestsDigest: ClusterManifests.digest(in: try await marker.value, cluster: state.identity), names: await names.value,
+                    workload: try await workload.value)
+                (seen.addons, seen.lostObjects, seen.addonNeeds, seen.idleObjects) = try await addons.value
+                return seen
             }
-            async let nodes = access.nodes()
-            async let marker = access.get(path: ClusterManifests.recordPath)
-            async let addons = addons(access, of: state)
-            async let names = names(cloud, state: state)
-            async let workload = workload(access)
-            var seen = ClusterObservation(
-                api: health, controlPlane: controlPlane, nodes: try await nodes,
-                manifestsDigest: ClusterManifests.digest(in: try await marker, cluster: state.identity), names: await names,
-                workload: try await workload)
-            (seen.addons, seen.lostObjects, seen.addonNeeds, seen.idleObjects) = try await addons
-            return seen
         } catch {
             return Self.unread(because: error)
         }

@@ -79,11 +79,13 @@ struct RecordSets: Sendable, Equatable {
             }
             return page?.resourceRecordSets.filter { $0.name.map(DNSName.plain) == name } ?? []
         }
-        async let here = sets(record.name)
-        async let beside = sets(record.ownerName)
-        return RecordSets(
-            record: record, addresses: try await here.filter { leading.contains($0.type ?? "") },
-            texts: try await beside.filter { $0.type == "TXT" })
+        return try await withChildTasks { tasks in
+            let here = tasks.start { try await sets(record.name) }
+            let beside = tasks.start { try await sets(record.ownerName) }
+            return RecordSets(
+                record: record, addresses: try await here.value.filter { leading.contains($0.type ?? "") },
+                texts: try await beside.value.filter { $0.type == "TXT" })
+        }
     }
 
     /// Returns true if the name points to the load balancer and nowhere else.

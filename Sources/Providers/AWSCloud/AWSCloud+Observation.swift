@@ -41,26 +41,29 @@ extension AWSCloud {
     public func clusters() async throws -> [ClusterFootprint] {
         try await at(nil, doing: "looking for clusters on AWS") {
             let owned = [AWSInventory.filter("tag-key", Tag.clusterUID)]
-            async let vpcs = aws.pages(EC2.DescribeVpcsRequest(filters: owned))
-            // A cluster in a shared VPC is found by its security groups.
-            async let groups = aws.pages(EC2.DescribeSecurityGroupsRequest(filters: owned))
-            async let instances = aws.instances(owned)
-            var found: [String: ClusterFootprint] = [:]
-            func track(_ tags: [EC2.Tag], machine: String?) {
-                let tags = AWSTags.read(tags)
-                guard let uid = tags[Tag.clusterUID], let name = tags[Tag.cluster] else { return }
-                var footprint = found[uid] ?? ClusterFootprint(identity: ClusterIdentity(name: name, uid: uid), store: nil, machines: [])
-                footprint.store = footprint.store ?? tags[Tag.store]
-                footprint.storeID = footprint.storeID ?? tags[Tag.storeID]
-                if let machine { footprint.machines.append(machine) }
-                found[uid] = footprint
+            return try await withChildTasks { tasks in
+                let vpcs = tasks.start { try await self.aws.pages(EC2.DescribeVpcsRequest(filters: owned)) }
+                // A cluster in a shared VPC is found by its security groups.
+                let groups = tasks.start { try await self.aws.pages(EC2.DescribeSecurityGroupsRequest(filters: owned)) }
+                let instances = tasks.start { try await self.aws.instances(owned) }
+                var found: [String: ClusterFootprint] = [:]
+                func track(_ tags: [EC2.Tag], machine: String?) {
+                    let tags = AWSTags.read(tags)
+                    guard let uid = tags[Tag.clusterUID], let name = tags[Tag.cluster] else { return }
+                    var footprint =
+                        found[uid] ?? ClusterFootprint(identity: ClusterIdentity(name: name, uid: uid), store: nil, machines: [])
+                    footprint.store = footprint.store ?? tags[Tag.store]
+                    footprint.storeID = footprint.storeID ?? tags[Tag.storeID]
+                    if let machine { footprint.machines.append(machine) }
+                    found[uid] = footprint
+                }
+                for vpc in try await vpcs.value.flatMap(\.vpcs) { track(vpc.tags, machine: nil) }
+                for group in try await groups.value.flatMap(\.securityGroups) { track(group.tags, machine: nil) }
+                for instance in try await instances.value where instance.status != .terminated {
+                    track(instance.tags, machine: AWSTags.read(instance.tags)[AWSTags.machine])
+                }
+                return found.values.sorted { ($0.identity.name, $0.identity.uid) < ($1.identity.name, $1.identity.uid) }
             }
-            for vpc in try await vpcs.flatMap(\.vpcs) { track(vpc.tags, machine: nil) }
-            for group in try await groups.flatMap(\.securityGroups) { track(group.tags, machine: nil) }
-            for instance in try await instances where instance.status != .terminated {
-                track(instance.tags, machine: AWSTags.read(instance.tags)[AWSTags.machine])
-            }
-            return found.values.sorted { ($0.identity.name, $0.identity.uid) < ($1.identity.name, $1.identity.uid) }
         }
     }
 }

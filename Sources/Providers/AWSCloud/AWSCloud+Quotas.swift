@@ -45,28 +45,31 @@ extension AWSCloud {
         guard let vCPUs = try await processorCounts(cluster) else { return try await listQuotaProblems(cluster.spec, listSizes) }
 
         let desired = try DesiredAWSNetwork(cluster.spec)
-        async let vpcs = aws.pages(EC2.DescribeVpcsRequest()).flatMap(\.vpcs)
-        async let addresses = aws.send(EC2.DescribeAddressesRequest()).addresses
-        async let loadBalancers = aws.pages(ELBv2.DescribeLoadBalancersRequest()).flatMap(\.loadBalancers)
-        let ownVPCs = Set(try await vpcs.filter { isOwn($0.tags) }.compactMap(\.vpcId))
-        let inbound = maxInboundRules(desired, listSizes: listSizes)
-        let ofNetwork: [Quota: Int] = [
-            .addresses: desired.natZones.count, .networks: desired.sharedVPC == nil ? 1 : 0, .loadBalancers: desired.loadBalancers.count,
-            .routes: Self.routes(of: cluster.spec), .rules: inbound,
-        ]
-        let needs = vCPUs.needed.merging(ofNetwork) { $1 }
-        let uses = vCPUs.used.merging([
-            // Addresses that load balancers and other services manage are listed too, but don't count toward the quota.
-            .addresses: try await addresses.count { !isOwn($0.tags) && $0.serviceManaged == nil },
-            .networks: try await vpcs.count - ownVPCs.count,
-            .loadBalancers: try await loadBalancers.filter { $0.type == "network" && !ownVPCs.contains($0.vpcId ?? "") }.count,
-        ]) { $1 }
-        return try await withThrowingTaskGroup(of: String?.self) { tasks in
-            for (quota, count) in needs where count > 0 {
-                let there: Int = uses[quota] ?? 0
-                tasks.addTask { [self] in await self.problem(needing: count, of: quota, beside: there) }
+        return try await withChildTasks { tasks in
+            let vpcs = tasks.start { try await self.aws.pages(EC2.DescribeVpcsRequest()).flatMap(\.vpcs) }
+            let addresses = tasks.start { try await self.aws.send(EC2.DescribeAddressesRequest()).addresses }
+            let loadBalancers = tasks.start { try await self.aws.pages(ELBv2.DescribeLoadBalancersRequest()).flatMap(\.loadBalancers) }
+            let ownVPCs = Set(try await vpcs.value.filter { isOwn($0.tags) }.compactMap(\.vpcId))
+            let inbound = maxInboundRules(desired, listSizes: listSizes)
+            let ofNetwork: [Quota: Int] = [
+                .addresses: desired.natZones.count, .networks: desired.sharedVPC == nil ? 1 : 0,
+                .loadBalancers: desired.loadBalancers.count,
+                .routes: Self.routes(of: cluster.spec), .rules: inbound,
+            ]
+            let needs = vCPUs.needed.merging(ofNetwork) { $1 }
+            let uses = vCPUs.used.merging([
+                // Addresses that load balancers and other services manage are listed too, but don't count toward the quota.
+                .addresses: try await addresses.value.count { !isOwn($0.tags) && $0.serviceManaged == nil },
+                .networks: try await vpcs.value.count - ownVPCs.count,
+                .loadBalancers: try await loadBalancers.value.filter { $0.type == "network" && !ownVPCs.contains($0.vpcId ?? "") }.count,
+            ]) { $1 }
+            return try await withThrowingTaskGroup(of: String?.self) { tasks in
+                for (quota, count) in needs where count > 0 {
+                    let there: Int = uses[quota] ?? 0
+                    tasks.addTask { [self] in await self.problem(needing: count, of: quota, beside: there) }
+                }
+                return try await tasks.reduce(into: []) { if let problem = $1 { $0.append(problem) } }.sorted()
             }
-            return try await tasks.reduce(into: []) { if let problem = $1 { $0.append(problem) } }.sorted()
         }
     }
 

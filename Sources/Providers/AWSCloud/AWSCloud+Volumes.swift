@@ -7,19 +7,23 @@ public import ClusterModel
 extension AWSCloud {
     public func volumes(_ cluster: ClusterIdentity) async throws -> [VolumeRecord] {
         try await at(Address(.cluster, cluster.name), doing: "looking for its volumes") {
-            async let named = volumes([AWSInventory.filter("tag:\(AWSTags.kubernetesClusterKey(cluster.name))", "owned")])
-            async let owned = volumes([AWSInventory.owned(cluster)])
-            let all = Dictionary(
-                try await (named + owned).compactMap { volume in volume.volumeId.map { ($0, volume) } },
-                uniquingKeysWith: { first, _ in first })
-            return all.sorted { $0.key < $1.key }.compactMap { id, volume in
-                let tags = AWSTags.read(volume.tags)
-                // Root volumes are deleted with their machines.
-                guard tags[AWSTags.machine] == nil else { return nil }
-                let claim = tags["kubernetes.io/created-for/pvc/name"].map { name in
-                    [tags["kubernetes.io/created-for/pvc/namespace"], name].compactMap { $0 }.joined(separator: "/")
+            try await withChildTasks { tasks in
+                let named = tasks.start {
+                    try await self.volumes([AWSInventory.filter("tag:\(AWSTags.kubernetesClusterKey(cluster.name))", "owned")])
                 }
-                return VolumeRecord(id: id, gibibytes: volume.size ?? 0, claim: claim, isOwned: tags[Tag.clusterUID] == cluster.uid)
+                let owned = tasks.start { try await self.volumes([AWSInventory.owned(cluster)]) }
+                let all = Dictionary(
+                    try await (named.value + owned.value).compactMap { volume in volume.volumeId.map { ($0, volume) } },
+                    uniquingKeysWith: { first, _ in first })
+                return all.sorted { $0.key < $1.key }.compactMap { id, volume in
+                    let tags = AWSTags.read(volume.tags)
+                    // Root volumes are deleted with their machines.
+                    guard tags[AWSTags.machine] == nil else { return nil }
+                    let claim = tags["kubernetes.io/created-for/pvc/name"].map { name in
+                        [tags["kubernetes.io/created-for/pvc/namespace"], name].compactMap { $0 }.joined(separator: "/")
+                    }
+                    return VolumeRecord(id: id, gibibytes: volume.size ?? 0, claim: claim, isOwned: tags[Tag.clusterUID] == cluster.uid)
+                }
             }
         }
     }

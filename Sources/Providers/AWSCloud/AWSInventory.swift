@@ -45,38 +45,42 @@ struct AWSInventory: Sendable {
     static func read(_ cluster: ClusterIdentity, _ aws: AWSAccount) async throws -> AWSInventory {
         let names = AWSNames(cluster: cluster)
         let owned = [owned(cluster)]
-        async let vpcs = aws.pages(EC2.DescribeVpcsRequest(filters: owned))
-        async let subnets = aws.pages(EC2.DescribeSubnetsRequest(filters: owned))
-        async let gateways = aws.pages(EC2.DescribeInternetGatewaysRequest(filters: owned))
-        async let tables = aws.pages(EC2.DescribeRouteTablesRequest(filters: owned))
-        async let groups = aws.pages(EC2.DescribeSecurityGroupsRequest(filters: owned))
-        async let instances = aws.instances(of: cluster)
-        async let loadBalancers = loadBalancers(names, aws)
-        async let profiles = profiles(names, aws)
+        return try await withChildTasks { tasks in
+            let vpcs = tasks.start { try await aws.pages(EC2.DescribeVpcsRequest(filters: owned)) }
+            let subnets = tasks.start { try await aws.pages(EC2.DescribeSubnetsRequest(filters: owned)) }
+            let gateways = tasks.start { try await aws.pages(EC2.DescribeInternetGatewaysRequest(filters: owned)) }
+            let tables = tasks.start { try await aws.pages(EC2.DescribeRouteTablesRequest(filters: owned)) }
+            let groups = tasks.start { try await aws.pages(EC2.DescribeSecurityGroupsRequest(filters: owned)) }
+            let instances = tasks.start { try await aws.instances(of: cluster) }
+            let loadBalancers = tasks.start { try await Self.loadBalancers(names, aws) }
+            let profiles = tasks.start { try await Self.profiles(names, aws) }
 
-        var inventory = AWSInventory()
-        inventory.vpc = try await vpcs.flatMap(\.vpcs).first
-        inventory.subnets = try await subnets.flatMap(\.subnets).sorted { ($0.availabilityZone ?? "") < ($1.availabilityZone ?? "") }
-        inventory.gateway = try await gateways.flatMap(\.internetGateways).first
-        for table in try await tables.flatMap(\.routeTables) {
-            if let kind = AWSRouteTable(AWSTags.read(table.tags)[AWSTags.routeTable]) { inventory.routeTables[kind] = table }
+            var inventory = AWSInventory()
+            inventory.vpc = try await vpcs.value.flatMap(\.vpcs).first
+            inventory.subnets = try await subnets.value.flatMap(\.subnets).sorted {
+                ($0.availabilityZone ?? "") < ($1.availabilityZone ?? "")
+            }
+            inventory.gateway = try await gateways.value.flatMap(\.internetGateways).first
+            for table in try await tables.value.flatMap(\.routeTables) {
+                if let kind = AWSRouteTable(AWSTags.read(table.tags)[AWSTags.routeTable]) { inventory.routeTables[kind] = table }
+            }
+            for group in try await groups.value.flatMap(\.securityGroups) {
+                if let role = MachineRole.allCases.first(where: { names.group($0) == group.groupName }) { inventory.groups[role] = group }
+            }
+            inventory.instances = try await instances.value
+            inventory.loadBalancers = try await loadBalancers.value
+            inventory.profiles = try await profiles.value
+            if inventory.vpc == nil, let shared = inventory.groups.values.first?.vpcId ?? inventory.subnets.first?.vpcId {
+                try await inventory.readShared(shared, aws, cluster)
+            }
+            if let shared = AWSTags.read(inventory.home?.tags ?? [])[AWSTags.sharedSubnets].flatMap(SharedSubnets.init(tag:)) {
+                try await inventory.readShared(shared, aws)
+            }
+            // NAT gateways and their addresses are created after their subnets and deleted before them.
+            if inventory.ownSubnets.contains(where: { inventory.use(of: $0) == .edge }) { try await inventory.readNAT(aws, owned) }
+            if let record = inventory.apiRecord { inventory.dns = try await RecordSets.read(record, aws) }
+            return inventory
         }
-        for group in try await groups.flatMap(\.securityGroups) {
-            if let role = MachineRole.allCases.first(where: { names.group($0) == group.groupName }) { inventory.groups[role] = group }
-        }
-        inventory.instances = try await instances
-        inventory.loadBalancers = try await loadBalancers
-        inventory.profiles = try await profiles
-        if inventory.vpc == nil, let shared = inventory.groups.values.first?.vpcId ?? inventory.subnets.first?.vpcId {
-            try await inventory.readShared(shared, aws, cluster)
-        }
-        if let shared = AWSTags.read(inventory.home?.tags ?? [])[AWSTags.sharedSubnets].flatMap(SharedSubnets.init(tag:)) {
-            try await inventory.readShared(shared, aws)
-        }
-        // NAT gateways and their addresses are created after their subnets and deleted before them.
-        if inventory.ownSubnets.contains(where: { inventory.use(of: $0) == .edge }) { try await inventory.readNAT(aws, owned) }
-        if let record = inventory.apiRecord { inventory.dns = try await RecordSets.read(record, aws) }
-        return inventory
     }
 
     /// Adds a VPC that exists independently of the cluster. Its ID is known from the cluster's resources in it.
@@ -90,10 +94,12 @@ struct AWSInventory: Sendable {
     }
 
     private mutating func readNAT(_ aws: AWSAccount, _ owned: [EC2.Filter]) async throws {
-        async let gateways = aws.pages(EC2.DescribeNatGatewaysRequest(filter: owned)).flatMap(\.natGateways)
-        async let addresses = aws.send(EC2.DescribeAddressesRequest(filters: owned)).addresses
-        natGateways = try await gateways.filter { $0.state != "deleted" }
-        self.addresses = try await addresses
+        try await withChildTasks { tasks in
+            let gateways = tasks.start { try await aws.pages(EC2.DescribeNatGatewaysRequest(filter: owned)).flatMap(\.natGateways) }
+            let addresses = tasks.start { try await aws.send(EC2.DescribeAddressesRequest(filters: owned)).addresses }
+            natGateways = try await gateways.value.filter { $0.state != "deleted" }
+            self.addresses = try await addresses.value
+        }
     }
 
     /// The resource that holds the network's tags: the VPC, or the control plane's security group if the VPC is shared.
@@ -118,27 +124,37 @@ struct AWSInventory: Sendable {
     }
 
     private static func loadBalancer(named name: String, _ aws: AWSAccount) async throws -> LoadBalancer {
-        async let loadBalancer = missing("LoadBalancerNotFound") {
-            try await aws.send(ELBv2.DescribeLoadBalancersRequest(names: [name])).loadBalancers.first
-        }
-        async let group = missing("TargetGroupNotFound") {
-            try await aws.send(ELBv2.DescribeTargetGroupsRequest(names: [name])).targetGroups.first
-        }
-        var found = LoadBalancer(loadBalancer: try await loadBalancer, group: try await group)
-        let (arn, groupArn) = (found.loadBalancer?.loadBalancerArn, found.group?.targetGroupArn)
-        async let listener = arn.asyncMap { arn in
-            try await aws.pages(ELBv2.DescribeListenersRequest(loadBalancerArn: arn)).flatMap(\.listeners).first {
-                $0.port == NodePorts.api
+        try await withChildTasks { tasks in
+            let loadBalancer = tasks.start {
+                try await missing("LoadBalancerNotFound") {
+                    try await aws.send(ELBv2.DescribeLoadBalancersRequest(names: [name])).loadBalancers.first
+                }
             }
+            let group = tasks.start {
+                try await missing("TargetGroupNotFound") {
+                    try await aws.send(ELBv2.DescribeTargetGroupsRequest(names: [name])).targetGroups.first
+                }
+            }
+            var found = LoadBalancer(loadBalancer: try await loadBalancer.value, group: try await group.value)
+            let (arn, groupArn) = (found.loadBalancer?.loadBalancerArn, found.group?.targetGroupArn)
+            let listener = tasks.start {
+                try await arn.asyncMap { arn in
+                    try await aws.pages(ELBv2.DescribeListenersRequest(loadBalancerArn: arn)).flatMap(\.listeners).first {
+                        $0.port == NodePorts.api
+                    }
+                }
+            }
+            let health = tasks.start {
+                try await groupArn.asyncMap { arn in
+                    try await aws.send(ELBv2.DescribeTargetHealthRequest(targetGroupArn: arn)).targetHealthDescriptions
+                }
+            }
+            found.listener = try await listener.value.flatMap { $0 }
+            for target in try await health.value ?? [] {
+                if let id = target.target?.id { found.health[id] = target.targetHealth?.state ?? "unknown" }
+            }
+            return found
         }
-        async let health = groupArn.asyncMap { arn in
-            try await aws.send(ELBv2.DescribeTargetHealthRequest(targetGroupArn: arn)).targetHealthDescriptions
-        }
-        found.listener = try await listener.flatMap { $0 }
-        for target in try await health ?? [] {
-            if let id = target.target?.id { found.health[id] = target.targetHealth?.state ?? "unknown" }
-        }
-        return found
     }
 
     private static func profiles(_ names: AWSNames, _ aws: AWSAccount) async throws -> [MachineRole: IAM.InstanceProfile] {

@@ -32,19 +32,22 @@ struct Leftovers: Sendable {
     static func read(_ cluster: ClusterIdentity, _ found: AWSInventory, _ aws: AWSAccount) async throws -> Leftovers {
         guard let vpc = found.vpc?.vpcId else { return Leftovers() }
         let inside = [AWSInventory.filter("vpc-id", vpc)]
-        async let current = DiscoveredLoadBalancer.current(in: vpc, aws)
-        async let classic = DiscoveredLoadBalancer.classic(in: vpc, aws)
-        let groups = try await aws.pages(EC2.DescribeSecurityGroupsRequest(filters: inside)).flatMap(\.securityGroups)
-        let balancers = try await current + classic
-        var hasNeighbours = found.sharesVPC
-        if !hasNeighbours { hasNeighbours = try await hasForeignInstances(inside, besides: cluster, aws) }
-        var left = Evidence(cluster: cluster, found: found, allGroups: groups, hasNeighbours: hasNeighbours).sift(balancers)
-        guard !hasNeighbours else { return left }
-        // GuardDuty adds these to every VPC with a monitored instance, and doesn't always remove them.
-        let endpoints = try await aws.pages(EC2.DescribeVpcEndpointsRequest(filters: inside)).flatMap(\.vpcEndpoints)
-        left.endpoints = endpoints.filter { isGuardDutyManaged($0.tags) && $0.state?.lowercased() != "deleted" }.compactMap(\.vpcEndpointId)
-        left.endpointGroups = groups.filter { isGuardDutyManaged($0.tags) }
-        return left
+        return try await withChildTasks { tasks in
+            let current = tasks.start { try await DiscoveredLoadBalancer.current(in: vpc, aws) }
+            let classic = tasks.start { try await DiscoveredLoadBalancer.classic(in: vpc, aws) }
+            let groups = try await aws.pages(EC2.DescribeSecurityGroupsRequest(filters: inside)).flatMap(\.securityGroups)
+            let balancers = try await current.value + classic.value
+            var hasNeighbours = found.sharesVPC
+            if !hasNeighbours { hasNeighbours = try await hasForeignInstances(inside, besides: cluster, aws) }
+            var left = Evidence(cluster: cluster, found: found, allGroups: groups, hasNeighbours: hasNeighbours).sift(balancers)
+            guard !hasNeighbours else { return left }
+            // GuardDuty adds these to every VPC with a monitored instance, and doesn't always remove them.
+            let endpoints = try await aws.pages(EC2.DescribeVpcEndpointsRequest(filters: inside)).flatMap(\.vpcEndpoints)
+            left.endpoints = endpoints.filter { isGuardDutyManaged($0.tags) && $0.state?.lowercased() != "deleted" }.compactMap(
+                \.vpcEndpointId)
+            left.endpointGroups = groups.filter { isGuardDutyManaged($0.tags) }
+            return left
+        }
     }
 
     /// Returns true if the VPC has instances from outside the cluster. The VPC is then kept, and GuardDuty still monitors them.

@@ -21,28 +21,31 @@ struct NetworkBuilder: Sendable {
     func complete() async throws -> AWSInventory {
         try await changeOwnTags()
         try await changeOwnGroups()
-        async let profiles: Void = profiles()
-        let vpc = try await vpc()
-        // Private zones and interface endpoints need hostnames. The groups come later, so a resumed create repeats this.
-        if desired.sharedVPC == nil, found.groups.isEmpty {
-            _ = try await aws.send(EC2.ModifyVpcAttributeRequest(enableDnsHostnames: EC2.AttributeBooleanValue(value: true), vpcId: vpc))
+        return try await withChildTasks { tasks in
+            let profiles = tasks.start { try await self.profiles() }
+            let vpc = try await vpc()
+            // Private zones and interface endpoints need hostnames. The groups come later, so a resumed create repeats this.
+            if desired.sharedVPC == nil, found.groups.isEmpty {
+                _ = try await aws.send(
+                    EC2.ModifyVpcAttributeRequest(enableDnsHostnames: EC2.AttributeBooleanValue(value: true), vpcId: vpc))
+            }
+            let gateway = tasks.start { desired.sharesSubnets ? "" : try await self.gateway(vpc) }
+            let subnets = tasks.start { try await self.subnets(vpc) }
+            let groups = tasks.start { try await self.groups(vpc) }
+            let targets = tasks.start { try await targetGroups(vpc) }
+            let ids = try await subnets.value
+            let targetIDs = try await targets.value
+            // Without an attached gateway, AWS accepts a NAT gateway but then fails it, and rejects an internet-facing load balancer.
+            let attached = try await gateway.value
+            let loadBalancers = tasks.start { try await self.loadBalancers(subnets: ids, targets: targetIDs) }
+            let natGatewayIDs = try await natGateways(subnets: ids[.edge] ?? [:])
+            try await routeTables(vpc, subnets: ids, gateway: attached, natGateways: natGatewayIDs)
+            try await loadBalancers.value
+            try await groups.value
+            try await profiles.value
+            try await recordSharedSubnets()
+            return try await record(try await visibleInventory())
         }
-        async let gateway = desired.sharesSubnets ? "" : gateway(vpc)
-        async let subnets = subnets(vpc)
-        async let groups: Void = groups(vpc)
-        async let targets = targetGroups(vpc)
-        let ids = try await subnets
-        let targetIDs = try await targets
-        // Without an attached gateway, AWS accepts a NAT gateway but then fails it, and rejects an internet-facing load balancer.
-        let attached = try await gateway
-        async let loadBalancers: Void = loadBalancers(subnets: ids, targets: targetIDs)
-        let natGatewayIDs = try await natGateways(subnets: ids[.edge] ?? [:])
-        try await routeTables(vpc, subnets: ids, gateway: attached, natGateways: natGatewayIDs)
-        try await loadBalancers
-        try await groups
-        try await profiles
-        try await recordSharedSubnets()
-        return try await record(try await visibleInventory())
     }
 
     /// Returns the inventory once AWS lists every desired part, or once the consistency timeout has passed.

@@ -12,28 +12,30 @@ struct NetworkRemoval: Sendable {
     private var names: AWSNames { AWSNames(cluster: cluster) }
 
     func all() async throws {
-        async let profiles: Void = profiles()
-        async let keyPair: Void = keyPair()
-        if let dns = found.dns { try await cloud.remove(dns, of: cluster) }
-        try await loadBalancers()
-        let left = try await Leftovers.read(cluster, found, aws)
-        for warning in left.doubts { cloud.say(warning) }
-        try await mark(left.groups)
-        try await remove(loadBalancers: left.loadBalancers)
-        let endpointsGo = try await remove(endpoints: left.endpoints)
-        // Delete the routes before the security group whose tags are needed to find them.
-        try await podRoutes()
-        try await rulesThatNameGroups()
-        // Delete these before the cluster's own groups, which are needed to find a shared VPC.
-        try await remove(leftGroups: left.groups)
-        for group in found.groups.values { try await remove(group: group) }
-        try await natGateways()
-        if endpointsGo { try await remove(leftGroups: left.endpointGroups) }
-        try await subnets()
-        try await gateway()
-        try await vpc()
-        try await keyPair
-        try await profiles
+        try await withChildTasks { tasks in
+            let profiles = tasks.start { try await self.profiles() }
+            let keyPair = tasks.start { try await self.keyPair() }
+            if let dns = found.dns { try await cloud.remove(dns, of: cluster) }
+            try await loadBalancers()
+            let left = try await Leftovers.read(cluster, found, aws)
+            for warning in left.doubts { cloud.say(warning) }
+            try await mark(left.groups)
+            try await remove(loadBalancers: left.loadBalancers)
+            let endpointsGo = try await remove(endpoints: left.endpoints)
+            // Delete the routes before the security group whose tags are needed to find them.
+            try await podRoutes()
+            try await rulesThatNameGroups()
+            // Delete these before the cluster's own groups, which are needed to find a shared VPC.
+            try await remove(leftGroups: left.groups)
+            for group in found.groups.values { try await remove(group: group) }
+            try await natGateways()
+            if endpointsGo { try await remove(leftGroups: left.endpointGroups) }
+            try await subnets()
+            try await gateway()
+            try await vpc()
+            try await keyPair.value
+            try await profiles.value
+        }
     }
 
     private func loadBalancers() async throws {

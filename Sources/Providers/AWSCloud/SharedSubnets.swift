@@ -45,15 +45,21 @@ struct SharedSubnets: Sendable, Equatable {
     }
 
     static func read(_ ids: [String], vpc: String, _ aws: AWSAccount) async throws -> Found {
-        async let subnets = aws.pages(EC2.DescribeSubnetsRequest(filters: [EC2.Filter(name: "subnet-id", values: ids)])).flatMap(\.subnets)
-        async let tables = aws.pages(EC2.DescribeRouteTablesRequest(filters: [AWSInventory.filter("vpc-id", vpc)])).flatMap(\.routeTables)
-        var found = Found(subnets: try await subnets.filter { $0.vpcId == vpc })
-        let all = try await tables
-        let main = all.first { $0.associations.contains { $0.main == true } }
-        for id in found.subnets.compactMap(\.subnetId) {
-            found.tables[id] = all.first { $0.associations.contains { $0.subnetId == id } } ?? main
+        try await withChildTasks { tasks in
+            let subnets = tasks.start {
+                try await aws.pages(EC2.DescribeSubnetsRequest(filters: [EC2.Filter(name: "subnet-id", values: ids)])).flatMap(\.subnets)
+            }
+            let tables = tasks.start {
+                try await aws.pages(EC2.DescribeRouteTablesRequest(filters: [AWSInventory.filter("vpc-id", vpc)])).flatMap(\.routeTables)
+            }
+            var found = Found(subnets: try await subnets.value.filter { $0.vpcId == vpc })
+            let all = try await tables.value
+            let main = all.first { $0.associations.contains { $0.main == true } }
+            for id in found.subnets.compactMap(\.subnetId) {
+                found.tables[id] = all.first { $0.associations.contains { $0.subnetId == id } } ?? main
+            }
+            return found
         }
-        return found
     }
 
     /// Returns the reasons that machines can't use the subnets, if any.

@@ -8,12 +8,18 @@ enum SharedVPC {
 
     /// Returns the VPC and its attached internet gateway. Each is nil if it doesn't exist.
     static func read(_ id: String, _ aws: AWSAccount) async throws -> (vpc: EC2.Vpc?, gateway: EC2.InternetGateway?) {
-        async let vpc = AWSInventory.missing("InvalidVpcID.NotFound") {
-            try await aws.pages(EC2.DescribeVpcsRequest(vpcIds: [id])).flatMap(\.vpcs).first
+        try await withChildTasks { tasks in
+            let vpc = tasks.start {
+                try await AWSInventory.missing("InvalidVpcID.NotFound") {
+                    try await aws.pages(EC2.DescribeVpcsRequest(vpcIds: [id])).flatMap(\.vpcs).first
+                }
+            }
+            let attached = [AWSInventory.filter("attachment.vpc-id", id)]
+            let gateway = tasks.start {
+                try await aws.pages(EC2.DescribeInternetGatewaysRequest(filters: attached)).flatMap(\.internetGateways).first
+            }
+            return (try await vpc.value, try await gateway.value)
         }
-        let attached = [AWSInventory.filter("attachment.vpc-id", id)]
-        async let gateway = aws.pages(EC2.DescribeInternetGatewaysRequest(filters: attached)).flatMap(\.internetGateways).first
-        return (try await vpc, try await gateway)
     }
 
     /// Returns the reasons that the cluster's subnets can't be created in the VPC, if any.
@@ -45,18 +51,22 @@ extension AWSCloud {
     func sharedVPCProblems(_ cluster: Cluster) async throws -> [String] {
         // This fails only for a zone that doesn't exist, which is reported separately.
         guard let desired = try? DesiredAWSNetwork(cluster.spec), let id = desired.sharedVPC else { return [] }
-        async let its = SharedVPC.read(id, aws)
-        async let others = desired.sharesSubnets ? [:] : ranges(in: id, besides: cluster.name)
-        async let unfit = SharedSubnets(desired).asyncMap { try await sharedSubnetsProblems($0, desired, cluster) }
-        let (found, gateway) = try await its
-        guard let vpc = found else { return ["\(aws.region) has no VPC \(id)"] }
-        let ranges = Set([vpc.cidrBlock].compactMap { $0 } + vpc.cidrBlockAssociationSet.compactMap(\.cidrBlock))
-        let foreign = await ownerProblems(vpc)
-        let ofSubnets = try await unfit ?? []
-        return foreign + ofSubnets
-            + SharedVPC.problems(
-                desired, id: id, ranges: ranges.sorted().compactMap { IPv4CIDR($0) }, subnets: try await others,
-                hasGateway: gateway != nil, podCIDR: cluster.spec.network.podCIDR)
+        return try await withChildTasks { tasks in
+            let its = tasks.start { try await SharedVPC.read(id, self.aws) }
+            let others = tasks.start { desired.sharesSubnets ? [:] : try await self.ranges(in: id, besides: cluster.name) }
+            let unfit = tasks.start {
+                try await SharedSubnets(desired).asyncMap { try await self.sharedSubnetsProblems($0, desired, cluster) }
+            }
+            let (found, gateway) = try await its.value
+            guard let vpc = found else { return ["\(aws.region) has no VPC \(id)"] }
+            let ranges = Set([vpc.cidrBlock].compactMap { $0 } + vpc.cidrBlockAssociationSet.compactMap(\.cidrBlock))
+            let foreign = await ownerProblems(vpc)
+            let ofSubnets = try await unfit.value ?? []
+            return foreign + ofSubnets
+                + SharedVPC.problems(
+                    desired, id: id, ranges: ranges.sorted().compactMap { IPv4CIDR($0) }, subnets: try await others.value,
+                    hasGateway: gateway != nil, podCIDR: cluster.spec.network.podCIDR)
+        }
     }
 
     /// Reports a VPC that another account owns, where machines can be launched but pod routes can't be added. STS errors are ignored:
@@ -83,9 +93,11 @@ extension AWSCloud {
 
     private func sharedSubnetsProblems(_ shared: SharedSubnets, _ desired: DesiredAWSNetwork, _ cluster: Cluster) async throws -> [String] {
         let own = [AWSInventory.filter("tag:\(ClusterModel.Tag.cluster)", cluster.name)]
-        async let instances = aws.instances(own)
-        let found = try await SharedSubnets.read(shared.all, vpc: desired.sharedVPC ?? "", aws)
-        return SharedSubnets.problems(
-            desired, found, podCIDR: cluster.spec.network.podCIDR, instances: Set(try await instances.compactMap(\.instanceId)))
+        return try await withChildTasks { tasks in
+            let instances = tasks.start { try await self.aws.instances(own) }
+            let found = try await SharedSubnets.read(shared.all, vpc: desired.sharedVPC ?? "", aws)
+            return SharedSubnets.problems(
+                desired, found, podCIDR: cluster.spec.network.podCIDR, instances: Set(try await instances.value.compactMap(\.instanceId)))
+        }
     }
 }

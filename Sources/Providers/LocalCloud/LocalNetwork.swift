@@ -25,12 +25,14 @@ struct LocalNetwork: Sendable {
     /// Returns true if the bridge, the host link and egress are in their desired state.
     func isUp() async throws -> Bool {
         guard Self.namespaceExists(names.namespace) else { return false }
-        async let bridge = Self.link(names.bridge, in: names.namespace)
-        async let host = Self.link(names.hostLink)
-        async let uplink = Self.link(names.uplink, in: names.namespace)
-        async let outward = Self.link(Uplink.link, in: names.namespace)
-        let (onBridge, onHost, inside) = (try await bridge, try await host, try await uplink)
-        guard try await (outward?.isUp == true) == hasEgress else { return false }
+        let (onBridge, onHost, inside, outward) = try await withChildTasks { tasks in
+            let bridge = tasks.start { try await Self.link(names.bridge, in: names.namespace) }
+            let host = tasks.start { try await Self.link(names.hostLink) }
+            let uplink = tasks.start { try await Self.link(names.uplink, in: names.namespace) }
+            let outward = tasks.start { try await Self.link(Uplink.link, in: names.namespace) }
+            return try await (bridge.value, host.value, uplink.value, outward.value)
+        }
+        guard (outward?.isUp == true) == hasEgress else { return false }
         return onBridge?.isUp == true && onBridge?.has(addresses.router, prefix: prefix) == true && onHost?.isUp == true
             && onHost?.has(addresses.host, prefix: prefix) == true && inside?.master == names.bridge && inside?.isUp == true
     }

@@ -41,8 +41,6 @@ public final class Interrupt: Sendable {
         let (news, end) = AsyncStream<Void>.makeStream()
         guard let wait = add(end) else { throw CancellationError() }
         defer { remove(wait) }
-        // Not `async let`: before Swift 6.4, the runtime reads a child task after signaling its completion (swiftlang/swift#89883).
-        // The parent here wakes up at that very moment, and could free the task first.
         return try await withoutActuallyEscaping(work) { work in
             try await withThrowingTaskGroup(of: Value.self) { group in
                 group.addTask {
