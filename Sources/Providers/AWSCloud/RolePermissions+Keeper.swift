@@ -28,7 +28,7 @@ extension RolePermissions {
         case .controlPlane:
             let targets = ["DeregisterTargets", "ModifyTargetGroupAttributes", "RegisterTargets"].map { "elasticloadbalancing:\($0)" }
             return managing(.controlPlane, of: cluster, arn: arn)
-                + [allow(targets, where: equal(["aws:ResourceTag/\(Tag.clusterUID)": cluster.uid]))]
+                + [allow(targets, where: tagged("ResourceTag", for: cluster))]
         }
     }
 
@@ -58,24 +58,23 @@ extension RolePermissions {
 
     /// Returns the statements for launching, changing and terminating the machines of one role.
     private static func managing(_ role: MachineRole, of cluster: ClusterIdentity, arn: String) -> [JSONValue] {
-        func tagged(_ source: String) -> JSONValue {
-            // Access to the control plane is access to all of the cluster, and IAM limits the size of a role's policies.
-            let roles: [String: String] = role == .controlPlane ? [:] : ["\(source)/\(Tag.role)": role.rawValue]
-            return equal(roles.merging(["\(source)/\(Tag.clusterUID)": cluster.uid]) { $1 })
-        }
+        // Access to the control plane is access to all of the cluster, and IAM limits the size of a role's policies.
+        let only: MachineRole? = role == .controlPlane ? nil : role
         let changing: [String] = [
             "ec2:CreateTags", "ec2:GetConsoleOutput", "ec2:ModifyInstanceAttribute", "ec2:StartInstances", "ec2:StopInstances",
             "ec2:TerminateInstances",
         ]
         return [
-            allow(["ec2:RunInstances"], on: ec2(["instance", "network-interface", "volume"], arn), where: tagged("aws:RequestTag")),
-            allow(changing, where: tagged("aws:ResourceTag")),
+            allow(
+                ["ec2:RunInstances"], on: ec2(["instance", "network-interface", "volume"], arn),
+                where: tagged("RequestTag", for: cluster, role: only)),
+            allow(changing, where: tagged("ResourceTag", for: cluster, role: only)),
             allow(["iam:PassRole"], on: "\(arn):iam::*:role/*\(AWSNames(cluster: cluster).profile(role))"),
         ]
     }
 
     private static func repairing(_ cluster: ClusterIdentity, arn: String) -> [JSONValue] {
-        let own: JSONValue = equal(["aws:ResourceTag/\(Tag.clusterUID)": cluster.uid])
+        let own: JSONValue = tagged("ResourceTag", for: cluster)
         let throughEC2: JSONValue = ["StringLike": ["kms:ViaService": "ec2.*.amazonaws.com"]]
         return managing(.worker, of: cluster, arn: arn) + [
             allow(["ec2:RunInstances"], on: ec2(["image", "spot-instances-request"], arn)),
@@ -104,6 +103,14 @@ extension RolePermissions {
     }
 
     private static func ec2(_ types: [String], _ arn: String) -> [String] { types.map { "\(arn):ec2:*:*:\($0)/*" } }
+
+    /// Returns the condition that a request or a resource has the cluster's uid and, if one is given, the role.
+    /// - Parameter source: `RequestTag` or `ResourceTag`.
+    static func tagged(_ source: String, for cluster: ClusterIdentity, role: MachineRole? = nil) -> JSONValue {
+        var tags = ["aws:\(source)/\(Tag.clusterUID)": cluster.uid]
+        tags["aws:\(source)/\(Tag.role)"] = role?.rawValue
+        return equal(tags)
+    }
 
     static func equal(_ values: [String: String]) -> JSONValue {
         .object(["StringEquals": .object(values.mapValues { JSONValue.string($0) })])

@@ -4,7 +4,6 @@ extension RolePermissions {
     /// Returns the statements for the AWS Load Balancer Controller. Upstream's policy lets it change the load balancers of every cluster and
     /// open any security group. Here it tags what it creates with the cluster's uid, and may change nothing else.
     static func loadBalancerControllerStatements(cluster: ClusterIdentity, arn: String) -> [JSONValue] {
-        func tagged(_ source: String) -> JSONValue { equal(["aws:\(source)/\(Tag.clusterUID)": cluster.uid]) }
         // Elastic Load Balancing makes some of these calls with the controller's permissions.
         let described: [String] = [
             "AccountAttributes", "Addresses", "AvailabilityZones", "Instances", "InternetGateways", "NetworkInterfaces", "RouteTables",
@@ -18,13 +17,15 @@ extension RolePermissions {
         ]
         return [
             allow(unrestricted + described.map { "ec2:Describe\($0)" }),
-            allow(["elasticloadbalancing:CreateLoadBalancer", "elasticloadbalancing:CreateTargetGroup"], where: tagged("RequestTag")),
+            allow(
+                ["elasticloadbalancing:CreateLoadBalancer", "elasticloadbalancing:CreateTargetGroup"],
+                where: tagged("RequestTag", for: cluster)),
             // Allow these tags only on creation, so that it can't claim existing resources.
             allow(["ec2:CreateTags"], where: ["StringEquals": ["ec2:CreateAction": "CreateSecurityGroup"]]),
             allow(["elasticloadbalancing:AddTags"], where: ["Null": ["elasticloadbalancing:CreateAction": "false"]]),
             allow(
                 modifyActions + ["ec2:CreateTags", "ec2:DeleteTags"],
-                on: ["\(arn):ec2:*:*:security-group/*", "\(arn):elasticloadbalancing:*:*:*"], where: tagged("ResourceTag")),
+                on: ["\(arn):ec2:*:*:security-group/*", "\(arn):elasticloadbalancing:*:*:*"], where: tagged("ResourceTag", for: cluster)),
         ]
     }
 }
