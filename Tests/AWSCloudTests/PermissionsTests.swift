@@ -58,6 +58,8 @@ struct PermissionsTests {
         #expect(try await check(cloud) == [])
         #expect(cloud.calls == ["STS.GetCallerIdentity": 1, "IAM.SimulatePrincipalPolicy": 3])
         #expect(try await check(cloud, rich(policy: "arn:aws:iam::123456789012:policy/a")) == [])
+        #expect(try await cloud.account() == "AWS account 123456789012")
+        #expect(cloud.calls?["STS.GetCallerIdentity"] == 1)
     }
 
     @Test func `The required permissions are sufficient for a create, and all are used`() async throws {
@@ -158,10 +160,10 @@ struct PermissionsTests {
         let locked = try await check(cloud)
         #expect(locked.count == 1 && locked.joined().hasSuffix("a service control policy may deny it"))
         try await account.setSwitch("caller", to: "arn:aws:sts::123456789012:federated-user/ann")
-        let federated = try await check(cloud)
+        let federated = try await check(try account.cloud())
         #expect(federated.joined().contains("were not checked"))
         try await account.setSwitch("caller", to: "arn:aws:iam::123456789012:root")
-        #expect(try await check(cloud) == [])
+        #expect(try await check(try account.cloud()) == [])
     }
 
     @Test func `The control plane role can create a Service's load balancer, but only what its policies allow`() async throws {

@@ -1,11 +1,20 @@
 import AWSAPI
 import AWSRequests
+import Synchronization
 
 extension AWSCloud {
     /// Returns the AWS account that the credentials belong to.
     public func account() async throws -> String? {
         try await at(nil, doing: "asking AWS for the account") {
-            try await aws.send(STS.GetCallerIdentityRequest()).account.map { "AWS account \($0)" }
+            try await caller().account.map { "AWS account \($0)" }
         }
+    }
+
+    /// Returns the identity behind the credentials. STS is called only until it has responded once.
+    func caller() async throws -> STS.GetCallerIdentityResponse {
+        if let caller = known.withLock({ $0.caller }) { return caller }
+        let caller = try await aws.send(STS.GetCallerIdentityRequest())
+        known.withLock { $0.caller = caller }
+        return caller
     }
 }

@@ -107,8 +107,8 @@ extension AWSCloud {
     }
 
     private func providerARN(_ url: String) async throws -> String {
-        let caller = try await aws.send(STS.GetCallerIdentityRequest())
-        return TokenIssuer.providerARN(of: url, account: try requireValue(caller.account, "the account"), region: aws.region)
+        let account = try await caller().account
+        return TokenIssuer.providerARN(of: url, account: try requireValue(account, "the account"), region: aws.region)
     }
 
     private func identityProvider(_ arn: String) async throws -> IAM.GetOpenIDConnectProviderRequest.Output? {

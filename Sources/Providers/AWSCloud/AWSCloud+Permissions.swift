@@ -41,7 +41,7 @@ extension AWSCloud {
 
     /// Returns nil for the account's root user, which has no policies and needs none.
     private func callerSimulation(for cluster: ClusterIdentity) async throws -> PolicySimulation? {
-        let caller: String = try await aws.send(STS.GetCallerIdentityRequest()).arn ?? ""
+        let caller: String = try await self.caller().arn ?? ""
         // arn:PARTITION:SERVICE::ACCOUNT:KIND/NAME
         let parts: [String] = caller.split(separator: ":", maxSplits: 5, omittingEmptySubsequences: false).map { String($0) }
         let path: [String] = parts.count == 6 ? parts[5].split(separator: "/").map { String($0) } : []

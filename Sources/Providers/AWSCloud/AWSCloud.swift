@@ -1,4 +1,5 @@
 public import AWSAPI
+import AWSRequests
 public import ClusterModel
 import Foundation
 import Synchronization
@@ -17,6 +18,7 @@ public final class AWSCloud: CloudWithDefaults, LoadBalancerService, VolumeServi
     let known = Mutex(Cache())
 
     struct Cache {
+        var caller: STS.GetCallerIdentityResponse?
         var images: [AWSImages.Choice: AWSImages.Resolved] = [:]
         var architectures: [String: Architecture] = [:]
         /// Network IDs by cluster uid.

@@ -72,7 +72,7 @@ extension AWSCloud {
     /// Reports a VPC that another account owns, where machines can be launched but pod routes can't be added. STS errors are ignored:
     /// nothing else needs STS, and a network without internet access may not reach it.
     private func ownerProblems(_ vpc: EC2.Vpc) async -> [String] {
-        guard let owner = vpc.ownerId, let own = try? await aws.send(STS.GetCallerIdentityRequest()).account, owner != own else {
+        guard let owner = vpc.ownerId, let own = try? await caller().account, owner != own else {
             return []
         }
         return [
