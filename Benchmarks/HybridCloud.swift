@@ -26,6 +26,7 @@ struct HybridCloud: CloudWithDefaults, LoadBalancerService {
     func targets(_ cluster: ClusterIdentity) async throws -> [String: TargetState] { [:] }
     func instanceTypes() async throws -> [InstanceOffer] { try await aws.instanceTypes() }
     func observe(_ cluster: ClusterIdentity) async throws -> CloudObservation { try await aws.observe(cluster) }
+    func listMachines(_ cluster: ClusterIdentity) async throws -> [MachineRecord] { try await aws.listMachines(cluster) }
     func clusters() async throws -> [ClusterFootprint] { try await aws.clusters() }
     func tags(_ cluster: ClusterIdentity, machine: String?) async throws -> [String: String]? {
         try await aws.tags(cluster, machine: machine)

@@ -46,6 +46,18 @@ struct FirstRunTests {
         #expect(AWSCloud.accessWarnings(spec, try DesiredAWSNetwork(spec)) == [])
     }
 
+    /// Slipway polls this while machines boot.
+    @Test func machinesAreListedWithOneCall() async throws {
+        let account = try await Account()
+        let creator = try account.cloud()
+        _ = try await creator.ensureNetwork(Sample.network())
+        _ = try await creator.createMachine(Sample.machine(Sample.worker, .worker))
+        let cloud = try account.cloud()
+        let machines = try await cloud.listMachines(Sample.identity)
+        #expect(machines.map(\.name) == [Sample.worker] && cloud.calls == ["EC2.DescribeInstances": 1])
+        #expect(try await cloud.observe(Sample.identity).machines == machines)
+    }
+
     @Test func blockPublicAccessGetsAWarningIfItCutsANewClusterOff() async throws {
         let account = try await Account()
         var isolated = Sample.spec()

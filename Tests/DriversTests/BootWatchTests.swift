@@ -37,8 +37,8 @@ import Testing
     }
 
     /// Polls five times a second and returns after how many seconds the machine is reported as down, or nil after three minutes.
-    private func secondsUntilDetected(_ stubs: StatusSequence, hasAPI: Bool = false) async -> Int? {
-        let watch = BootWatch(stubs.cloud, hasAPI: hasAPI)
+    private func secondsUntilDetected(_ stubs: StatusSequence) async -> Int? {
+        let watch = BootWatch(stubs.cloud)
         for tick in 0..<900 {
             let now = Date(timeIntervalSince1970: 1_800_000_000 + Double(tick) / 5)
             if await watch.hasEnded(Self.name, of: Self.cluster, now: now) { return tick / 5 }
@@ -57,13 +57,6 @@ import Testing
         #expect(stubs.queries.withLock { $0 } == 90, "the cloud is queried every two seconds")
         #expect(await secondsUntilDetected(StatusSequence([.unknown])) == nil)
         #expect(await secondsUntilDetected(StatusSequence([nil])) == nil)
-    }
-
-    @Test func anAPIIsPolledRarelyUntilAMachineIsDown() async {
-        let stubs = StatusSequence([.running])
-        #expect(await secondsUntilDetected(stubs, hasAPI: true) == nil)
-        #expect(stubs.queries.withLock { $0 } == 11)
-        #expect(await secondsUntilDetected(StatusSequence([.running, .stopped]), hasAPI: true) == 32)
     }
 
     /// A machine can briefly appear stopped while it reboots.

@@ -6,13 +6,10 @@ import struct Foundation.Date
 actor BootWatch {
     /// The time after which a report that a machine is down is confirmed, and the minimum time between polls.
     static let interval: Duration = .seconds(2)
-    /// The time between polls of a cloud's API while no machine is down. Each poll takes about 15 calls, and a boot takes a minute.
-    private static let apiInterval: Duration = .seconds(15)
     /// The grace period for a machine that was never reported as running. The cloud may return a stale status right after a start.
     static let gracePeriod: Duration = .seconds(30)
 
     private let cloud: any Cloud
-    private let hasAPI: Bool
     private var lastAsked: Date?
     private var hasRun: Set<String> = []
     /// The time since which each machine has continuously been reported as stopped or terminated.
@@ -20,21 +17,14 @@ actor BootWatch {
     /// The number of consecutive such reports for each machine.
     private var downReports: [String: Int] = [:]
 
-    /// - Parameter hasAPI: Whether polls are calls to a remote API, which limits their rate.
-    init(_ cloud: any Cloud, hasAPI: Bool = false) {
-        self.cloud = cloud
-        self.hasAPI = hasAPI
-    }
+    init(_ cloud: any Cloud) { self.cloud = cloud }
 
     /// Returns true once the machine was reported down twice in a row, after it was seen running or its grace period has passed.
     func hasEnded(_ machine: String, of cluster: ClusterIdentity, now: Date) async -> Bool {
-        // The step that started the machine has just seen it running.
-        if hasAPI, lastAsked == nil { lastAsked = now }
-        let interval = hasAPI && downReports[machine] == nil ? Self.apiInterval : Self.interval
-        if lastAsked.map({ now.timeIntervalSince($0) >= interval / .seconds(1) }) ?? true {
+        if lastAsked.map({ now.timeIntervalSince($0) >= Self.interval / .seconds(1) }) ?? true {
             lastAsked = now
             // A failed request leaves the known status unchanged.
-            if let machines = try? await cloud.observe(cluster).machines { track(machines, now: now) }
+            if let machines = try? await cloud.listMachines(cluster) { track(machines, now: now) }
         }
         guard let since = downSince[machine], downReports[machine, default: 0] > 1 else { return false }
         return hasRun.contains(machine) || now.timeIntervalSince(since) >= Self.gracePeriod / .seconds(1)

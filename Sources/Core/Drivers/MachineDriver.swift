@@ -39,7 +39,7 @@ public struct MachineDriver: Driver {
         self.digests = digests
         // No cloud API reports the status of an existing host.
         watch =
-            watchesBoots && cloud?.provider.traits.usesExistingHosts != true ? cloud.map { BootWatch($0, hasAPI: $0.calls != nil) } : nil
+            watchesBoots && cloud?.provider.traits.usesExistingHosts != true ? cloud.map { BootWatch($0) } : nil
     }
 
     public func perform(_ step: Step, in context: StepContext) async throws -> StepOutcome {

@@ -53,6 +53,9 @@ struct GuardedCloud: Cloud {
     func observe(_ cluster: ClusterIdentity, only machines: Set<String>) async throws -> CloudObservation {
         try await interruptibleRead { try await base.observe(cluster, only: machines) }
     }
+    func listMachines(_ cluster: ClusterIdentity) async throws -> [MachineRecord] {
+        try await interruptibleRead { try await base.listMachines(cluster) }
+    }
     func tags(_ cluster: ClusterIdentity, machine: String?) async throws -> [String: String]? {
         try await interruptibleRead { try await base.tags(cluster, machine: machine) }
     }

@@ -22,6 +22,14 @@ extension AWSCloud {
         }
     }
 
+    public func listMachines(_ cluster: ClusterIdentity) async throws -> [MachineRecord] {
+        try await at(Address(.cluster, cluster.name), doing: "listing its machines") {
+            var inventory = AWSInventory()
+            inventory.instances = try await aws.instances(of: cluster)
+            return inventory.machines
+        }
+    }
+
     public func tags(_ cluster: ClusterIdentity, machine: String?) async throws -> [String: String]? {
         try await at(machine.map { Address(.machine, $0) } ?? Address(.network, cluster.name), doing: "reading its tags") {
             guard let machine else {

@@ -54,6 +54,8 @@ public protocol Cloud: Sendable {
     /// Observes the cluster for a caller that only needs some machines. A cloud that queries each machine may return cached data for the
     /// rest.
     func observe(_ cluster: ClusterIdentity, only machines: Set<String>) async throws -> CloudObservation
+    /// Returns the machines that `observe` would, cheaply enough to be polled.
+    func listMachines(_ cluster: ClusterIdentity) async throws -> [MachineRecord]
 
     /// Returns the current tags of a machine, or of the network if `machine` is nil. Returns nil if the resource doesn't exist.
     func tags(_ cluster: ClusterIdentity, machine: String?) async throws -> [String: String]?
@@ -109,6 +111,8 @@ extension CloudWithDefaults {
     public func observe(_ cluster: ClusterIdentity, only machines: Set<String>) async throws -> CloudObservation {
         try await observe(cluster)
     }
+
+    public func listMachines(_ cluster: ClusterIdentity) async throws -> [MachineRecord] { try await observe(cluster).machines }
 
     public func tags(_ cluster: ClusterIdentity, machine: String?) async throws -> [String: String]? {
         let observed = try await observe(cluster)
