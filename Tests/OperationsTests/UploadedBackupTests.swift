@@ -196,6 +196,38 @@ import Testing
         }
     }
 
+    /// A bucket that can be listed, but fails to remove files.
+    private struct FailingBucket: FileStorage {
+        let base: any FileStorage
+
+        var location: String { base.location }
+        func sizes(_ folder: String) async throws -> [String: Int] { try await base.sizes(folder) }
+        func read(_ path: String) async throws -> [UInt8]? { try await base.read(path) }
+        func read(_ path: String, from offset: Int, count: Int) async throws -> [UInt8]? {
+            try await base.read(path, from: offset, count: count)
+        }
+        func write(_ path: String, _ bytes: [UInt8]) async throws { try await base.write(path, bytes) }
+        func remove(_ paths: [String]) async throws { throw SlipwayError(.unreachable, doing: "removing backups", cause: "no route") }
+        func removeLeftovers(_ folder: String) async throws {}
+    }
+
+    @Test func secondDeleteRemovesTheBackupsAfterTheBucketFailed() async throws {
+        try await withCopies { harness, context, _ in
+            func delete(_ context: OperationContext) async throws {
+                _ = try await DeleteCluster(context)("demo", lostAt: CloudLocation(.aws), yes: true, deletingBackups: true) { _ in }
+            }
+            let bucket = try context.sentBackups(try S3Folder(Self.store), [:])
+            var failing = context
+            failing.sentBackups = { _, _ in FailingBucket(base: bucket) }
+            _ = try await expectError(.unreachable) { try await delete(failing) }
+            #expect(try await harness.store.readState("demo") == nil)
+            #expect(try await bucket.list("demo").count == 2)
+            try await delete(context)
+            #expect(try await bucket.list("demo").isEmpty)
+            #expect(try await BackupStore("demo", in: harness.store).records(uid: nil).isEmpty)
+        }
+    }
+
     @Test func unreachableBucketHidesNoOtherBackup() async throws {
         try await Self.made.copy(updatesStoreTag: true) { harness in
             var context = harness.context

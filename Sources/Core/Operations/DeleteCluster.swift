@@ -72,8 +72,9 @@ public struct DeleteCluster: Sendable {
                 }
                 // List the bucket first, because the keys for it are deleted with the state.
                 let uploaded = try await list(sent, of: name)
+                // Backups that are to be deleted get records too, so that a second run finds them if the bucket fails.
+                if let state, let sent { try await keep(uploaded, in: sent, of: state) }
                 if let state, !deletingBackups {
-                    if let sent { try await keep(uploaded, in: sent, of: state) }
                     // With --uid, this may be an older copy of the store, whose secrets can't decrypt later backups.
                     if try await !Admission(context).hasOlderSpec(state, seen: seen), !state.deleting, seen.network != nil {
                         try await BackupStore(name, in: context.store).refreshSecrets(of: identity, from: context.store)
@@ -87,12 +88,12 @@ public struct DeleteCluster: Sendable {
                 let report = try await open.run(audited, operation: CommandKind.delete.name, journal: journal)
                 // Remnants of a lost state must not become part of a new cluster with the same name.
                 if stored == nil { try await open.forget() }
+                // This lists the bucket again, because the control plane could upload backups until it was deleted.
+                if deletingBackups { try await sent?.removeAll() }
                 // A cluster that is restored from a backup needs its images, and so does the stored one if it stays.
                 if try await !keepsBackups(of: identity, removing: deletingBackups), stored?.uid == state?.uid {
                     try await ImageStore(name, in: context.store).removeAll()
                 }
-                // Last, so that an unreachable bucket leaves nothing else undone.
-                if deletingBackups { try await sent?.removeAll() }
                 return OperationResult(plan: plan, report: report)
             }
         }
