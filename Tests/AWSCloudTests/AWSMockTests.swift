@@ -29,10 +29,12 @@ struct AWSMockTests {
                 try await owner.send(EC2.CreateSecurityGroupRequest(description: "d", groupName: "g", vpcId: vpc)).groupId)
         }
 
-        func run(_ type: String = "t3.medium", token: String? = nil, market: MachineMarket? = nil) -> EC2.RunInstancesRequest {
+        func run(_ type: String = "t3.medium", token: String? = nil, market: MachineMarket? = nil, userData: String? = nil)
+            -> EC2.RunInstancesRequest
+        {
             EC2.RunInstancesRequest(
                 clientToken: token, imageId: Sample.image, instanceMarketOptions: market.map(EC2.InstanceMarketOptionsRequest.init),
-                instanceType: type, maxCount: 1, minCount: 1, subnetId: subnet)
+                instanceType: type, maxCount: 1, minCount: 1, subnetId: subnet, userData: userData)
         }
 
         func admit(_ ranges: String..., description: String = "x") -> EC2.AuthorizeSecurityGroupIngressRequest {
@@ -97,9 +99,7 @@ struct AWSMockTests {
                     ELBv2.CreateTargetGroupRequest(healthCheckIntervalSeconds: 1, name: "t", port: 1, protocol: "TCP", vpcId: $0.vpc))
             },
             Row("more user data than 16 KiB", "InvalidParameterValue") {
-                var run = $0.run()
-                run.userData = Data(repeating: 0x20, count: 16385).base64EncodedString()
-                _ = try await $0.owner.once(run)
+                _ = try await $0.owner.once($0.run(userData: Data(repeating: 0x20, count: 16385).base64EncodedString()))
             },
             Row("a client token reused with other parameters", "IdempotentParameterMismatch") {
                 _ = try await $0.owner.once($0.run(token: "a"))

@@ -122,9 +122,8 @@ import Testing
                 == (try JSONDecoder().decode(JSONValue.self, from: Data(policy.utf8))))
         _ = try await account.send(IAM.CreateInstanceProfileRequest(instanceProfileName: name))
         _ = try await account.send(IAM.AddRoleToInstanceProfileRequest(instanceProfileName: name, roleName: name))
-        let profiles = try await account.pages(IAM.ListInstanceProfilesForRoleRequest(roleName: name)).flatMap(\.instanceProfiles)
-        #expect(profiles.map(\.instanceProfileName) == [name])
-        #expect(try await account.pages(IAM.ListRolesRequest(pathPrefix: "/slipway/")).flatMap(\.roles).contains { $0.roleName == name })
+        let profile = try await account.send(IAM.GetInstanceProfileRequest(instanceProfileName: name)).instanceProfile
+        #expect(profile?.roles.map(\.roleName) == [name])
         #expect(try await account.pages(IAM.ListRolePoliciesRequest(roleName: name)).flatMap(\.policyNames) == ["p"])
         _ = try await account.send(IAM.RemoveRoleFromInstanceProfileRequest(instanceProfileName: name, roleName: name))
         _ = try await account.send(IAM.DeleteInstanceProfileRequest(instanceProfileName: name))
@@ -169,7 +168,6 @@ import Testing
             try await account.send(ELBv2.DescribeTagsRequest(resourceArns: [balancer])).tagDescriptions.first?.tags == [
                 ELBv2.Tag(key: "k", value: "v")
             ])
-        _ = try await account.send(ELBv2.DeleteListenerRequest(listenerArn: listener?.listenerArn))
         _ = try await account.send(ELBv2.DeleteLoadBalancerRequest(loadBalancerArn: balancer))
         _ = try await account.send(ELBv2.DeleteTargetGroupRequest(targetGroupArn: target))
         let gone = await #expect(throws: AWSError.self) {
@@ -186,7 +184,7 @@ import Testing
         #expect(image?.value?.hasPrefix("ami-") == true && image?.lastModifiedDate != nil)
         let missing = await #expect(throws: AWSError.self) { try await account.send(SSM.GetParameterRequest(name: "/none")) }
         #expect(missing?.code == "ParameterNotFound" && missing?.isNotFound == true)
-        #expect(try await account.send(Route53.ListHostedZonesByNameRequest(dnsName: "none.example.org")).hostedZones == [])
+        #expect(try await account.send(Route53.ListHostedZonesByNameRequest(dnsName: "none.example.org")).hostedZones.isEmpty)
         let zone = await #expect(throws: AWSError.self) {
             try await account.send(Route53.ListResourceRecordSetsRequest(hostedZoneId: "/hostedzone/Z0NONE"))
         }

@@ -51,7 +51,8 @@ import Testing
                     of: FakeTransport.text(200, "<DeleteVpcResponse><return>true</return></DeleteVpcResponse>"), operation: "DeleteVpc"))
                 == AWSNoOutput())
         let empty = try EC2.service.node(of: FakeTransport.text(200, "<DescribeVpcsResponse/>"), operation: "DescribeVpcs")
-        #expect(EC2.DescribeVpcsRequest.decode(empty) == EC2.DescribeVpcsResponse())
+        let page = EC2.DescribeVpcsRequest.decode(empty)
+        #expect(page.vpcs.isEmpty && page.nextToken == nil)
     }
 
     @Test(arguments: ["", "<DescribeVpcsResponse><vpcSet>", "<html/>", "{}", "<DescribeSubnetsResponse/>"])
@@ -66,9 +67,8 @@ import Testing
 
     /// A value of an unexpected type is treated as missing.
     @Test func valuesOfWrongTypeDecodeAsNil() throws {
-        let text =
-            "<DescribeSubnetsResponse><subnetSet><item><availableIpAddressCount>many</availableIpAddressCount></item></subnetSet></DescribeSubnetsResponse>"
-        let node = try EC2.service.node(of: FakeTransport.text(200, text), operation: "DescribeSubnets")
-        #expect(EC2.DescribeSubnetsRequest.decode(node) == EC2.DescribeSubnetsResponse(subnets: [EC2.Subnet()]))
+        let text = "<DescribeVolumesResponse><volumeSet><item><size>many</size></item></volumeSet></DescribeVolumesResponse>"
+        let node = try EC2.service.node(of: FakeTransport.text(200, text), operation: "DescribeVolumes")
+        #expect(EC2.DescribeVolumesRequest.decode(node).volumes.map(\.size) == [nil])
     }
 }

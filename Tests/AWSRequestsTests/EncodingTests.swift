@@ -103,7 +103,7 @@ import Testing
                     assumeRolePolicyDocument: #"{"Version": "2012-10-17"}"#, path: "/slipway/", roleName: "demo-nodes",
                     tags: [IAM.Tag(key: "k", value: "v")]),
                 IAM.PutRolePolicyRequest(policyDocument: "{}", policyName: "p", roleName: "demo-nodes"),
-                IAM.ListRolesRequest(marker: "m", maxItems: 100, pathPrefix: "/slipway/"),
+                IAM.ListAttachedRolePoliciesRequest(marker: "m", roleName: "r"),
                 IAM.TagRoleRequest(roleName: "r", tags: [IAM.Tag(key: "a", value: "1"), IAM.Tag(key: "b", value: "2")]),
                 STS.AssumeRoleRequest(durationSeconds: 900, roleArn: "arn:r", roleSessionName: "s"),
                 STS.GetCallerIdentityRequest(),
@@ -138,7 +138,7 @@ import Testing
         try expect(
             [
                 SSM.GetParameterRequest(name: "/aws/service/ami/x", withDecryption: true),
-                KMS.EncryptRequest(encryptionContext: ["cluster": "demo", "a": "b"], keyId: "alias/x", plaintext: [0, 1, 254, 255]),
+                KMS.DecryptRequest(ciphertextBlob: [0, 1, 254, 255], encryptionContext: ["cluster": "demo", "a": "b"]),
                 KMS.DecryptRequest(ciphertextBlob: [1, 2, 3]),
                 KMS.GenerateDataKeyRequest(encryptionContext: ["slipway:cluster": "demo"], keyId: "alias/x", keySpec: "AES_256"),
                 KMS.DescribeKeyRequest(keyId: "k\"é"),

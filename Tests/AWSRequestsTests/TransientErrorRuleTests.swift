@@ -30,7 +30,7 @@ import Testing
         uniqueKeysWithValues: [
             named(EC2.RunInstancesRequest()), named(EC2.ModifyVpcAttributeRequest()), named(EC2.CreateSubnetRequest()),
             named(EC2.CreateRouteTableRequest()), named(EC2.CreateSecurityGroupRequest()), named(EC2.AttachInternetGatewayRequest()),
-            named(EC2.CreateTagsRequest()), named(EC2.DeleteTagsRequest()), named(EC2.ModifySubnetAttributeRequest()),
+            named(EC2.CreateTagsRequest()), named(EC2.DeleteTagsRequest()),
             named(EC2.AssociateRouteTableRequest()), named(EC2.DisassociateRouteTableRequest()), named(EC2.CreateNatGatewayRequest()),
             named(EC2.DeleteNatGatewayRequest()), named(EC2.CreateRouteRequest()), named(EC2.ReplaceRouteRequest()),
             named(EC2.DeleteRouteRequest()), named(EC2.AuthorizeSecurityGroupIngressRequest()),
@@ -40,7 +40,7 @@ import Testing
             named(EC2.DetachInternetGatewayRequest()), named(EC2.DeleteRouteTableRequest()), named(EC2.StartInstancesRequest()),
             named(EC2.StopInstancesRequest()), named(EC2.TerminateInstancesRequest()), named(EC2.ReleaseAddressRequest()),
             named(EC2.DeleteVolumeRequest()), named(EC2.DeleteNetworkInterfaceRequest()), named(EC2.DescribeVpcsRequest()),
-            named(ELBv2.CreateListenerRequest()), named(ELBv2.RegisterTargetsRequest()), named(ELBv2.ModifyTargetGroupRequest()),
+            named(ELBv2.CreateListenerRequest()), named(ELBv2.RegisterTargetsRequest()),
             named(ELBv2.AddTagsRequest()), named(ELBv2.ModifyLoadBalancerAttributesRequest()), named(ELBv2.CreateLoadBalancerRequest()),
             named(ELBv2.DeleteTargetGroupRequest()), named(ELBv2.DeleteLoadBalancerRequest()), named(IAM.PutRolePolicyRequest()),
             named(IAM.TagRoleRequest()), named(IAM.AddRoleToInstanceProfileRequest()), named(IAM.DeleteRoleRequest()),

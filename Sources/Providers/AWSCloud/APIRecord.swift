@@ -59,7 +59,7 @@ struct RecordOwner: Sendable, Equatable {
 }
 
 /// The record sets that a hosted zone holds for an API record's name and its owner record.
-struct RecordSets: Sendable, Equatable {
+struct RecordSets: Sendable {
     var record: APIRecord
     /// The A, AAAA and CNAME record sets.
     var addresses: [Route53.ResourceRecordSet] = []

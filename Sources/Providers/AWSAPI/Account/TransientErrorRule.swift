@@ -49,7 +49,7 @@ struct TransientErrorRule: Sendable, Equatable {
                 "ModifyVpcAttribute", "CreateSubnet", "CreateRouteTable", "CreateSecurityGroup", "AttachInternetGateway", "CreateTags",
             ], ["InvalidVpcID.NotFound"], for: .seconds(30), "a new VPC takes a moment to propagate"),
         TransientErrorRule(
-            "EC2", ["ModifySubnetAttribute", "AssociateRouteTable", "CreateNatGateway", "RunInstances", "CreateTags"],
+            "EC2", ["AssociateRouteTable", "CreateNatGateway", "RunInstances", "CreateTags"],
             ["InvalidSubnetID.NotFound", "InvalidSubnet"], mentioning: "not exist", for: .seconds(30),
             "a new subnet takes a moment to propagate"),
         TransientErrorRule(
@@ -122,7 +122,7 @@ struct TransientErrorRule: Sendable, Equatable {
             "the NAT gateway is changing state"),
         // MARK: Load balancers
         TransientErrorRule(
-            "ELBv2", ["CreateListener", "RegisterTargets", "ModifyTargetGroup", "AddTags"], ["TargetGroupNotFound"], for: .seconds(30),
+            "ELBv2", ["CreateListener", "RegisterTargets", "AddTags"], ["TargetGroupNotFound"], for: .seconds(30),
             "a new target group takes a moment to propagate"),
         TransientErrorRule(
             "ELBv2", ["CreateListener", "ModifyLoadBalancerAttributes", "AddTags"], ["LoadBalancerNotFound"], for: .seconds(30),
