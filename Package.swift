@@ -80,15 +80,18 @@ let package = Package(
         target(
             "SlipwayCommands", in: .cli,
             [
-                "Operations", "Engine", "Planning", "LocalCloud", "AWSCloud", "HostsCloud", "AWSAPI", "SSH", "KubernetesAPI", "Assets",
-                "StateStore", "PKI", "KopsImport", "SpecFormat", "Bootstrap", "Addons", "HostFiles", "ClusterModel", argumentParser, yams,
-                "UnaryRPC", nioCore, nioPosix, nioHTTP1,
-                subprocess, "CZlib",
+                "Rehearsal", "Operations", "Engine", "Planning", "LocalCloud", "AWSCloud", "HostsCloud", "AWSAPI", "SSH", "KubernetesAPI",
+                "Assets", "StateStore", "PKI", "KopsImport", "SpecFormat", "Bootstrap", "Addons", "HostFiles", "ClusterModel",
+                argumentParser, yams, "UnaryRPC", nioCore, nioPosix, nioHTTP1, subprocess, "CZlib",
             ]),
+        // Separate from Operations, so that a change to the simulator doesn't rebuild it.
+        target(
+            "Rehearsal", in: .core,
+            ["Operations", "Engine", "Drivers", "Planning", "SimulatedCloud", "PKI", "StateStore", "Bootstrap", "ClusterModel"]),
         target(
             "Operations", in: .core,
             [
-                "Engine", "Drivers", "Planning", "PlanAudit", "SimulatedCloud", "PKI", "StateStore", "SpecFormat", "Bootstrap", "Addons",
+                "Engine", "Drivers", "Planning", "PlanAudit", "PKI", "StateStore", "SpecFormat", "Bootstrap", "Addons",
                 "Redaction", "HostFiles", "ClusterModel", crypto, cryptoExtras,
             ]),
         target("Redaction", in: .core, ["Addons", "ClusterModel", yams]),
@@ -134,7 +137,7 @@ let package = Package(
             name: "slipway-bench",
             dependencies: [
                 "Operations", "Engine", "Planning", "SimulatedCloud", "AWSCloud", "AWSAPI", "StateStore", "PKI", "ClusterModel",
-                "SSH", "TestSupport",
+                "Rehearsal", "SSH", "TestSupport",
             ], path: "Benchmarks", exclude: ["kubeadm", "scripts", "terraform"], swiftSettings: swiftSettings),
         tests("ClusterModel", []),
         tests("HostFiles", [subprocess]),
@@ -165,17 +168,15 @@ let package = Package(
         tests(
             "Operations",
             [
-                "Addons", "AWSCloud", "Bootstrap", "Drivers", "Engine", "PKI", "Planning", "SimulatedCloud", "StateStore", crypto,
-                cryptoExtras,
-                subprocess,
+                "Addons", "AWSCloud", "Bootstrap", "Drivers", "Engine", "PKI", "Planning", "Rehearsal", "SimulatedCloud", "StateStore",
+                crypto, cryptoExtras, subprocess,
             ],
             exclude: ["instance.py"]),
         tests(
             "SlipwayCommands",
             [
-                "Assets", argumentParser, "Bootstrap", "Engine", "Operations", "PKI", "Planning", "SimulatedCloud", "SimulatedProgram",
-                "SpecFormat",
-                "StateStore", "UnaryRPC", subprocess, yams,
+                "Assets", argumentParser, "Bootstrap", "Engine", "Operations", "PKI", "Planning", "Rehearsal", "SimulatedCloud",
+                "SimulatedProgram", "SpecFormat", "StateStore", "UnaryRPC", subprocess, yams,
             ],
             exclude: ["Golden"]),
         .testTarget(

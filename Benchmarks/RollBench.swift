@@ -3,6 +3,7 @@ import Foundation
 import Operations
 import PKI
 import Planning
+import Rehearsal
 import SimulatedCloud
 
 /// Rolls a pool of 1,000 simulated machines and compares the duration with its lower bound.

@@ -3,6 +3,7 @@ import Engine
 import Foundation
 import Operations
 import Planning
+import Rehearsal
 import SimulatedCloud
 import StateStore
 

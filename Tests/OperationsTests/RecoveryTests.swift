@@ -4,6 +4,7 @@ import Engine
 import Foundation
 import PKI
 import Planning
+import Rehearsal
 import SimulatedCloud
 import StateStore
 import TestSupport

@@ -1,6 +1,7 @@
 import ClusterModel
 import Foundation
 import Operations
+import Rehearsal
 import SimulatedCloud
 import TestSupport
 import Testing

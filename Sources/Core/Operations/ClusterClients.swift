@@ -1,11 +1,11 @@
-import Bootstrap
-import ClusterModel
-import Drivers
+package import Bootstrap
+package import ClusterModel
+package import Drivers
 import PKI
 import Planning
 
 /// The clients for one cluster: its secrets, SSH logins to its machines, and its API.
-struct ClusterClients: Sendable {
+package struct ClusterClients: Sendable {
     let infrastructure: Infrastructure
     let secretsCache: SecretsCache
     let login: MachineLogin
@@ -21,12 +21,12 @@ struct ClusterClients: Sendable {
     }
 
     /// Creates clients for a read-only command. Changes to the secrets are not saved.
-    init(_ infrastructure: Infrastructure, secrets: [String: Secret]?, run: RunContext) {
+    package init(_ infrastructure: Infrastructure, secrets: [String: Secret]?, run: RunContext) {
         self.init(infrastructure, secretsCache: SecretsCache(load: { secrets }, save: { _ in }), run: run)
     }
 
     /// - Parameter machines: see `Observer.machines`.
-    func observe(_ state: ClusterState, _ workload: Observer.Reading = .nothing, only machines: Set<String>? = nil) async throws
+    package func observe(_ state: ClusterState, _ workload: Observer.Reading = .nothing, only machines: Set<String>? = nil) async throws
         -> Observation
     {
         let observer = Observer(
@@ -57,7 +57,7 @@ struct ClusterClients: Sendable {
     /// - Parameters:
     ///   - problems: returns the problems of the control plane and of one machine.
     ///   - forget: removes the cluster from the store.
-    func drivers(
+    package func drivers(
         for plan: Plan, store: String, storeID: String? = nil, runID: String = "run", backup: RestoredBackup = RestoredBackup(),
         digests: NodeDigests = NodeDigests(), watchesBoots: Bool = true,
         problems: @escaping @Sendable (_ machine: String) async throws -> [String] = { _ in [] },
@@ -80,7 +80,7 @@ struct ClusterClients: Sendable {
     }
 
     /// Runs `work` and closes the connections, even if it fails.
-    func closing<Result: Sendable>(after work: () async throws -> Result) async throws -> Result {
+    package func closing<Result: Sendable>(after work: () async throws -> Result) async throws -> Result {
         do {
             let result = try await work()
             await api.close()

@@ -6,7 +6,7 @@ import Foundation
 import Planning
 
 /// Reads the actual state for planning and validation: the cloud in a few calls, all machines concurrently, and the API.
-struct Observer: Sendable {
+package struct Observer: Sendable {
     let cloud: any Cloud
     let hosts: any HostAccess
     let login: MachineLogin
@@ -18,7 +18,7 @@ struct Observer: Sendable {
     var machines: Set<String>?
 
     /// How much of the workload to read.
-    enum Reading {
+    package enum Reading {
         case nothing
         /// All pods, and the other things that only a validation reads.
         case health

@@ -1,11 +1,11 @@
-import ClusterModel
+package import ClusterModel
 import Engine
 
 /// An in-memory journal, for rehearsals and for deleting a cluster that has lost its state and is known only by its tags.
-actor TransientJournal: RunJournal {
+package actor TransientJournal: RunJournal {
     private var current: ClusterState
 
-    init(_ state: ClusterState) { current = state }
+    package init(_ state: ClusterState) { current = state }
 
     init(_ identity: ClusterIdentity, provider: CloudProvider) {
         current = ClusterState(lineage: "", uid: identity.uid, desired: TransientJournal.unknown(identity.name, provider))
@@ -23,8 +23,8 @@ actor TransientJournal: RunJournal {
                 deletionProtection: false))
     }
 
-    func state() async -> ClusterState { current }
-    func record(_ change: StateChange) async throws { current.apply(change) }
-    func stepStarted(_ id: String) async throws {}
-    func stepDone(_ id: String) async throws {}
+    package func state() async -> ClusterState { current }
+    package func record(_ change: StateChange) async throws { current.apply(change) }
+    package func stepStarted(_ id: String) async throws {}
+    package func stepDone(_ id: String) async throws {}
 }

@@ -1,5 +1,6 @@
 import ClusterModel
 import Operations
+import Rehearsal
 import Testing
 
 @testable import SlipwayCommands

@@ -1,6 +1,6 @@
 import ClusterModel
 import Foundation
-import Operations
+import Rehearsal
 
 /// Formats a rehearsal as a table of steps and their times, followed by a summary.
 struct RehearsalText {

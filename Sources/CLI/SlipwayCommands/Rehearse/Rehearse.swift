@@ -1,6 +1,7 @@
 import ArgumentParser
 import ClusterModel
 import Operations
+import Rehearsal
 
 struct Rehearse: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,5 +1,6 @@
 public import ClusterModel
 import Drivers
+public import Operations
 import PKI
 import Planning
 import SimulatedCloud
@@ -22,7 +23,7 @@ public struct RehearseCluster: Sendable {
     ) async throws -> (plan: Plan, rehearsal: Rehearsal) {
         let stored = try await context.store.readState(name)
         guard var state = stored ?? spec.map({ ClusterState(lineage: "rehearsal", uid: "00000000", desired: $0) }) else {
-            _ = try await context.recoveredState(of: name)
+            _ = try await Inspect(context).spec(name)
             throw SlipwayError(.bug, doing: "rehearsing", cause: "neither a state nor a spec")
         }
         let secrets = stored == nil ? nil : try await context.store.readSecrets(name)

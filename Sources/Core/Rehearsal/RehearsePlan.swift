@@ -3,6 +3,7 @@ public import ClusterModel
 import Drivers
 public import Engine
 public import Foundation
+import Operations
 import PKI
 public import SimulatedCloud
 import StateStore
