@@ -22,6 +22,7 @@ struct HybridCloud: CloudWithDefaults, LoadBalancerService {
         try await aws.checkPermissions(toCreate: spec, as: cluster)
     }
     func warnings(on spec: Cluster) async throws -> [String] { try await aws.warnings(on: spec) }
+    func warnings(onCreating spec: Cluster) async throws -> [String] { try await aws.warnings(onCreating: spec) }
     func warnings(onDeleting cluster: ClusterIdentity) async throws -> [String] { try await aws.warnings(onDeleting: cluster) }
     func targets(_ cluster: ClusterIdentity) async throws -> [String: TargetState] { [:] }
     func instanceTypes() async throws -> [InstanceOffer] { try await aws.instanceTypes() }

@@ -66,15 +66,13 @@ struct FirstRunTests {
         for (mode, expected) in [("", [false, false]), ("block-ingress", [true, false]), ("block-bidirectional", [true, true])] {
             try await account.setSwitch("block-public-access", to: mode)
             for (spec, isWarned) in zip([Sample.spec(), isolated], expected) {
-                let warnings = try await account.cloud().warnings(on: Cluster(name: "demo", spec: spec))
+                let warnings = try await account.cloud().warnings(onCreating: Cluster(name: "demo", spec: spec))
                 #expect(warnings.contains { $0.hasPrefix("VPC Block Public Access is set to \(mode)") } == isWarned, "\(mode)")
             }
         }
 
+        // These are the only warnings that an existing cluster gets.
         let cloud = try account.cloud()
-        _ = try await cloud.ensureNetwork(Sample.network())
-        _ = try await cloud.createMachine(Sample.machine(Sample.worker, .worker))
-        _ = try await cloud.observe(Sample.identity)
         #expect(try await !cloud.warnings(on: Cluster(name: "demo", spec: Sample.spec())).joined().contains("Block Public Access"))
     }
 }

@@ -36,6 +36,9 @@ struct GuardedCloud: Cloud {
         try await interruptibleRead { try await base.checkPermissions(toCreate: spec, as: cluster) }
     }
     func warnings(on spec: Cluster) async throws -> [String] { try await interruptibleRead { try await base.warnings(on: spec) } }
+    func warnings(onCreating spec: Cluster) async throws -> [String] {
+        try await interruptibleRead { try await base.warnings(onCreating: spec) }
+    }
     func newerImages(_ cluster: ClusterIdentity, spec: ClusterSpec) async throws -> [String: String] {
         try await interruptibleRead { try await base.newerImages(cluster, spec: spec) }
     }

@@ -1,7 +1,6 @@
 import AWSAPI
 import AWSRequests
-import ClusterModel
-import Synchronization
+public import ClusterModel
 
 extension AWSCloud {
     /// Private, shared, link-local, loopback and documentation ranges. No connection from the internet comes from one of them.
@@ -26,10 +25,9 @@ extension AWSCloud {
     }
 
     /// Warns if VPC Block Public Access would cut a new cluster off. It isn't an error, because the VPC or its subnets may be excluded.
-    func blockedAccessWarnings(_ cluster: Cluster, _ desired: DesiredAWSNetwork) async -> [String] {
-        // An existing cluster would repeat the warning in every plan, and its keeper's role isn't allowed to ask.
-        let instances = known.withLock { $0.observed.values.flatMap(\.instances) }
-        guard !instances.contains(where: { Self.isOwned($0.tags, by: cluster.name) }) else { return [] }
+    /// An existing cluster isn't checked: it would repeat the warning in every plan, and its keeper's role lacks the permission.
+    public func warnings(onCreating spec: Cluster) async throws -> [String] {
+        let desired = try DesiredAWSNetwork(spec.spec)
         let options = try? await aws.send(EC2.DescribeVpcBlockPublicAccessOptionsRequest()).vpcBlockPublicAccessOptions
         guard let mode = options?.internetGatewayBlockMode, mode != "off" else { return [] }
         // block-ingress still lets NAT gateways connect to the internet.

@@ -135,7 +135,6 @@ extension AWSCloud {
         ]
         warnings += Self.bill(spec.spec, desired, gibibytes: gibibytes) + spotWarnings(spec.spec)
         warnings += Self.accessWarnings(spec.spec, desired)
-        warnings += await blockedAccessWarnings(spec, desired)
         warnings += await volumeKeyWarnings(spec.spec)
         warnings += await quotaWarnings(spec)
         return warnings

@@ -32,6 +32,8 @@ public protocol Cloud: Sendable {
 
     /// Returns warnings to show before the spec's machines are created. Changes nothing.
     func warnings(on spec: Cluster) async throws -> [String]
+    /// Returns further warnings for a cluster that has no machines yet. Changes nothing.
+    func warnings(onCreating spec: Cluster) async throws -> [String]
     /// Returns warnings about other resources that are deleted with the cluster's network, or left behind. Changes nothing.
     func warnings(onDeleting cluster: ClusterIdentity) async throws -> [String]
     /// Returns the name of the image that each machine would get today, for the machines that were created from another one.
@@ -99,6 +101,7 @@ extension CloudWithDefaults {
     public var sharesAPIAddress: Bool { provider.traits.sharesAPIAddress }
     public var hostKeysAreSeeds: Bool { provider.traits.hostKeysAreSeeds }
     public var calls: [String: Int]? { nil }
+    public func warnings(onCreating spec: Cluster) async throws -> [String] { [] }
     public func warnings(onDeleting cluster: ClusterIdentity) async throws -> [String] { [] }
     public func newerImages(_ cluster: ClusterIdentity, spec: ClusterSpec) async throws -> [String: String] { [:] }
     public func preflight(_ machines: [DesiredMachine], of spec: Cluster) async throws {}
