@@ -89,12 +89,15 @@ import Testing
     }
 
     @Test func otherManifestsOnTheHostNetworkWaitForTheWebhook() async throws {
-        func agent(_ name: String, mounting path: String) -> String {
+        func agent(_ name: String, mounting path: String, kind: String = "DaemonSet") -> String {
             let pod = "{hostNetwork: true, volumes: [{name: host, hostPath: {path: \(path)}}]}"
             return "{apiVersion: v1, kind: ServiceAccount, metadata: {name: \(name), annotations: {\(Addon.roleAnnotation): x}}}\n---\n"
-                + "{apiVersion: apps/v1, kind: DaemonSet, metadata: {name: \(name)}, spec: {template: {spec: \(pod)}}}"
+                + "{apiVersion: apps/v1, kind: \(kind), metadata: {name: \(name)}, spec: {template: {spec: \(pod)}}}"
         }
-        let manifests = ["logs": agent("logs", mounting: "/var/log"), "network": agent("network", mounting: "/etc/cni/net.d")]
+        let manifests = [
+            "logs": agent("logs", mounting: "/var/log"), "network": agent("network", mounting: "/etc/cni/net.d"),
+            "operator": agent("operator", mounting: "/run", kind: "Deployment"),
+        ]
         var cluster = Self.spec([Self.webhook], manifests: manifests)
         cluster.spec.network.provider = .other
         try await Self.made.copy { harness in

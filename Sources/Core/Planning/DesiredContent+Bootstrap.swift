@@ -53,12 +53,14 @@ extension DesiredContent {
         }
     }
 
-    /// Returns the add-ons that mount the host's CNI configuration. If none does, an operator may install the pod network, and any add-on
-    /// that can start without one may be that operator.
+    /// Returns the add-ons that may be part of the pod network: those with pods on the host's network, except for mere node agents.
+    /// A node agent is told apart only if another add-on mounts the host's CNI configuration.
     private static func possiblePodNetworks(among addons: [(name: String, objects: [JSONValue])]) -> Set<String> {
-        let candidates = addons.filter { $0.objects.contains(where: Addon.usesHostNetwork) }
-        let certain = candidates.filter { $0.objects.contains(where: mountsCNIConfiguration) }
-        return Set((certain.isEmpty ? candidates : certain).map(\.name))
+        let candidates = addons.map { (name: $0.name, objects: $0.objects.filter(Addon.usesHostNetwork)) }.filter { !$0.objects.isEmpty }
+        guard candidates.contains(where: { $0.objects.contains(where: mountsCNIConfiguration) }) else { return Set(candidates.map(\.name)) }
+        // A network's operator may be in a manifest of its own, and its agents wait for it.
+        let isNetwork: (JSONValue) -> Bool = { mountsCNIConfiguration($0) || $0["kind"] != .string("DaemonSet") }
+        return Set(candidates.filter { $0.objects.contains(where: isNetwork) }.map(\.name))
     }
 
     private static func mountsCNIConfiguration(_ object: JSONValue) -> Bool {
