@@ -54,9 +54,6 @@ struct LoadBalancerControllerTests {
             request.protocol = "HTTP"
             return try await aws.send(request).targetGroups.first?.targetGroupArn
         }
-        func denied(_ work: () async throws -> Void) async -> String? {
-            await #expect(throws: AWSError.self) { try await work() }?.denial?.permission
-        }
 
         let own = try await create("own", uid, as: controller)
         _ = try await controller.send(ELBv2.DeleteTargetGroupRequest(targetGroupArn: own))
@@ -80,5 +77,10 @@ struct LoadBalancerControllerTests {
         spec.backups = BackupSpec(store: long)
         let refused = await #expect(throws: SlipwayError.self) { try await cloud.preflight(Cluster(name: "demo", spec: spec)) }
         #expect(refused?.cause.contains("IAM allows 10240") == true)
+    }
+
+    // Not a local function, in which an incremental build mistakes the macro for synchronous code.
+    private func denied(_ work: () async throws -> Void) async -> String? {
+        await #expect(throws: AWSError.self) { try await work() }?.denial?.permission
     }
 }
