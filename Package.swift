@@ -4,7 +4,7 @@ import PackageDescription
 // A target imports only targets that are listed after it, and only executables import SlipwayCommands.
 // ClusterModel, Planning, Bootstrap and PKI import no networking library.
 
-let swiftSettings: [SwiftSetting] = [
+let languageSettings: [SwiftSetting] = [
     .swiftLanguageMode(.v6),
     .enableUpcomingFeature("ExistentialAny"),
     .enableUpcomingFeature("InternalImportsByDefault"),
@@ -12,6 +12,10 @@ let swiftSettings: [SwiftSetting] = [
     // Applies to Slipway's targets only, not to dependencies.
     .treatAllWarnings(as: .error),
 ]
+
+// `scripts/build --incremental`. scripts/compile/swiftc recognizes Slipway's modules by this definition.
+let isIncremental = Context.environment["SLIPWAY_BUILD_INCREMENTAL"] != nil
+let swiftSettings = languageSettings + (isIncremental ? [.define("SLIPWAY_INCREMENTAL", .when(configuration: .debug))] : [])
 
 /// The folder that holds a group of targets.
 enum Group: String {
@@ -191,3 +195,6 @@ let package = Package(
             swiftSettings: swiftSettings),
     ]
 )
+
+// `scripts/build --only-tests`. All test targets are linked into one program, so SwiftPM can't build just one of them.
+if let name = Context.environment["SLIPWAY_BUILD_ONLY_TESTS"] { package.targets.removeAll { $0.isTest && $0.name != name } }

@@ -108,6 +108,10 @@ show_failure() {
   say "more in ${1#"$root"/}"
 }
 
+# Build options that refuse the import of a module that isn't a declared dependency. The check takes seconds, even if nothing has changed.
+# shellcheck disable=SC2034
+readonly check_imports=(--explicit-target-dependency-import-check error)
+
 # One build at a time in a clone: the package manager's own lock lets a second one end with "database is locked". Held until
 # this script and what it started have ended.
 lock_build() {
