@@ -83,7 +83,6 @@ struct MatrixCluster: Sendable, Hashable, CustomStringConvertible {
         let simulator = Simulator(copying: original.simulator, run: clock.context, monitor: SafetyMonitor())
         var shell = Shell(folder: folder, simulator: simulator, clock: clock)
         shell.width = 120
-        shell.parser = .shared
         return try await body(shell)
     }
 }

@@ -25,7 +25,6 @@ struct Shell: Sendable {
     var answers: [String] = []
     /// The user's replies to password prompts.
     var secretAnswers: [String] = []
-    var parser: CachingParser?
 
     struct Run: Sendable {
         var code: Int32
@@ -97,10 +96,7 @@ struct Shell: Sendable {
             }, overrides: { try Simulation.overrides($0, $1) },
             // Reminders go by real time, so they would appear in the output whenever the host is busy.
             reminderInterval: .seconds(86_400))
-        let code =
-            if let parser { await SlipwayMain.main(arguments, in: commandEnvironment, parse: parser.parse) } else {
-                await SlipwayMain.main(arguments, in: commandEnvironment)
-            }
+        let code = await SlipwayMain.main(arguments, in: commandEnvironment, parse: CachingParser.shared.parse)
         let run = Run(code: code, output: output.all, messages: messages.all)
         if !color, height == nil {
             #expect(!(run.output + run.messages).contains("\u{1B}"), "escape codes on a plain page", sourceLocation: sourceLocation)

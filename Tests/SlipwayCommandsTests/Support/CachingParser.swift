@@ -1,0 +1,29 @@
+import ArgumentParser
+import Synchronization
+
+@testable import SlipwayCommands
+
+/// Parses each command line once. In a debug build, the parser's checks of its own declarations would take a third of a command's time.
+final class CachingParser: Sendable {
+    /// Commands are structs of parsed values, and each caller gets a copy, so no state is shared.
+    private struct Parsed: @unchecked Sendable {
+        let result: Result<any ParsableCommand, any Error>
+    }
+
+    private struct Key: Hashable {
+        var arguments: [String]
+        /// The only part of the environment that a command's `validate()` reads.
+        var defaultCluster = CommandEnvironment.current.variable(DefaultCluster.variable)
+    }
+
+    static let shared = CachingParser()
+
+    private let known = Mutex<[Key: Parsed]>([:])
+
+    func parse(_ arguments: [String]) throws -> any ParsableCommand {
+        let key = Key(arguments: arguments)
+        let parsed = known.withLock { $0[key] } ?? Parsed(result: Result { try Slipway.parseAsRoot(arguments) })
+        known.withLock { $0[key] = parsed }
+        return try parsed.result.get()
+    }
+}
