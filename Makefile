@@ -1,7 +1,7 @@
 # The one entry point for people. The work itself is in scripts/.
 
 .DEFAULT_GOAL := help
-.PHONY: help install dist image package release man build assets demo test test-unit test-long test-aws test-current bench lint golden clean
+.PHONY: help install dist image package release man build assets demo check test test-unit test-long test-aws test-current bench lint golden clean
 MAKEFLAGS += --no-print-directory
 PREFIX ?= /usr/local
 
@@ -44,6 +44,9 @@ lint: ## check the format, the scripts and that nothing warns
 	@scripts/setup lint
 	@scripts/lint
 
+check: ## the everyday check: lint, the tests of what changed, and a real cluster if shared code changed (BASE=COMMIT)
+	@scripts/check $(BASE)
+
 test: ## set up and test everything, unit to end to end (as root)
 	@scripts/test
 
@@ -65,7 +68,7 @@ bench: ## measure beside floors and peers in one run; prints ratios (as root; Be
 golden: ## regenerate the golden files from the current code
 	@scripts/setup test
 	@scripts/build --build-tests
-	SLIPWAY_REFRESH_GOLDEN=1 swift test --skip-build --disable-xctest --enable-swift-testing --skip EndToEndTests --skip CrashMatrixTests
+	SLIPWAY_REFRESH_GOLDEN=1 .build/debug/slipwayPackageTests.xctest --testing-library swift-testing --skip EndToEndTests --skip CrashMatrixTests
 	@git status --short -- Tests
 
 clean: ## remove what was built here (the caches stay)

@@ -1,12 +1,14 @@
 import Foundation
 import Testing
 
-/// `scripts/test` selects long and timed tests by name, so a renamed test would silently run in the wrong group, or not at all.
+/// The scripts select long and timed tests by name, so a renamed test would silently run in the wrong group, or not at all.
 @Suite struct TestSelectionTests {
     private static let root = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../..").standardized
 
     @Test func everySelectedNameExists() throws {
-        let script = try String(contentsOf: Self.root.appending(path: "scripts/test"), encoding: .utf8)
+        let script = try ["test", "check", "testing/suites.sh", "testing/affected-tests"].map {
+            try String(contentsOf: Self.root.appending(path: "scripts/\($0)"), encoding: .utf8)
+        }.joined()
         let lists = script.matches(of: /readonly (?:long_|longer_|timed_)\w+='([^']+)'/).map { String($0.1) }
         let suites = script.matches(of: /\b[A-Z]\w+Tests\b/).map { String($0.0) }
         let names = Set(lists.flatMap { $0.matches(of: /\w+/).map { String($0.0) } } + suites)

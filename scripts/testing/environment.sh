@@ -1,0 +1,63 @@
+# shellcheck shell=bash
+#
+# Installs the programs that tests use, and tells the tests where they are. Source it after runner.sh.
+
+# shellcheck disable=SC2034,SC2154 # variables are shared with lib.sh, runner.sh and the scripts that source this
+
+mirror= # of Kubernetes
+
+# The installs run in the background, so that they can overlap with the build.
+start_installs() {
+  start_job python "$artifacts/python.log" "$root/scripts/python/python-env"
+  start_job python-s3 "$artifacts/python-s3.log" "$root/scripts/python/python-env" s3
+  # shellcheck disable=SC2016 # a script for another shell
+  start_job tools "$artifacts/tools.log" sh -c 'for name in helm seaweedfs traefik; do "$0" $name || :; done' "$root/scripts/tool"
+}
+
+start_assets() { start_job assets "$artifacts/assets.log" "$root/scripts/prepare/assets"; }
+
+# Call this after the build.
+finish_installs() {
+  SLIPWAY_TEST_BINARY=$(realpath "$root/.build/debug")/slipway
+  await_job python && await_job python-s3 && await_job tools || return 1
+  # kubectl reads what the tests write, and a python3 has the Kubernetes client.
+  PATH=$(python_env)/bin:$PATH
+  # The stores on S3 are tested against a server.
+  SLIPWAY_TEST_S3_PYTHON=$(python_env s3)/bin/python
+  export SLIPWAY_TEST_BINARY SLIPWAY_TEST_S3_PYTHON
+  find_tools
+}
+
+# What the end-to-end tests are told about this machine.
+tell_tests() {
+  await_assets || return 1
+  export SLIPWAY_TEST_MIRROR=$mirror SLIPWAY_TEST_ARTIFACTS=$artifacts
+}
+
+# find_tool NAME [TESTS]: puts a program of conda-forge on PATH and sets `tool` to its folder. Without micromamba, it says so and leaves
+# out the tests that match TESTS.
+find_tool() {
+  local status=0
+  tool=$("$root/scripts/tool" "$1" 2>"$artifacts/tool.log") || status=$?
+  if ((status == 0)); then
+    say "$1: ${tool##*/}"
+    PATH=$tool/bin:$PATH
+  elif ((status == 69)); then
+    say "left out: ${2:-the tests against $1}, because $(tail -n 1 "$artifacts/tool.log")"
+    [[ -z ${2:-} ]] || left_out+=(--skip "$2")
+    skipped=$((skipped + 1))
+  else
+    show_failure "$artifacts/tool.log"
+    return 1
+  fi
+}
+
+find_tools() {
+  local tool
+  find_tool helm helmChartIsInstalled || return 1
+  find_tool seaweedfs || return 1
+  export SLIPWAY_TEST_SEAWEEDFS=${tool:+$tool/bin/weed}
+  [[ -n ${SLIPWAY_TEST_LONG:-} && -z ${SLIPWAY_BENCH_TERRAFORM_PLUGINS:-} ]] || return 0
+  find_tool opentofu TerraformTests || return 1
+  export SLIPWAY_BENCH_TERRAFORM_PLUGINS=${tool:+$tool/providers} SLIPWAY_TEST_TERRAFORM=tofu
+}
