@@ -87,22 +87,25 @@ struct Cgroups: Sendable, Equatable {
     }
 
     /// Returns all processes in the cgroup and its descendants, in any hierarchy.
-    func members(_ name: String) throws -> Set<Int32> {
-        var found: Set<Int32> = []
-        for folder in folders(name) {
-            for cgroup in try Self.tree(folder) {
-                let text = (try? disk.text("\(cgroup)/cgroup.procs")) ?? nil
-                found.formUnion((text ?? "").split(separator: "\n").compactMap { Int32($0) }.filter { $0 > 0 })
-            }
-        }
-        return found
-    }
+    func members(_ name: String) throws -> Set<Int32> { Set(try folders(name).flatMap(Self.processes)) }
 
     /// Returns the machine's PID 1, or nil if the machine isn't running.
     func leader(_ name: String) throws -> ProcessStatus? {
         let depth = ProcessStatus.read("self")?.namespacePIDs.count ?? 1
-        // systemd keeps its own hierarchy tidy, so PID 1 is found near the top.
-        return try members(name).sorted().lazy.compactMap { ProcessStatus.read("\($0)") }.first { $0.isInit(below: depth) }
+        // Every observation asks for this. A running machine is in each hierarchy, and cgroup v1 has a dozen of them.
+        for folder in folders(name) {
+            for process in try Self.processes(below: folder) {
+                if let status = ProcessStatus.read("\(process)"), status.isInit(below: depth) { return status }
+            }
+        }
+        return nil
+    }
+
+    /// Returns the processes in a cgroup's folder and its descendants, in ascending order.
+    private static func processes(below folder: String) throws -> [Int32] {
+        try tree(folder).flatMap { cgroup in
+            ((try? disk.text("\(cgroup)/cgroup.procs")) ?? "").split(separator: "\n").compactMap { Int32($0) }.filter { $0 > 0 }
+        }.sorted()
     }
 
     /// Returns the names of top-level cgroups in any hierarchy that start with `prefix`.
