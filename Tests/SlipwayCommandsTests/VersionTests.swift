@@ -26,9 +26,9 @@ import Testing
     @Test(.enabled(if: isClone, "this is not a Git clone")) func commitComesFromTheCloneOrTheArchive() async throws {
         let script = """
             set -e
-            mkdir -p clone/scripts clone/copy archive
-            cp "$STAMP" clone/scripts
-            cp "${STAMP%/*}/../.gitattributes" clone
+            mkdir -p clone/scripts/compile clone/copy archive
+            cp "$STAMP" clone/scripts/compile
+            cp "${STAMP%/*}/../../.gitattributes" clone
             git -C clone init -q
             git -C clone add .
             git -C clone -c user.name=test -c user.email=test@localhost commit -qm test

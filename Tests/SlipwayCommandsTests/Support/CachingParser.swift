@@ -3,7 +3,7 @@ import Synchronization
 
 @testable import SlipwayCommands
 
-/// Parses each command line once. In a debug build, the parser's checks of its own declarations would take a third of a command's time.
+/// Parses each command line once. The parser inspects every command by reflection, which can take longer than the command itself.
 final class CachingParser: Sendable {
     /// Commands are structs of parsed values, and each caller gets a copy, so no state is shared.
     private struct Parsed: @unchecked Sendable {

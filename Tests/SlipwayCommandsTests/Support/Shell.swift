@@ -1,3 +1,4 @@
+import ArgumentParser
 import ClusterModel
 import Foundation
 import Operations
@@ -96,7 +97,10 @@ struct Shell: Sendable {
             }, overrides: { try Simulation.overrides($0, $1) },
             // Reminders go by real time, so they would appear in the output whenever the host is busy.
             reminderInterval: .seconds(86_400))
-        let code = await SlipwayMain.main(arguments, in: commandEnvironment, parse: CachingParser.shared.parse)
+        let code = await SlipwayMain.main(arguments, in: commandEnvironment) { words in
+            // Parsing a request for completions reads the store.
+            words.first == "---completion" ? try await Slipway.asyncParseAsRoot(words) : try CachingParser.shared.parse(words)
+        }
         let run = Run(code: code, output: output.all, messages: messages.all)
         if !color, height == nil {
             #expect(!(run.output + run.messages).contains("\u{1B}"), "escape codes on a plain page", sourceLocation: sourceLocation)
