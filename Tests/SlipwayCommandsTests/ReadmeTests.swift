@@ -56,7 +56,7 @@ import Testing
         #expect(paths.count > 10)
         for path in paths { #expect(files.fileExists(atPath: Manual.root.appending(path: path).path), "\(path)") }
 
-        let suites = page.text.matches(of: /--filter ([A-Za-z]+)\.([A-Za-z]+)/)
+        let suites = page.text.matches(of: /test-one ([A-Za-z]+)\.([A-Za-z]+)/)
         #expect(suites.count > 1)
         for suite in suites {
             let folder = Manual.root.appending(path: "Tests/\(suite.1)").path

@@ -13,6 +13,8 @@ left_out=() # options that skip the tests whose tool is missing
 totals=()   # the runners' own last lines
 failures=() # of each suite that failed, what its tests said first
 passed=0 failed=0 skipped=0
+# The runs whose tests wait for a turn. The runner counts that wait, so their durations mean nothing.
+declare -A queued=()
 
 # The numbers of a run from the runner's report: all, failed, skipped. What a test prints
 # cannot be taken for them, as it could in the log.
@@ -40,10 +42,10 @@ first_issues() {
     head -n 12 | indent || true
 }
 
-# Prints the five slowest tests in a report, if they took a second or more. Tests that run in parallel also wait for each other.
+# Prints the five slowest tests in a report, if they took a second or more.
 slowest_tests() {
   sed -nE 's/^ *<testcase classname="([^"]*)" name="([^"(]*)[^"]*" time="([0-9.]+)".*/\3 \1\/\2/p' "$1" | LC_ALL=C sort -rn |
-    LC_ALL=C awk 'NR <= 5 && $1 >= 1 { printf "%6.1f s  %s\n", $1, $2 }' | indent
+    LC_ALL=C awk 'NR <= 5 && $1 >= 1 { printf "%6.1f s ", $1; $1 = ""; print }' | tr -d '`' | indent
 }
 
 # start_tests NAME MINUTES ARGUMENT...: starts tests that are built already, as nice to others as $niceness says; they are
@@ -52,6 +54,7 @@ start_tests() {
   local name=$1 minutes=$2
   shift 2
   : >"$artifacts/$name.log"
+  [[ $* != *parallelization-width* ]] || queued[$name]=1
   # Into a file, not a pipe: whatever outlives the tests cannot make this wait.
   # The tests' own program: `swift test` plans the build for twenty seconds before it starts it.
   # Threads choose their own niceness. The kernel divides the processors between sessions first, by the niceness of each.
@@ -69,7 +72,7 @@ finish_tests() {
   local name=$1 filter=$2 log=$artifacts/$1.log report=$artifacts/$1.xml
   local pid=${job_pid[$1]} status=0 all bad left line
   tail --follow --lines=+1 --sleep-interval=0.5 --pid="$pid" "$log" |
-    awk -v filter="$filter" '$0 ~ filter && !/^[^ ]+ Test run / { print "           " $0; fflush() }'
+    awk -v filter="$filter" '$0 ~ filter && !/^[^ ]+ Test run | started[.]$|^processor seconds/ { print "           " $0; fflush() }'
   wait "$pid" || status=$?
   unset "job_pid[$name]"
 
@@ -108,7 +111,7 @@ finish_tests() {
   skipped=$((skipped + left))
   # Those of the tests and of the programs that they waited for, user and system. Machines are nobody's children.
   say "$name: $all tests, $bad failed, $left skipped$(sed -n 's/^processor seconds: .*/; & without machines/p' "$log")"
-  [[ ! -s $report ]] || slowest_tests "$report"
+  [[ ! -s $report || -n ${queued[$name]:-} ]] || slowest_tests "$report"
   return $((status || bad))
 }
 

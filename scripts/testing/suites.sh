@@ -6,9 +6,12 @@
 
 # Suites on machines, each a process. The longest come first, so that the last ones end together.
 readonly stories=(EndToEndTests HighAvailabilityTests AWSClusterTests HostsClusterTests RecoveryTests RollingControlPlaneTests
-  HealthCheckTests benchmarks UpgradeTests RollingFailureTests others)
+  HealthCheckTests UpgradeTests RollingFailureTests others benchmarks)
 # How many of them run at a time: machines wait a third of the time.
 readonly lanes=2
+
+# The other benchmarks create, roll, grow and upgrade clusters, which the daily stories do too.
+readonly daily_benchmarks=(planning rolls growth validate calls state aws help hosts) long_benchmarks=(create add kubeadm)
 
 # What is left to --long.
 readonly long_suites=(RollingLongTests LegacyKubernetesTests KeeperTests AutoscalerTests OlderVersionTests OrdinaryUserTests HomeLabTests
