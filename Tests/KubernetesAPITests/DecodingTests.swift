@@ -46,7 +46,9 @@ import Testing
     }
 
     @Test func decodesRunningPod() throws {
-        let pod = try decode(PodObject.self, Recorded.runningPod).observation
+        var pod = try decode(PodObject.self, Recorded.runningPod).observation
+        #expect(pod.application == Application(namespace: "shop", kind: "Deployment", name: "web"))
+        pod.traits = nil
         #expect(
             pod
                 == PodObservation(
@@ -61,7 +63,29 @@ import Testing
         var expected = PodObservation(
             namespace: "shop", name: "web-5d8c7b9d4-zzzzz", uid: "77", node: nil, phase: "Pending", isReady: false, podIP: nil, labels: [:])
         expected.details = .init(unschedulable: "0/2 nodes are available: 2 node(s) had taints that the pod didn't tolerate.")
+        expected.traits = pod.traits
         #expect(pod == expected)
+    }
+
+    @Test func decodesWhatDecidesWherePodCanRun() throws {
+        let text = """
+            {"metadata": {"name": "p", "creationTimestamp": "2001-09-09T01:46:40Z", "annotations": {"slipway.dev/allow-downtime": "true"}},
+             "spec": {
+              "restartPolicy": "OnFailure", "nodeSelector": {"disk": "ssd"},
+              "tolerations": [{"key": "dedicated", "operator": "Exists"}],
+              "containers": [{"resources": {"requests": {"cpu": "250m", "memory": "1Gi"}}}, {"resources": {"requests": {"cpu": "1"}}}, {}],
+              "affinity": {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": [
+               {"matchExpressions": [{"key": "zone", "operator": "In", "values": ["a"]}, {"key": "n", "operator": "Gt", "values": ["1"]}]},
+               {"matchFields": [{"key": "metadata.name", "operator": "In", "values": ["one"]}]}]}}}}}
+            """
+        let traits = try #require(try decode(PodObject.self, text).observation.traits)
+        #expect(traits.created == 1_000_000_000 && traits.runsOnce && traits.allowsDowntime)
+        #expect(traits.requests == ComputeResources(milliCPUs: 1250, memoryMiB: 1024))
+        let taints = [Taint(key: "dedicated", value: "x", effect: .noExecute)]
+        #expect(traits.placement.allows(labels: ["disk": "ssd", "zone": "a"], taints: taints))
+        #expect(traits.placement.allows(labels: ["disk": "ssd", "kubernetes.io/hostname": "one"], taints: []))
+        #expect(!traits.placement.allows(labels: ["disk": "ssd", "zone": "b"], taints: []))
+        #expect(!traits.placement.allows(labels: ["zone": "a"], taints: []))
     }
 
     @Test func decodesListPages() throws {

@@ -14,6 +14,9 @@ struct FencedCluster: ClusterAccess {
     func nodeChanges(since version: String?) async throws -> NodeChanges? { try await base.nodeChanges(since: version) }
     func node(_ name: String) async throws -> NodeObservation? { try await base.node(name) }
     func pods(namespace: String?) async throws -> [PodObservation] { try await base.pods(namespace: namespace) }
+    func pods(namespace: String, labels: [String: String]) async throws -> [PodObservation] {
+        try await base.pods(namespace: namespace, labels: labels)
+    }
     func pods(onNode node: String) async throws -> [PodObservation] { try await base.pods(onNode: node) }
     func disruptionBudgets() async throws -> [DisruptionBudget] { try await base.disruptionBudgets() }
     func boundVolumes(among nodes: [NodeObservation]) async throws -> [BoundVolume] { try await base.boundVolumes(among: nodes) }

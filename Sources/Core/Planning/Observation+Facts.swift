@@ -23,6 +23,7 @@ extension PlanningInput {
         for index in (facts.cluster.workload?.pods ?? []).indices {
             facts.cluster.workload?.pods[index].waiting = nil
             facts.cluster.workload?.pods[index].details = nil
+            facts.cluster.workload?.pods[index].traits = nil
         }
         facts.cluster.nodes = observation.cluster.nodes.map { node in
             node.planningView(wanted: state.machines[node.name].map { content.node($0.design) })

@@ -34,10 +34,14 @@ public struct Plan: Codable, Sendable, Equatable {
     public var networkSummary: String?
     /// Where the cluster runs, for example `AWS, account 123456789012, us-east-1`. Set only in plans that are shown.
     public var location: String?
+    /// The applications that the plan takes down, going by the pods at planning time. Nil if there are none.
+    public var outages: [Outage]?
+    /// The losses that the user has allowed. Nil if there are none.
+    public var consents: [Consent]?
 
     private enum CodingKeys: String, CodingKey {
         case formatVersion, intent, cluster, steps, tokens, warnings, notes, deletesVolumes, needsRoll, givesHostsBack, networkSummary
-        case deferrals, forecast, opensTheWay, location
+        case deferrals, forecast, opensTheWay, location, outages, consents
     }
 
     public init(

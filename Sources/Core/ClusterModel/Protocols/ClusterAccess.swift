@@ -11,6 +11,8 @@ public protocol ClusterAccess: Sendable {
     /// Returns one node without listing all of them, or nil if it doesn't exist.
     func node(_ name: String) async throws -> NodeObservation?
     func pods(namespace: String?) async throws -> [PodObservation]
+    /// Returns the pods of a namespace that have all of these labels.
+    func pods(namespace: String, labels: [String: String]) async throws -> [PodObservation]
     /// Returns the pods that are bound to a node, in all namespaces. An empty name lists the pods that have no node yet.
     func pods(onNode node: String) async throws -> [PodObservation]
     func disruptionBudgets() async throws -> [DisruptionBudget]
@@ -57,6 +59,11 @@ public protocol ClusterAccess: Sendable {
 extension ClusterAccess {
     /// The default, for implementations in which listing all nodes is cheap.
     public func node(_ name: String) async throws -> NodeObservation? { try await nodes().first { $0.name == name } }
+
+    /// The default, for implementations in which listing a namespace is cheap.
+    public func pods(namespace: String, labels: [String: String]) async throws -> [PodObservation] {
+        try await pods(namespace: namespace).filter { LabelSelector(matchLabels: labels).matches($0.labels) }
+    }
 }
 
 public enum APIProbeRequest: Sendable, Equatable {
@@ -186,6 +193,8 @@ public struct NodeObservation: Codable, Sendable, Equatable {
     public var addresses: [String]
     /// The version for patches that must apply to exactly this state of the node.
     public var resourceVersion: String?
+    /// The machine's processors and memory, before any reservation. Nil in observations for planning.
+    public var capacity: ComputeResources?
 
     public init(
         name: String, providerID: String? = nil, podCIDR: String? = nil, labels: [String: String] = [:],
@@ -213,120 +222,4 @@ public struct NodeObservation: Codable, Sendable, Equatable {
     public var isServing: Bool { isReady && isAdmitted }
     /// Whether new pods may be scheduled on the node.
     public var takesPods: Bool { isServing && !unschedulable }
-}
-
-public struct PodObservation: Codable, Sendable, Equatable {
-    public var namespace: String
-    public var name: String
-    public var uid: String
-    public var node: String?
-    public var phase: String
-    public var isReady: Bool
-    public var podIP: String?
-    public var labels: [String: String]
-    /// The controller that recreates the pod after it is deleted.
-    public var controller: Controller?
-    /// Whether this is the mirror pod of a static pod.
-    public var isMirror: Bool
-    public var usesEmptyDir: Bool
-    /// The persistent volume claims that the pod uses.
-    public var claims: [String]?
-    /// Kubelet's reason why the containers aren't running yet.
-    public var waiting: String?
-    /// Whether the pod is terminating.
-    public var isEnding: Bool
-    /// The termination grace period.
-    public var gracePeriod: Seconds
-    /// The finalizers, which block the pod's deletion until they are removed.
-    public var finalizers: [String]?
-    /// The first container that failed and isn't running again.
-    public var crash: Crash?
-    /// True if kubelet reports that none of its containers runs.
-    public var isStopped: Bool?
-    /// Extra fields for health checks. Nil for an ordinary pod, and in observations for planning.
-    public var details: Details?
-
-    /// The fields that only a health check reads.
-    public struct Details: Codable, Sendable, Equatable {
-        /// Whether it is a long-running pod with one of Kubernetes' two critical priority classes.
-        public var isCritical: Bool
-        public var usesHostNetwork: Bool
-        /// The node that a DaemonSet created it for. It is known before the pod is scheduled.
-        public var targetNode: String?
-        /// The scheduler's reason for not placing it.
-        public var unschedulable: String?
-
-        public init(isCritical: Bool = false, usesHostNetwork: Bool = false, targetNode: String? = nil, unschedulable: String? = nil) {
-            self.isCritical = isCritical
-            self.usesHostNetwork = usesHostNetwork
-            self.targetNode = targetNode
-            self.unschedulable = unschedulable
-        }
-    }
-
-    public struct Crash: Codable, Sendable, Equatable {
-        public var container: String
-        public var exitCode: Int
-
-        public init(container: String, exitCode: Int) {
-            self.container = container
-            self.exitCode = exitCode
-        }
-    }
-
-    public struct Controller: Codable, Sendable, Equatable {
-        public var apiVersion: String
-        public var kind: String
-        public var name: String
-
-        public init(apiVersion: String = "apps/v1", kind: String, name: String) {
-            self.apiVersion = apiVersion
-            self.kind = kind
-            self.name = name
-        }
-    }
-
-    public init(
-        namespace: String, name: String, uid: String, node: String?, phase: String, isReady: Bool, podIP: String?, labels: [String: String],
-        controller: Controller? = nil, isMirror: Bool = false, usesEmptyDir: Bool = false, claims: [String]? = nil,
-        waiting: String? = nil, isEnding: Bool = false, gracePeriod: Seconds = Seconds(30), finalizers: [String]? = nil
-    ) {
-        self.namespace = namespace
-        self.name = name
-        self.uid = uid
-        self.node = node
-        self.phase = phase
-        self.isReady = isReady
-        self.podIP = podIP
-        self.labels = labels
-        self.controller = controller
-        self.isMirror = isMirror
-        self.usesEmptyDir = usesEmptyDir
-        self.claims = claims
-        self.waiting = waiting
-        self.isEnding = isEnding
-        self.gracePeriod = gracePeriod
-        self.finalizers = finalizers
-    }
-
-    /// Whether the pod ran to completion.
-    public var isFinished: Bool { phase == "Succeeded" || phase == "Failed" }
-    public var title: String { "\(namespace)/\(name)" }
-
-    /// A reference to exactly this pod, in the form that `ClusterAccess.delete` takes.
-    public var reference: JSONValue {
-        ["apiVersion": "v1", "kind": "Pod", "metadata": ["name": .string(name), "namespace": .string(namespace), "uid": .string(uid)]]
-    }
-
-    /// Whether a terminating pod is so far past its grace period that it should be deleted without kubelet's confirmation.
-    ///
-    /// A finalizer keeps a pod either way. A pod with an identity or a volume must have stopped, or two copies could run at once.
-    public func isStuck(terminatingFor seconds: Double) -> Bool {
-        let isStateful = controller?.kind == "StatefulSet" || claims != nil
-        return isEnding && seconds > Double(gracePeriod.value) + Self.confirmationTimeout && finalizers?.isEmpty != false
-            && (isStopped == true || !isStateful)
-    }
-
-    /// Kubelet 1.20 can take a minute to confirm that a pod has ended.
-    private static let confirmationTimeout = 60.0
 }

@@ -17,8 +17,8 @@ public struct DisruptionBudget: Codable, Sendable, Equatable {
 }
 
 /// A Kubernetes label selector.
-public struct LabelSelector: Codable, Sendable, Equatable {
-    public struct Requirement: Codable, Sendable, Equatable {
+public struct LabelSelector: Codable, Sendable, Hashable {
+    public struct Requirement: Codable, Sendable, Hashable {
         public enum Operator: String, Codable, Sendable {
             case among = "In"
             case notAmong = "NotIn"

@@ -8,10 +8,9 @@ public struct DrainOptions: Codable, Sendable, Equatable {
     public var deletesUnmanagedPods: Bool
     /// True if volumes on the machine's own disk may be deleted with it, or if the machine keeps its disk.
     public var deletesVolumes: Bool?
-    /// True if the drain waits until the evicted pods run again elsewhere.
+    /// True if the machine is removed and its pods are waited for. This only informs readers of the plan: `ApplicationGuard` decides.
     public var awaitsPods: Bool?
-    /// For a machine that is changed in place: `validate-node` waits for the evicted pods, because a full cluster has no room for them
-    /// until the node is back.
+    /// The same for a machine that returns to service.
     public var awaitsPodsOnReturn: Bool?
     /// Delete pods that still can't be evicted when the timeout expires.
     public var isForced: Bool?

@@ -8,6 +8,15 @@ extension KubernetesClient {
         }
     }
 
+    public func pods(namespace: String, labels: [String: String]) async throws -> [PodObservation] {
+        // Label keys and values can't contain the characters that are special in a selector.
+        let selector = labels.map { "\($0.key)=\($0.value)" }.sorted().joined(separator: ",")
+        return try await reporting("listing the pods of namespace \(namespace)") {
+            try await list(PodObject.self, at: try APIPath.pods(namespace: namespace), query: [("labelSelector", selector)])
+                .map(\.observation)
+        }
+    }
+
     public func log(of pod: PodObservation, container: String, lines: Int) async throws -> [String] {
         try await reporting("reading the log of \(pod.title)") {
             let query = "container=\(container.percentEncoded)&tailLines=\(lines)&limitBytes=16384"

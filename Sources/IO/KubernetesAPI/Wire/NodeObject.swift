@@ -28,6 +28,7 @@ struct NodeObject: Decodable, Sendable {
         var conditions: [ConditionObject]?
         var addresses: [Address]?
         var nodeInfo: Info?
+        var capacity: [String: String]?
     }
 
     var metadata: ObjectMetadata
@@ -38,7 +39,7 @@ struct NodeObject: Decodable, Sendable {
 extension NodeObject {
     /// The node as an observation, with IP addresses only and without taints whose effect is unknown.
     var observation: NodeObservation {
-        NodeObservation(
+        var node = NodeObservation(
             name: metadata.name, providerID: spec?.providerID, podCIDR: spec?.podCIDR, labels: metadata.labels ?? [:],
             annotations: metadata.annotations ?? [:], taints: (spec?.taints ?? []).compactMap(\.taint),
             unschedulable: spec?.unschedulable ?? false,
@@ -48,6 +49,8 @@ extension NodeObject {
             kubeletVersion: status?.nodeInfo?.kubeletVersion ?? "",
             addresses: (status?.addresses ?? []).filter { $0.type == "InternalIP" || $0.type == "ExternalIP" }.map(\.address),
             resourceVersion: metadata.resourceVersion)
+        node.capacity = status?.capacity.map { ComputeResources(quantities: $0) }
+        return node
     }
 }
 

@@ -1,4 +1,5 @@
 import ClusterModel
+import Foundation
 
 /// The fields of a core/v1 `Pod` that Slipway reads.
 struct PodObject: Decodable, Sendable {
@@ -10,7 +11,16 @@ struct PodObject: Decodable, Sendable {
             var persistentVolumeClaim: Claim?
         }
 
+        struct Container: Decodable, Sendable {
+            struct Resources: Decodable, Sendable { var requests: [String: String]? }
+
+            var resources: Resources?
+        }
+
         var nodeName: String?
+        var containers: [Container]?
+        var tolerations: [PodPlacement.Toleration]?
+        var nodeSelector: [String: String]?
         var volumes: [Volume]?
         var terminationGracePeriodSeconds: Int?
         var priorityClassName: String?
@@ -22,14 +32,36 @@ struct PodObject: Decodable, Sendable {
     struct Affinity: Decodable, Sendable {
         struct Node: Decodable, Sendable { var requiredDuringSchedulingIgnoredDuringExecution: Selector? }
         struct Selector: Decodable, Sendable { var nodeSelectorTerms: [Term]? }
-        struct Term: Decodable, Sendable { var matchFields: [Field]? }
-        struct Field: Decodable, Sendable { var values: [String]? }
+        struct Term: Decodable, Sendable {
+            var matchExpressions: [Expression]?
+            var matchFields: [Expression]?
+        }
+        struct Expression: Decodable, Sendable {
+            var key: String?
+            var `operator`: String?
+            var values: [String]?
+
+            /// Returns nil for a numeric comparison, which is assumed to match.
+            func requirement(on label: String?) -> LabelSelector.Requirement? {
+                guard let label, let known = LabelSelector.Requirement.Operator(rawValue: self.operator ?? "") else { return nil }
+                return LabelSelector.Requirement(key: label, operator: known, values: values)
+            }
+        }
 
         var nodeAffinity: Node?
 
+        private var terms: [Term] { nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? [] }
+
         /// Only `metadata.name` can be matched as a field, and that is how a DaemonSet pins each pod to its node.
-        var nodeName: String? {
-            nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms?.first?.matchFields?.first?.values?.first
+        var nodeName: String? { terms.first?.matchFields?.first?.values?.first }
+
+        /// The terms as label selectors. A node's host name label equals its name.
+        var selectors: [LabelSelector] {
+            terms.map { term in
+                let labels = (term.matchExpressions ?? []).compactMap { $0.requirement(on: $0.key) }
+                let names = (term.matchFields ?? []).compactMap { $0.requirement(on: "kubernetes.io/hostname") }
+                return LabelSelector(matchExpressions: labels + names)
+            }
         }
     }
 
@@ -80,11 +112,22 @@ extension PodObject {
         }
     }
 
+    /// One-off tasks, such as the helper pods of a volume provisioner, are never ready.
+    private var isService: Bool { (spec?.restartPolicy ?? "Always") == "Always" }
+
+    private var traits: PodObservation.Traits {
+        let created = metadata.creationTimestamp.flatMap { try? Date($0, strategy: .iso8601) }
+        return PodObservation.Traits(
+            created: Int(created?.timeIntervalSince1970 ?? 0), runsOnce: !isService,
+            allowsDowntime: metadata.annotations?[Application.exemptionAnnotation] == "true",
+            placement: PodPlacement(
+                tolerations: spec?.tolerations ?? [], nodeSelector: spec?.nodeSelector ?? [:], affinity: spec?.affinity?.selectors ?? []),
+            requests: (spec?.containers ?? []).reduce(.zero) { $0 + ComputeResources(quantities: $1.resources?.requests ?? [:]) })
+    }
+
     /// Scheduling details, or nil for an ordinary pod that has a node.
     private var details: PodObservation.Details? {
         let hasPriority = ["system-cluster-critical", "system-node-critical"].contains(spec?.priorityClassName)
-        // One-off tasks, such as the helper pods of a volume provisioner, are never ready.
-        let isService = (spec?.restartPolicy ?? "Always") == "Always"
         let details = PodObservation.Details(
             isCritical: hasPriority && isService, usesHostNetwork: spec?.hostNetwork == true, targetNode: spec?.affinity?.nodeName,
             unschedulable: status?.conditions?.first { $0.type == "PodScheduled" && $0.status == "False" }?.message)
@@ -107,6 +150,7 @@ extension PodObject {
             gracePeriod: Seconds(metadata.deletionGracePeriodSeconds ?? spec?.terminationGracePeriodSeconds ?? 30),
             finalizers: metadata.finalizers)
         pod.details = details
+        pod.traits = traits
         pod.crash = containers.lazy.compactMap(\.crash).first
         if pod.isEnding, containers.allSatisfy({ $0.state?.running == nil }) { pod.isStopped = true }
         return pod

@@ -1,0 +1,60 @@
+/// An application that a plan takes down, or takes pods from for good.
+public struct Outage: Codable, Sendable, Equatable {
+    public enum Cause: String, Codable, Sendable, CaseIterable {
+        /// The application has one pod, and is down until its replacement is ready.
+        case singleReplica = "single-replica"
+        /// No other node can take the pods, so they are down until their node or its replacement is in service.
+        case noOtherNode = "no-other-node"
+        /// No node can take the pods, even after the plan.
+        case nowhereToGo = "nowhere-to-go"
+        /// The pods don't tolerate a taint that their node gets.
+        case taint
+        /// Kubelet's new settings leave no room for all pods of the node.
+        case limit
+    }
+
+    public var application: Application
+    public var cause: Cause
+    /// The names of the affected pods and of their nodes, sorted.
+    public var pods: [String]
+    public var nodes: [String]
+    /// What happens to the application, as a clause that follows its name.
+    public var explanation: String
+    /// True if the command refuses to start, because the plan lacks the user's consent.
+    public var needsConsent: Bool
+
+    public init(application: Application, cause: Cause, pods: [String], nodes: [String], explanation: String, needsConsent: Bool) {
+        self.application = application
+        self.cause = cause
+        self.pods = pods
+        self.nodes = nodes
+        self.explanation = explanation
+        self.needsConsent = needsConsent
+    }
+}
+
+extension Plan {
+    /// A loss that the user has allowed. The raw value is the flag.
+    public enum Consent: String, Codable, Sendable, CaseIterable {
+        case forceDrain = "--force-drain"
+        case skipPodWait = "--skip-pod-wait"
+        case deleteEmptyDirData = "--delete-emptydir-data"
+        case deleteUnmanagedPods = "--delete-unmanaged-pods"
+        case deleteVolumes = "--delete-volumes"
+        case deleteCustomObjects = "--delete-custom-objects"
+
+        /// Completes the sentence "The plan may ...".
+        public var explanation: String {
+            switch self {
+            case .forceDrain: "delete pods against their disruption budgets, and an application's last pod, when a drain times out"
+            case .skipPodWait: "take applications down without waiting for their pods"
+            case .deleteEmptyDirData: "delete the data in emptyDir volumes"
+            case .deleteUnmanagedPods: "delete pods that no controller re-creates"
+            case .deleteVolumes: "delete persistent volumes with their machines"
+            case .deleteCustomObjects: "delete custom resources that were removed from the manifests"
+            }
+        }
+    }
+
+    public func allows(_ consent: Consent) -> Bool { consents?.contains(consent) == true }
+}
