@@ -92,11 +92,19 @@ await_job() {
 # Ends what is still running. For the scripts' EXIT trap.
 stop_jobs() {
   local name
+  for name in "${!job_pid[@]}"; do kill -TERM -- "-${job_pid[$name]}" 2>/dev/null || true; done
   for name in "${!job_pid[@]}"; do
-    kill -TERM -- "-${job_pid[$name]}" 2>/dev/null || true
     wait "${job_pid[$name]}" 2>/dev/null || true
     unset "job_pid[$name]"
   done
+}
+
+# on_exit COMMANDS: runs them when the script ends, also after SIGINT or SIGTERM. Further signals are ignored, because they would abort
+# the commands. A SIGTERM to make's process group arrives twice, since make passes it on.
+on_exit() {
+  # shellcheck disable=SC2064 # the argument is the trap's text
+  trap "trap '' INT TERM; $1" EXIT
+  trap 'trap "" INT TERM; exit 130' INT TERM
 }
 
 # The lines of a log that say why, or its end.
