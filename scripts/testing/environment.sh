@@ -17,14 +17,23 @@ start_installs() {
 start_assets() { start_job assets "$artifacts/assets.log" "$root/scripts/prepare/assets"; }
 
 # Call this after the build.
-finish_installs() {
+find_program() {
   SLIPWAY_TEST_BINARY=$(realpath "$root/.build/debug")/slipway
+  export SLIPWAY_TEST_BINARY
+}
+
+# needs_installs MODULE: whether its tests mention a program that start_installs provides.
+needs_installs() { grep -rqE --include='*.swift' 'S3Server|SeaweedFS|python|"(kubectl|helm)"' "$root/Tests/$1"; }
+
+# Call this after the build.
+finish_installs() {
+  find_program
   await_job python && await_job python-s3 && await_job tools || return 1
   # kubectl reads what the tests write, and a python3 has the Kubernetes client.
   PATH=$(python_env)/bin:$PATH
   # The stores on S3 are tested against a server.
   SLIPWAY_TEST_S3_PYTHON=$(python_env s3)/bin/python
-  export SLIPWAY_TEST_BINARY SLIPWAY_TEST_S3_PYTHON
+  export SLIPWAY_TEST_S3_PYTHON
   find_tools
 }
 
@@ -32,6 +41,14 @@ finish_installs() {
 tell_tests() {
   await_assets || return 1
   export SLIPWAY_TEST_MIRROR=$mirror SLIPWAY_TEST_ARTIFACTS=$artifacts
+}
+
+# Prepares the mirror and locks the host for tests with machines. Fails without root, and exits if the mirror can't be prepared.
+prepare_machines() {
+  ((EUID == 0)) || return 1
+  start_assets
+  tell_tests || exit 1
+  lock_host || exit 1
 }
 
 # find_tool NAME [TESTS]: puts a program of conda-forge on PATH and sets `tool` to its folder. Without micromamba, it says so and leaves
