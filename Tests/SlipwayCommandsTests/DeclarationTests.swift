@@ -5,12 +5,8 @@ import Testing
 
 /// ArgumentParser checks declarations on every parse in a debug build. `scripts/build` turns that off, so these tests check them once.
 @Suite struct DeclarationTests {
-    private static func commands(_ command: any ParsableCommand.Type) -> [any ParsableCommand.Type] {
-        [command] + command.configuration.subcommands.flatMap(commands)
-    }
-
     @Test func everyCommandIsValid() {
-        let all = Self.commands(Slipway.self)
+        let all = allCommands.map(\.type)
         #expect(all.count > 40)
         for command in all { #expect(throws: Never.self, "\(command)") { try command._validate(parent: nil) } }
     }

@@ -8,16 +8,7 @@ import Testing
 @testable import SlipwayCommands
 
 @Suite struct HelpTests {
-    /// The path of every command, except ArgumentParser's own `help`.
-    static let commands: [[String]] = {
-        var found: [[String]] = []
-        func walk(_ command: any ParsableCommand.Type, _ path: [String]) {
-            found.append(path)
-            for child in command.configuration.subcommands { walk(child, path + [child._commandName]) }
-        }
-        walk(Slipway.self, [])
-        return found
-    }()
+    static let commands: [[String]] = allCommands.map(\.path)
 
     private static let pages = Mutex<[[String]: String]>([:])
 

@@ -74,7 +74,7 @@ extension Shell {
         guard !beginning.hasPrefix("--") else { return text.contains(beginning) ? last + [beginning] : nil }
         guard let start = text.range(of: "slipway \(beginning)") else { return nil }
         var words = text[start.lowerBound...].prefix { !";,()".contains($0) }.split(separator: " ").dropFirst().prefix(12).map(String.init)
-        while !words.isEmpty, (try? Slipway.parseAsRoot(words)) == nil { words.removeLast() }
+        while !words.isEmpty, (try? CachingParser.shared.parse(words)) == nil { words.removeLast() }
         return words.joined(separator: " ").hasPrefix(beginning) ? words : nil
     }
 

@@ -20,6 +20,11 @@ final class CachingParser: Sendable {
 
     private let known = Mutex<[Key: Parsed]>([:])
 
+    /// Also accepts requests for completions. Those aren't cached, because parsing them reads the store.
+    func asyncParse(_ arguments: [String]) async throws -> any ParsableCommand {
+        arguments.first == "---completion" ? try await Slipway.asyncParseAsRoot(arguments) : try parse(arguments)
+    }
+
     func parse(_ arguments: [String]) throws -> any ParsableCommand {
         let key = Key(arguments: arguments)
         let parsed = known.withLock { $0[key] } ?? Parsed(result: Result { try Slipway.parseAsRoot(arguments) })

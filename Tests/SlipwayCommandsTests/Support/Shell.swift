@@ -97,10 +97,7 @@ struct Shell: Sendable {
             }, overrides: { try Simulation.overrides($0, $1) },
             // Reminders go by real time, so they would appear in the output whenever the host is busy.
             reminderInterval: .seconds(86_400))
-        let code = await SlipwayMain.main(arguments, in: commandEnvironment) { words in
-            // Parsing a request for completions reads the store.
-            words.first == "---completion" ? try await Slipway.asyncParseAsRoot(words) : try CachingParser.shared.parse(words)
-        }
+        let code = await SlipwayMain.main(arguments, in: commandEnvironment) { try await CachingParser.shared.asyncParse($0) }
         let run = Run(code: code, output: output.all, messages: messages.all)
         if !color, height == nil {
             #expect(!(run.output + run.messages).contains("\u{1B}"), "escape codes on a plain page", sourceLocation: sourceLocation)
