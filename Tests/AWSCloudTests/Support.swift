@@ -16,7 +16,7 @@ struct Account: Sendable {
 
     init() async throws { server = try await S3Server.started() }
 
-    /// The settings of an operator with the IAM policy from docs/reference/aws.md.
+    /// The settings of an operator with the IAM policy in docs/reference/aws-policy.json.
     var settings: AWSSettings { get throws { try settings(key: S3Server.operatorKey) } }
 
     /// Returns a client with full permissions.

@@ -4,7 +4,7 @@ before moto, for every request of every service. In S3 it only judges roles:
 | file | |
 |---|---|
 | `call.py` | a request, read by botocore's model of its service |
-| `policy.py` | what docs/reference/aws.md permits an operator; whoever signs with the key `OPERATOR` may do nothing else, and a role only what its policies permit |
+| `policy.py` | what docs/reference/aws-policy.json and the optional statements in aws.md permit an operator; whoever signs with the key `OPERATOR` may do nothing else, and a role only what its policies permit |
 | `buckets.py` | what a role may do in S3 |
 | `evaluation.py` | what policies say of one action on one resource |
 | `simulation.py` | IAM's simulator, and who the operator is to STS |

@@ -1,5 +1,6 @@
-"""Who may do what. The operator has the policy in docs/reference/aws.md, and a session of a role, as a machine has one, has that role's
-policies and boundary: a program that needs more fails on people's accounts, not here.
+"""Who may do what. The operator has the policy in docs/reference/aws-policy.json and the optional statements in aws.md, and a session of
+a role, as a machine has one, has that role's policies and boundary: a program that needs more fails on people's accounts,
+not here.
 
 https://docs.aws.amazon.com/service-authorization/latest/reference/reference_policies_actions-resources-contextkeys.html"""
 
