@@ -1,4 +1,5 @@
 import Foundation
+import Synchronization
 
 /// The cluster for the high availability tests.
 struct HACluster: Sendable {
@@ -13,14 +14,15 @@ struct HACluster: Sendable {
     static func sharedCluster(on harness: Harness) async throws -> HACluster {
         let store = harness.store("state")
         var cluster = HACluster(store: store, machines: [])
-        if !FileManager.default.fileExists(atPath: "\(store.folder(of: name))/state.json") {
+        let isNew = !FileManager.default.fileExists(atPath: "\(store.folder(of: name))/state.json")
+        if isNew {
             let created = try await harness.run(
                 harness.binary, try createArguments(on: harness), environment: store.environment
             ).expect(0)
             harness.say("\(text(created.seconds))  0  slipway create cluster \(name): three control plane nodes, three workers")
             _ = harness.uids
         }
-        try await cluster.fix()
+        if isNew || harness.hasFailure.load(ordering: .relaxed) { try await cluster.fix() }
         cluster.machines = try await store.machines(name)
         return cluster
     }

@@ -26,6 +26,8 @@ final class Harness: Sendable {
 
     /// Why the remaining tests of the suite can't use its clusters; nil while they can.
     let breakage = Mutex<String?>(nil)
+    /// Whether a test has failed. A test that passes leaves a shared cluster healthy, so only then must the next ones check it.
+    let hasFailure = Atomic(false)
 
     var localRoot: String { "\(folder)/local" }
     var kubeconfig: String { "\(folder)/kubeconfig" }

@@ -37,6 +37,7 @@ func withHarness(_ name: String = #function, _ body: (Harness) async throws -> V
         harness.say("== \(title): done in \(text(seconds(since: start)))")
     } catch {
         harness.say("== \(title): FAILED after \(text(seconds(since: start)))")
+        harness.hasFailure.store(true, ordering: .relaxed)
         // The suite's tests share clusters, so each remaining test would time out too.
         if ContinuousClock.now - start >= defaultTimeout { harness.breakage.withLock { $0 = "\(title) timed out on the shared cluster" } }
         await harness.collect(title)

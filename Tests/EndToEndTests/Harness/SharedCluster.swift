@@ -59,10 +59,9 @@ extension Harness {
         let store = sharedStore
         let name = SharedCluster.name
         do {
-            if !FileManager.default.fileExists(atPath: "\(store.folder(of: name))/state.json") {
-                try await store.create(name).expect(0)
-            }
-            if try await !store.validate(name).isHealthy {
+            let isNew = !FileManager.default.fileExists(atPath: "\(store.folder(of: name))/state.json")
+            if isNew { try await store.create(name).expect(0) }
+            if isNew || hasFailure.load(ordering: .relaxed), try await !store.validate(name).isHealthy {
                 say("repairing cluster \(name)")
                 try await store.slipway("update", "cluster", name, "--yes", limit: .seconds(240)).expect(0)
                 try await store.expectHealthy(name, wait: "4m")
