@@ -12,7 +12,10 @@ extension HACluster {
     /// Rolls three workers and then the control plane under continuous load, with one route delayed. Regular runs replace the control plane
     /// node that holds the API address. Long runs resize all three.
     func expectRollWithoutFailure() async throws {
-        try await store.slipway("update", "cluster", Self.name, "-f", try specFile(workers: 3), "--yes").expect(0)
+        // An earlier test has usually added the third worker.
+        if machines.count(where: { $0.name.contains("-nodes-") }) != 3 {
+            try await store.slipway("update", "cluster", Self.name, "-f", try specFile(workers: 3), "--yes").expect(0)
+        }
         let traffic = Traffic(store, cluster: Self.name, clients: "heavy")
         try await traffic.deploy()
         try await expectTooLarge()

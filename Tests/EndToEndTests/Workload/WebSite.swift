@@ -8,8 +8,12 @@ struct WebSite: Sendable {
 
     let sharedCluster: SharedCluster
 
-    /// Imports the image, applies the manifests, and waits until the pods are ready.
+    /// Imports the image, applies the manifests, and waits until the pods are ready. Does nothing if an earlier test left the site running.
     func deploy() async throws {
+        let found = try await sharedCluster.kubectl(
+            "get", "deployment/web", "service/web", "--ignore-not-found", "-o",
+            "jsonpath={.items[*].status.readyReplicas} {.items[*].spec.type}")
+        guard found != "2 NodePort" else { return }
         let harness = sharedCluster.harness
         let archive = "\(harness.folder)/web.tar"
         if !FileManager.default.fileExists(atPath: archive) {
