@@ -12,16 +12,9 @@ struct Tutorial: Sendable {
     func deploy() async throws {
         let harness = sharedCluster.harness
         try files.copyExamples()
-        // Write directly to the worker's disk, because SSH would be slow for these 230 MB.
-        let worker = try sharedCluster.worker
-        let host = try await HostMachines(SharedCluster.name, of: sharedCluster.store)
-        let archive = "\(host.folder(in: harness))/machines/\(worker.name)/containerd/images.tar"
-        try await files.packImages(into: archive)
-        try await sharedCluster.on(worker, "ctr -n k8s.io images import /var/lib/containerd/images.tar >/dev/null")
-        try FileManager.default.removeItem(atPath: archive)
-
+        try await importImages { try await files.packImages(into: $0) }
         let controller = try await PodImage.ingressController(harness)
-        try await sharedCluster.store.slipway("load", "image", SharedCluster.name, controller.archive, "--yes").expect(0)
+        try await importImages { try await harness.run("cp", [controller.archive, $0]).expect(0) }
         let spec = try await sharedCluster.store.slipway("get", "spec", SharedCluster.name).expect(0).output
         try await sharedCluster.update(
             spec.replacing(harness.mirror, with: try await PodImage.mirrorWithAddons(harness)).replacing("  addons: []\n", with: "")
@@ -30,6 +23,16 @@ struct Tutorial: Sendable {
         let access = try await sharedCluster.kubectl("config", "view", "--minify", "--flatten")
         try Data(access.utf8).write(to: URL(filePath: "\(folder)/kubeconfig"))
         for commands in try Manual.examples("sh", in: TutorialFiles.page, under: "Deploy it") { try await run(commands) }
+    }
+
+    /// Has `write` put an archive directly on the worker's disk, because SSH would be slow for hundreds of megabytes, and imports it.
+    private func importImages(_ write: (_ path: String) async throws -> Void) async throws {
+        let worker = try sharedCluster.worker
+        let host = try await HostMachines(SharedCluster.name, of: sharedCluster.store)
+        let archive = "\(host.folder(in: sharedCluster.harness))/machines/\(worker.name)/containerd/images.tar"
+        try await write(archive)
+        try await sharedCluster.on(worker, "ctr -n k8s.io images import /var/lib/containerd/images.tar >/dev/null")
+        try FileManager.default.removeItem(atPath: archive)
     }
 
     private func run(_ commands: String) async throws {
