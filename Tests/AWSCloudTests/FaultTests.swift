@@ -31,6 +31,8 @@ struct FaultTests {
             try await createAndDelete(spec, faults, leaving: before)
             guard let hit = faults.hit else { break }
             struck.append(hit)
+            // A failure only adds calls, so the next round would end before it reached its own.
+            if number + step >= faults.count { break }
         }
         if trial.kind == .lost, !struck.contains("RunInstances") {
             // A duplicate machine is the most expensive mistake, so every sample includes this call.

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Foundation
+import TestSupport
 import Testing
 
 @testable import SlipwayCommands
@@ -62,22 +63,36 @@ import Testing
             $0.text.replacing("\\\n", with: "").matches(of: /slipway set cluster \w+ ([^`#\n]+)/).map { String($0.1) }
         }
         #expect(changes.count > 8)
+        var stores: [FolderCopy] = []
+        for spec in Self.clouds {
+            let store = try await Self.withOfflineShell { shell in
+                #expect(await shell.run("create", "cluster", "demo", "-f", "-", input: spec).code == 0)
+                return try FolderCopy(of: shell.folder)
+            }
+            stores.append(store)
+        }
         for change in changes {
             let text = change.replacing("NEW/32", with: "203.0.113.7/32").replacing("BUCKET/PREFIX", with: "clusters/demo")
             let assignments = text.matches(of: /'([^']+)'|([^'\s]+)/).map { String($0.1 ?? $0.2 ?? "") }
             // The fields must exist for at least one of the clouds.
             var messages: [String] = []
-            for spec in Self.clouds {
-                let run = try await Shell.with { shell in
-                    var shell = shell
-                    // Block downloads from upstreams.
-                    shell.environment["HTTPS_PROXY"] = "http://127.0.0.1:9"
-                    #expect(await shell.run("create", "cluster", "demo", "-f", "-", input: spec).code == 0)
+            for store in stores where !messages.contains("") {
+                let run = try await Self.withOfflineShell { shell in
+                    try store.write(to: shell.folder)
                     return await shell.run(["set", "cluster", "demo"] + assignments)
                 }
                 messages.append(run.code == 0 || run.messages.contains("127.0.0.1:9") ? "" : run.messages)
             }
             #expect(messages.contains(""), "\(change): \(messages)")
+        }
+    }
+
+    /// Runs `body` in a shell that can't download from upstreams.
+    private static func withOfflineShell<Result>(_ body: (Shell) async throws -> Result) async throws -> Result {
+        try await Shell.with { shell in
+            var shell = shell
+            shell.environment["HTTPS_PROXY"] = "http://127.0.0.1:9"
+            return try await body(shell)
         }
     }
 }
