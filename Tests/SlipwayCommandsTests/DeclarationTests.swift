@@ -6,7 +6,7 @@ import Testing
 /// ArgumentParser checks declarations on every parse in a debug build. `scripts/build` turns that off, so these tests check them once.
 @Suite struct DeclarationTests {
     @Test func everyCommandIsValid() {
-        let all = allCommands.map(\.type)
+        let all = DeclaredCommand.all.map(\.command)
         #expect(all.count > 40)
         for command in all { #expect(throws: Never.self, "\(command)") { try command._validate(parent: nil) } }
     }

@@ -8,7 +8,7 @@ import Testing
 @testable import SlipwayCommands
 
 @Suite struct HelpTests {
-    static let commands: [[String]] = allCommands.map(\.path)
+    static let commands: [[String]] = DeclaredCommand.all.map(\.words)
 
     private static let pages = Mutex<[[String]: String]>([:])
 
