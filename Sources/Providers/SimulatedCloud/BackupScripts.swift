@@ -96,13 +96,22 @@ extension Simulator {
         var pods: [PodObservation]
         var objects: [String: JSONValue]
         var applied: [String: JSONValue]?
+        /// Without these, a pod that was starting during the backup would never become ready after a restore.
+        var podTimes: [String: Date]?
+        var podRuntime: PodRuntime?
     }
 }
 
 extension Simulator.Network {
     var etcdObjects: Simulator.EtcdObjects {
-        get { Simulator.EtcdObjects(nodes: nodes, pods: pods, objects: objects, applied: appliedObjects) }
-        set { (nodes, pods, objects, appliedObjects) = (newValue.nodes, newValue.pods, newValue.objects, newValue.applied) }
+        get {
+            Simulator.EtcdObjects(
+                nodes: nodes, pods: pods, objects: objects, applied: appliedObjects, podTimes: podTimes, podRuntime: storedPodRuntime)
+        }
+        set {
+            (nodes, pods, objects, appliedObjects) = (newValue.nodes, newValue.pods, newValue.objects, newValue.applied)
+            (podTimes, storedPodRuntime) = (newValue.podTimes, newValue.podRuntime)
+        }
     }
 }
 

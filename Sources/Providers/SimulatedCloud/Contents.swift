@@ -23,6 +23,8 @@ extension Simulator {
         public var budgets: [Budget] = []
         /// The time at which each starting pod becomes ready or each terminating pod is deleted, by UID.
         var podTimes: [String: Date]?
+        var storedWorkloads: [String: Workload]?
+        var storedPodRuntime: PodRuntime?
         /// The total number of pods ever created.
         public var podsMade = 0
         /// The API objects by `KIND/NAMESPACE/NAME`, or by `KIND/NAME` for cluster-scoped kinds.
@@ -39,6 +41,17 @@ extension Simulator {
         public var podRefusal: String?
         /// The users whose role bindings were deleted.
         public var unauthorizedUsers: [String]?
+
+        /// The workloads by name.
+        public var workloads: [String: Workload] {
+            get { storedWorkloads ?? [:] }
+            set { storedWorkloads = newValue.isEmpty ? nil : newValue }
+        }
+
+        var podRuntime: PodRuntime {
+            get { storedPodRuntime ?? PodRuntime() }
+            set { storedPodRuntime = newValue == PodRuntime() ? nil : newValue }
+        }
     }
 
     /// A disruption budget and the number of its pods that must stay ready.
@@ -55,6 +68,9 @@ extension Simulator {
         public var enabled: Set<NodeService> = []
         /// The release that kubelet was started with. It keeps running that release even if the binary changes.
         public var kubeletRelease: String?
+        /// The limit in kubelet's configuration file, and the one that kubelet was started with.
+        var configuredMaxPods: Int?
+        var maxPods: Int?
         public var hasEtcdData = false
         /// The ID of its member in `Network.etcd`, once started.
         public var etcdID: UInt64?
@@ -205,7 +221,7 @@ extension Simulator.Machine {
     mutating func activate(_ service: NodeService, _ moment: Moment) {
         if services[service] != "active" {
             if service == .etcd { hasFoundQuorum = nil }
-            if service == .kubelet { kubeletRelease = binariesVersion }
+            if service == .kubelet { (kubeletRelease, maxPods) = (binariesVersion, configuredMaxPods) }
             healthyAt[service] = moment.end(
                 of: .start(of: service), "\(service.rawValue) on \(record.name)", from: bootedAt.map { max($0, moment.now) })
             if service == .kubelet { joinedAt = moment.end(of: .join, record.name, from: healthyAt[service]) }

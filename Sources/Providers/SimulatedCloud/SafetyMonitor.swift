@@ -5,19 +5,25 @@ import Synchronization
 /// observations.
 public final class SafetyMonitor: Sendable {
     public enum Rule: Sendable {
-        /// A drained worker is not deleted, and the next one is not cordoned, until the evicted pods are ready again.
+        /// A drained machine is not deleted, and the next one is not cordoned, until the evicted pods are ready again.
         case podsRunAgain
         /// A machine with a working, admitted node is drained before it is stopped or deleted.
         case drainFirst
+        /// No effect takes the last ready pod of an application that wants more than one.
+        case applicationsStayUp
     }
 
     private struct State {
         var violations: [String] = []
         var allowed: Set<Rule> = []
-        /// The steps of the plan that `replacements` belongs to.
+        /// The steps of the plan that the fields below belong to.
         var steps: [Step] = []
-        /// The UIDs of the pods that replace evicted ones, by drained node.
+        /// The UIDs of the pods that replace evicted ones and haven't been ready yet, by drained node.
         var replacements: [String: Set<String>] = [:]
+        /// The machines that could run pods after the previous effect.
+        var working: Set<String> = []
+        /// The applications that had a pod on a machine which failed by itself.
+        var unlucky: Set<Application> = []
 
         mutating func report(_ rule: Rule, _ text: String) {
             if !allowed.contains(rule) { violations.append("\(rule): \(text)") }
@@ -33,32 +39,54 @@ public final class SafetyMonitor: Sendable {
     /// Turns a rule off, for a test in which the user has waived it.
     public func allow(_ rule: Rule) { state.withLock { _ = $0.allowed.insert(rule) } }
 
-    func check(_ effect: String, before: Simulator.Contents, after: Simulator.Contents, _ moment: Moment) {
+    /// Marks the start of another command, which knows nothing of the pods that earlier ones evicted. It is needed only if the command may
+    /// run the same plan again.
+    public func beginCommand() { state.withLock { $0.steps = [] } }
+
+    func check(_ call: String, before: Simulator.Contents, after: Simulator.Contents, _ moment: Moment) {
         guard let plan = Plan.running, let old = before.networks[plan.cluster.uid], let new = after.networks[plan.cluster.uid],
             !plan.takesClusterDown
         else { return }
+        let effect = Effect(plan: plan, before: before, after: after, old: old, new: new, moment: moment)
         state.withLock { state in
-            if state.steps != plan.steps { (state.steps, state.replacements) = (plan.steps, [:]) }
+            if state.steps != plan.steps { state = State(violations: state.violations, allowed: state.allowed, steps: plan.steps) }
             for node in old.nodes where Self.works(node.name, in: before, old, moment) && !Self.works(node.name, in: after, new, moment) {
                 guard !Self.isDrained(node, old), !plan.isDeferred(by: .controlPlaneResize) else { continue }
-                state.report(.drainFirst, "\(node.name) was still serving at '\(effect.prefix(60))'")
+                state.report(.drainFirst, "\(node.name) was still serving at '\(call.prefix(60))'")
             }
-            Self.recordEvictions(old, new, in: &state)
-            for (node, uids) in state.replacements {
-                guard let pod = new.pods.first(where: { uids.contains($0.uid) && !$0.isReady && !$0.isEnding }) else { continue }
-                if before.machines[node]?.record.role == .worker, after.machines[node] == nil, Self.mustWaitForPods(for: node, plan, after)
-                {
-                    state.report(.podsRunAgain, "\(node) was deleted before \(pod.name) was ready")
-                }
-                guard let pool = after.machines[node]?.record.tags[Tag.pool], pool != MachineRole.controlPlanePool,
-                    new.nodes.first(where: { $0.name == node })?.unschedulable == false
-                else { continue }
-                for next in new.nodes where next.unschedulable && old.nodes.contains(where: { $0.name == next.name && !$0.unschedulable }) {
-                    guard after.machines[next.name]?.record.tags[Tag.pool] == pool else { continue }
-                    state.report(.podsRunAgain, "\(next.name) was cordoned before \(pod.name) from \(node) was ready")
-                }
+            Self.recordAccidents(effect, in: &state)
+            for application in effect.downedApplications where !state.unlucky.contains(application) {
+                state.report(.applicationsStayUp, "\(application) lost its last ready pod at '\(call.prefix(60))'")
+            }
+            Self.recordEvictions(effect, in: &state)
+            Self.checkReplacements(effect, in: &state)
+        }
+    }
+
+    private static func checkReplacements(_ effect: Effect, in state: inout State) {
+        let (before, after, old, new) = (effect.before, effect.after, effect.old, effect.new)
+        for (node, uids) in state.replacements {
+            guard let pod = new.pods.first(where: { uids.contains($0.uid) && !$0.isEnding && !$0.isFinished }) else { continue }
+            if before.machines[node] != nil, after.machines[node] == nil, mustWaitForPods(for: node, effect.plan, after) {
+                state.report(.podsRunAgain, "\(node) was deleted before \(pod.name) was ready")
+            }
+            guard let pool = after.machines[node]?.record.tags[Tag.pool], new.node(node)?.unschedulable == false else { continue }
+            for next in new.nodes where next.unschedulable && old.node(next.name)?.unschedulable == false {
+                guard after.machines[next.name]?.record.tags[Tag.pool] == pool else { continue }
+                state.report(.podsRunAgain, "\(next.name) was cordoned before \(pod.name) from \(node) was ready")
             }
         }
+    }
+
+    /// A machine can fail between a check of the pods and the effect that relies on it, which no command can prevent.
+    private static func recordAccidents(_ effect: Effect, in state: inout State) {
+        for pod in effect.old.pods {
+            guard let node = pod.node, state.working.contains(node), effect.before.machines[node]?.runsPods(effect.moment) != true,
+                let application = pod.application
+            else { continue }
+            state.unlucky.insert(application)
+        }
+        state.working = Set(effect.after.machines.filter { $0.value.runsPods(effect.moment) }.keys)
     }
 
     private static func works(_ name: String, in simulator: Simulator.Contents, _ network: Simulator.Network, _ moment: Moment)
@@ -74,10 +102,17 @@ public final class SafetyMonitor: Sendable {
             && !network.pods.contains { $0.node == node.name && !$0.isEnding && !$0.isFinished && $0.controller?.kind != "DaemonSet" }
     }
 
-    private static func recordEvictions(_ old: Simulator.Network, _ new: Simulator.Network, in state: inout State) {
-        guard new.podsMade > old.podsMade, let replacement = new.pods.last else { return }
-        let evicted = old.pods.first { pod in pod.isReady && new.pods.contains { $0.uid == pod.uid && $0.isEnding } }
-        if let node = evicted?.node { state.replacements[node, default: []].insert(replacement.uid) }
+    private static func recordEvictions(_ effect: Effect, in state: inout State) {
+        let (old, new) = (effect.old, effect.new)
+        if !state.replacements.isEmpty {
+            let ready = Set((old.pods + new.pods).filter(\.isReady).map(\.uid))
+            state.replacements = state.replacements.mapValues { $0.subtracting(ready) }.filter { !$0.value.isEmpty }
+        }
+        guard new.podsMade > old.podsMade, !effect.plan.allows(.skipPodWait), let replacement = new.pods.last, !replacement.isReady,
+            let evicted = old.pods.first(where: { pod in pod.isReady && new.pods.contains { $0.uid == pod.uid && $0.isEnding } }),
+            let node = evicted.node, evicted.controller == replacement.controller, !effect.allowsDowntime(evicted)
+        else { return }
+        state.replacements[node, default: []].insert(replacement.uid)
     }
 
     /// Returns false if the user allows deleting the old machine before its replacement exists, or if no other worker remains.

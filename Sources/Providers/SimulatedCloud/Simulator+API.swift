@@ -122,16 +122,7 @@ private struct SimulatedAPI: ClusterAccess {
     func disruptionBudgets() async throws -> [DisruptionBudget] { try await reading("budgets") { $0.currentBudgets } }
 
     func evict(_ pod: PodObservation) async throws -> EvictionResult {
-        try await changing("evict \(pod.title)") { network in
-            guard network.pods.contains(where: { $0.uid == pod.uid }) else { return .gone }
-            let budgets = network.currentBudgets.filter { $0.covers(pod) }
-            guard budgets.count < 2 else { return .impossible(reason: "more than one budget") }
-            if let budget = budgets.first, budget.disruptionsAllowed < 1 {
-                return .blocked(reason: "it would violate the budget \(budget.name)")
-            }
-            network.beginTermination(of: pod, simulator.moment)
-            return .accepted
-        }
+        try await changing("evict \(pod.title)") { $0.evict(pod, simulator.moment) }
     }
 
     func deletePod(_ pod: PodObservation) async throws { try await changing("delete pod \(pod.title)") { $0.end(pod, simulator.moment) } }
@@ -278,11 +269,9 @@ private struct SimulatedAPI: ClusterAccess {
         {
             return try await reading(kind) { $0.object(kind, at: path) }
         }
-        if path.contains("/daemonsets/") {
-            return try await reading("daemon sets") { $0.object("DaemonSet", at: path) }
-        }
-        if path.contains("/replicasets/"), let name = path.split(separator: "/").last {
-            return try await reading("replica set \(name)") { $0.replicaSet(String(name)) }
+        for kind in ["DaemonSet", "Deployment", "ReplicaSet", "StatefulSet"] where path.has("/\(kind.lowercased())s/") {
+            let name = path.pieces(between: "/").last ?? ""
+            return try await reading("\(kind) \(name)") { $0.controller(at: path) ?? $0.object(kind, at: path) }
         }
         // The controller manager publishes its own machine's CA file as the root CA for pods.
         if path.hasPrefix("/api/v1/configmaps?fieldSelector") {
@@ -331,7 +320,8 @@ extension Simulator.Contents {
     /// Advances the cluster's background activity.
     fileprivate mutating func run(_ uid: String, _ moment: Moment) {
         register(uid, moment)
-        networks[uid]?.runPods(moment)
+        let hosts = podHosts(moment)
+        networks[uid]?.runPods(moment, on: hosts)
     }
 
     /// Registers the node of every running kubelet and updates its status.

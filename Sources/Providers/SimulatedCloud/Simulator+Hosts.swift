@@ -296,6 +296,7 @@ enum MachineScript {
             return success("")
         }
         if script.has("daemon-reload") || script.has("try-restart") || script.has("try-reload-or-restart") {
+            if words(script, after: "try-restart").contains(NodeService.kubelet.unit) { machine.maxPods = machine.configuredMaxPods }
             return success("")
         }
         throw Simulator.unknown("the script \(script)")

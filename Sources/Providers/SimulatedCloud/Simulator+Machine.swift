@@ -85,6 +85,9 @@ extension Simulator.Machine {
                 hasOldKubeletClient = nil
             }
             files[path] = file
+            if path.has("kubelet"), let limit = String(decoding: bytes, as: UTF8.self).text(after: "\nmaxPods: ") {
+                configuredMaxPods = Int(limit.text(beforeAnyOf: "\n"))
+            }
             if path.hasPrefix(NodePaths.units + "/"), let service = NodeService.allCases.first(where: { path.hasSuffix("/" + $0.unit) }),
                 services[service] == nil
             {

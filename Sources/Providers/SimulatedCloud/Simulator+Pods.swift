@@ -1,105 +1,180 @@
 import ClusterModel
 import Foundation
 
+/// The state of a machine that decides whether its pods run.
+struct PodHost {
+    var isUp = true
+    var maxPods = Int.max
+}
+
+/// What the kubelets know about pods beyond their status, by UID.
+struct PodRuntime: Codable, Sendable, Equatable {
+    /// The pods that start again when their machine is back.
+    var interrupted: Set<String> = []
+    var neverReady: Set<String> = []
+}
+
+extension Simulator.Machine {
+    func runsPods(_ moment: Moment) -> Bool { record.status == .running && isHealthy(.kubelet, moment) && isHealthy(.containerd, moment) }
+}
+
+extension Simulator.Contents {
+    /// Returns a function that looks up a node's machine.
+    func podHosts(_ moment: Moment) -> (String) -> PodHost {
+        { [machines] name in machines[name].map { PodHost(isUp: $0.runsPods(moment), maxPods: $0.maxPods ?? .max) } ?? PodHost(isUp: false)
+        }
+    }
+
+    /// Brings the pods up to date with their machines and nodes.
+    /// - Parameter boots: The result of an earlier call. A machine may have rebooted since, even if no time has passed.
+    /// - Returns: The boot count of each machine that has pods.
+    @discardableResult
+    mutating func runKubelets(_ moment: Moment, since boots: [String: Int] = [:]) -> [String: Int] {
+        var current: [String: Int] = [:]
+        for uid in Array(networks.keys) where networks[uid]?.pods.isEmpty == false {
+            for name in networks[uid]?.pods.compactMap(\.node) ?? [] { current[name] = machines[name]?.boots }
+            let rebooted = Set(boots.filter { current[$0.key] != $0.value }.keys)
+            let hosts = podHosts(moment)
+            networks[uid]?.runKubelets(moment, on: hosts, rebooted: rebooted)
+        }
+        return current
+    }
+}
+
+/// The life of a pod, from its start on a node to its deletion.
 extension Simulator.Network {
-    /// The seconds that a scheduled pod takes to become ready. This applies even without latencies, to catch code that doesn't wait for
-    /// pods.
-    private static let podStart = 3.0
-    /// The seconds from a pod's eviction to its deletion.
-    private static let podEnd = 2.0
+    private static let defaults = Simulator.Workload("")
 
-    /// Creates a ReplicaSet's pods, and a disruption budget if `minAvailable` is set.
-    public mutating func deploy(_ name: String, replicas: Int, minAvailable: Int? = nil, usesEmptyDir: Bool = false) {
-        for _ in 0..<replicas { make(name, usesEmptyDir: usesEmptyDir) }
-        for index in bindPods() { setReady(index) }
-        guard let minAvailable else { return }
-        let selector = LabelSelector(matchLabels: ["app": name])
-        budgets.append(
-            Simulator.Budget(
-                budget: DisruptionBudget(namespace: "default", name: name, selector: selector, disruptionsAllowed: 0),
-                minAvailable: minAvailable))
+    /// Lets the kubelets, the DaemonSets and the scheduler catch up.
+    mutating func runPods(_ moment: Moment, on host: (String) -> PodHost = { _ in PodHost() }) {
+        runKubelets(moment, on: host)
+        for workload in workloads.values.filter({ $0.kind == .daemonSet }).sorted(by: { $0.name < $1.name }) {
+            let orphans = pods(of: workload.application).filter { node($0.node ?? $0.details?.targetNode ?? "") == nil }
+            for pod in orphans { remove(pod, moment) }
+            createDaemons(of: workload, at: moment.now)
+        }
+        for index in bindPods(on: host) { beginStart(index, moment) }
     }
 
-    private mutating func make(_ name: String, usesEmptyDir: Bool) {
-        podsMade += 1
-        pods.append(
-            PodObservation(
-                namespace: "default", name: "\(name)-\(podsMade)", uid: "uid-\(podsMade)", node: nil, phase: "Pending", isReady: false,
-                podIP: nil, labels: ["app": name], controller: .init(kind: "ReplicaSet", name: name), usesEmptyDir: usesEmptyDir))
-    }
-
-    /// Schedules each pending pod on the eligible node with the fewest pods, preferring nodes that aren't about to be removed.
-    /// - Returns: The indices of the scheduled pods.
-    private mutating func bindPods() -> [Int] {
-        pods.indices.filter { index in
-            guard pods[index].node == nil else { return false }
-            let open = nodes.filter { $0.isReady && !$0.unschedulable && !$0.taints.contains { $0.effect == .noSchedule } }
-            let counts = Dictionary(grouping: pods.compactMap(\.node), by: { $0 }).mapValues(\.count)
-            func rank(_ node: NodeObservation) -> (Int, Int, String) {
-                (node.taints.contains { $0.effect == .preferNoSchedule } ? 1 : 0, counts[node.name] ?? 0, node.name)
+    /// Starts, stops and deletes the pods that are due. Pods on a node with a dead kubelet make no progress.
+    mutating func runKubelets(_ moment: Moment, on host: (String) -> PodHost, rebooted: Set<String> = []) {
+        var (evicted, gone, rejected): ([PodObservation], [PodObservation], [PodObservation]) = ([], [], [])
+        var counts: [String: Int] = [:]
+        for (index, pod) in pods.enumerated() {
+            let node = pod.node.flatMap { self.node($0) }
+            if pod.isEnding {
+                if pod.node == nil || node?.isReady == true, isDue(pod, moment) { gone.append(pod) }
+                continue
             }
-            pods[index].node = open.min { rank($0) < rank($1) }?.name
-            return pods[index].node != nil
+            guard let name = pod.node, !pod.isFinished else { continue }
+            let machine = host(name)
+            // Pods are in the order of their creation, in which kubelet also admits them.
+            counts[name, default: 0] += 1
+            if node?.taints.contains(where: pod.placement.isEvicted) == true, !pod.isMirror {
+                evicted.append(pod)
+            } else if machine.isUp, counts[name, default: 0] > machine.maxPods {
+                rejected.append(pod)
+            } else {
+                if !machine.isUp || rebooted.contains(name) { interrupt(index) }
+                if machine.isUp { advance(index, isNodeReady: node?.isReady == true, moment) }
+            }
+        }
+        for pod in evicted { beginTermination(of: pod, moment) }
+        for pod in rejected { fail(pod, moment) }
+        for pod in gone { remove(pod, moment) }
+    }
+
+    private func behavior(of pod: PodObservation) -> Simulator.Workload { workload(of: pod) ?? Self.defaults }
+
+    private func isDue(_ pod: PodObservation, _ moment: Moment) -> Bool {
+        guard let date = podTimes?[pod.uid], !moment.isPast(date) else { return true }
+        // If the clock was set back, the date is further away than any start or stop takes.
+        let workload = behavior(of: pod)
+        return date.timeIntervalSince(moment.now) > Double(max(workload.startSeconds, workload.stopSeconds) + 60)
+    }
+
+    private mutating func setTime(of pod: PodObservation, in seconds: Int, _ moment: Moment) {
+        if podTimes == nil { podTimes = [:] }
+        podTimes?[pod.uid] = moment.now.addingTimeInterval(Double(seconds))
+    }
+
+    private mutating func beginStart(_ index: Int, _ moment: Moment) {
+        setTime(of: pods[index], in: behavior(of: pods[index]).startSeconds, moment)
+    }
+
+    private mutating func interrupt(_ index: Int) {
+        let uid = pods[index].uid
+        guard pods[index].isReady || podTimes?[uid] != nil else { return }
+        pods[index].isReady = false
+        podTimes?[uid] = nil
+        podRuntime.interrupted.insert(uid)
+    }
+
+    private mutating func advance(_ index: Int, isNodeReady: Bool, _ moment: Moment) {
+        let pod = pods[index]
+        if podRuntime.interrupted.contains(pod.uid) {
+            podRuntime.interrupted.remove(pod.uid)
+            beginStart(index, moment)
+        } else if podTimes?[pod.uid] != nil, isNodeReady {
+            if pod.phase == "Pending", !behavior(of: pod).canStart {
+                pods[index].waiting = "CreateContainerConfigError: configmap \"settings\" not found"
+            } else if isDue(pod, moment) {
+                setRunning(index)
+            }
         }
     }
 
-    private mutating func setReady(_ index: Int) {
-        pods[index].phase = "Running"
-        pods[index].isReady = true
-        podTimes?[pods[index].uid] = nil
+    mutating func setRunning(_ index: Int) {
+        let uid = pods[index].uid
+        (pods[index].phase, pods[index].waiting) = ("Running", nil)
+        pods[index].isReady = !podRuntime.neverReady.contains(uid)
+        podTimes?[uid] = nil
     }
 
-    /// Schedules pods, and makes them ready or deletes them when due. Pods on a node with a dead kubelet make no progress.
-    mutating func runPods(_ moment: Moment) {
-        guard podTimes?.isEmpty == false || pods.contains(where: { $0.node == nil || $0.isEnding }) else { return }
-        for index in bindPods() { setTime(of: pods[index], moment.now.addingTimeInterval(Self.podStart)) }
-        func isDue(_ pod: PodObservation) -> Bool {
-            pod.node.map { node($0)?.isReady == true } ?? true && moment.isPast(podTimes?[pod.uid])
-        }
-        for index in pods.indices where !pods[index].isEnding && podTimes?[pods[index].uid] != nil && isDue(pods[index]) { setReady(index) }
-        let gone = pods.filter { $0.isEnding && isDue($0) }
-        for pod in gone { remove(pod) }
-    }
-
-    private mutating func setTime(of pod: PodObservation, _ date: Date) { podTimes = (podTimes ?? [:]).merging([pod.uid: date]) { $1 } }
-
-    private mutating func remove(_ pod: PodObservation) {
-        pods.removeAll { $0.uid == pod.uid }
+    /// A ReplicaSet leaves a failed pod for inspection. The other controllers delete it to make room for its replacement.
+    private mutating func fail(_ pod: PodObservation, _ moment: Moment) {
+        guard let index = pods.firstIndex(where: { $0.uid == pod.uid }) else { return }
+        (pods[index].phase, pods[index].isReady) = ("Failed", false)
         podTimes?[pod.uid] = nil
+        if pod.controller?.kind == "ReplicaSet" { create(like: pod, at: moment.now) }
+        if ["StatefulSet", "DaemonSet"].contains(pod.controller?.kind) { remove(pod, moment) }
     }
 
-    /// Starts terminating a pod. Its ReplicaSet creates a replacement immediately.
+    /// Deletes a pod's object. Only then can a StatefulSet use the name again.
+    private mutating func remove(_ pod: PodObservation, _ moment: Moment) {
+        guard let index = pods.firstIndex(where: { $0.uid == pod.uid }) else { return }
+        let removed = pods.remove(at: index)
+        if removed.controller?.kind == "StatefulSet" { create(like: removed, at: moment.now) }
+        podTimes?[pod.uid] = nil
+        podRuntime.interrupted.remove(pod.uid)
+        podRuntime.neverReady.remove(pod.uid)
+    }
+
+    /// Starts terminating a pod. A ReplicaSet creates its replacement immediately.
     mutating func beginTermination(of pod: PodObservation, _ moment: Moment) {
         guard let index = pods.firstIndex(where: { $0.uid == pod.uid }), !pods[index].isEnding else { return }
-        pods[index].isEnding = true
-        pods[index].isReady = false
-        setTime(of: pod, moment.now.addingTimeInterval(Self.podEnd))
-        guard let controller = pods[index].controller, controller.kind == "ReplicaSet" else { return }
-        make(controller.name, usesEmptyDir: pods[index].usesEmptyDir)
+        let pod = pods[index]
+        (pods[index].isEnding, pods[index].isReady) = (true, false)
+        setTime(of: pod, in: pod.phase == "Running" ? behavior(of: pod).stopSeconds : Self.defaults.stopSeconds, moment)
+        if pod.controller?.kind == "ReplicaSet", !pod.isFinished { create(like: pod, at: moment.now) }
     }
 
     /// Deletes a pod immediately, even if its machine is unreachable.
     mutating func end(_ pod: PodObservation, _ moment: Moment) {
         beginTermination(of: pod, moment)
-        remove(pod)
+        remove(pod, moment)
     }
 
-    /// Returns the ReplicaSet object, or nil if it has no active pods.
-    func replicaSet(_ name: String) -> JSONValue? {
-        let own = pods.filter { $0.controller == .init(kind: "ReplicaSet", name: name) && !$0.isEnding }
-        guard !own.isEmpty else { return nil }
-        return [
-            "kind": "ReplicaSet", "spec": ["replicas": .int(own.count)], "status": ["availableReplicas": .int(own.count(where: \.isReady))],
-        ]
-    }
-
-    /// The budgets with their currently allowed disruptions.
-    var currentBudgets: [DisruptionBudget] {
-        budgets.map { entry in
-            var budget = entry.budget
-            let ready = pods.count { budget.covers($0) && $0.isReady }
-            budget.disruptionsAllowed = max(0, ready - entry.minAvailable)
-            return budget
+    /// Evicts a pod if its disruption budget allows it.
+    mutating func evict(_ pod: PodObservation, _ moment: Moment) -> EvictionResult {
+        guard let pod = pods.first(where: { $0.uid == pod.uid }) else { return .gone }
+        let covering = pod.phase == "Running" && !pod.isEnding ? budgets.filter { $0.budget.covers(pod) } : []
+        guard covering.count < 2 else { return .impossible(reason: "more than one budget") }
+        // A pod that isn't ready may go as long as the budget is met.
+        if let entry = covering.first, surplus(of: entry) < (pod.isReady ? 1 : 0) {
+            return .blocked(reason: "it would violate the budget \(entry.budget.name)")
         }
+        beginTermination(of: pod, moment)
+        return .accepted
     }
 }

@@ -86,6 +86,7 @@ public final class Simulator: Sendable {
             contents: other.with { $0 }, monitor: monitor ?? other.monitor)
         let known = other.blockers.withLock { $0 }
         blockers.withLock { $0 = known }
+        self.monitor?.beginCommand()
     }
 
     /// Inspects an in-memory simulator's state, or changes it directly to simulate an accident.
@@ -163,9 +164,12 @@ public final class Simulator: Sendable {
         changes.add(what)
         let result = try transaction { contents in
             contents.remember(at: run.now(), lag: conditions.lag)
-            guard let monitor else { return try act(&contents) }
-            let before = contents
-            defer { monitor.check(what, before: before, after: contents, moment) }
+            let boots = contents.runKubelets(moment)
+            let before = monitor == nil ? nil : contents
+            defer {
+                contents.runKubelets(moment, since: boots)
+                if let before { monitor?.check(what, before: before, after: contents, moment) }
+            }
             return try act(&contents)
         }
         try failpoints?.pass("\(what): done, not answered")
