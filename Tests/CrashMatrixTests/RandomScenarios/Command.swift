@@ -25,9 +25,12 @@ enum Command: Sendable, Equatable {
 
     /// - Parameters:
     ///   - wanted: the spec to pass, or nil to use the stored one.
+    ///   - skipsPodWait: whether the user passes `--skip-pod-wait`, if the command is an update, a roll or a rotation.
     ///   - preview: called with every plan before it is applied.
-    func perform(_ context: OperationContext, spec wanted: Cluster?, preview: @Sendable (Plan) -> Void) async throws {
+    func perform(_ context: OperationContext, spec wanted: Cluster?, skipsPodWait: Bool, preview: @Sendable (Plan) -> Void) async throws {
         let name = "demo"
+        var drain = DrainOverrides()
+        if skipsPodWait { drain.skipsPodWait = true }
         switch self {
         case .create:
             guard let wanted else { return }
@@ -38,9 +41,9 @@ enum Command: Sendable, Equatable {
                 context.recovery = RecoveryRequest(
                     sshKey: ownKey ? Self.key.privateKeyFile : nil, places: [CloudLocation(.simulated)], mayStart: true)
             }
-            _ = try await UpdateCluster(context)(name, spec: wanted, yes: true, preview: preview)
+            _ = try await UpdateCluster(context)(name, spec: wanted, yes: true, drain: drain, preview: preview)
         case .roll(let selection):
-            let options = RollCluster.Options(selection: selection)
+            let options = RollCluster.Options(selection: selection, drain: drain)
             _ = try await RollCluster(context)(name, spec: wanted, options: options, yes: true, preview: preview)
         case .reconcile: _ = try await ReconcileCluster(context)(name, yes: true, preview: preview)
         case .stop: _ = try await StopCluster(context)(name, yes: true, preview: preview)
@@ -48,7 +51,7 @@ enum Command: Sendable, Equatable {
         case .backup: _ = try await BackupCluster(context)(name)
         case .restore(let backup): _ = try await RestoreCluster(context)(name, backup: backup, yes: true, preview: preview)
         case .rotate(let kinds):
-            _ = try await RotateCluster(context)(name, kinds, yes: true, preview: preview)
+            _ = try await RotateCluster(context)(name, kinds, drain: drain, yes: true, preview: preview)
         case .upgrade: _ = try await UpgradeCluster(context)(name, yes: true, preview: preview)
         case .keepRelease(let release):
             var spec = try await Inspect(context).spec(name)
@@ -74,10 +77,13 @@ enum Command: Sendable, Equatable {
         return preferred ?? all.first
     }
 
+    static func errors(in error: (any Error)?) -> [SlipwayError] {
+        (error as? RunFailure)?.report.errors ?? [error as? SlipwayError].compactMap(\.self)
+    }
+
     private static func suggestions(in error: any Error) -> [Command] {
         var commands: [Command] = []
-        let errors = (error as? RunFailure)?.report.errors ?? [error as? SlipwayError].compactMap(\.self)
-        for hint in errors.compactMap(\.hint) {
+        for hint in errors(in: error).compactMap(\.hint) {
             for match in hint.matches(
                 of: /slipway ([a-z-]+) cluster demo((?: --?[a-z-]+(?: [A-Za-z0-9][^ ;,)]*)?)*)(?: kubernetesVersion=([0-9.]+))?/)
             {

@@ -13,7 +13,9 @@ extension RandomScenario {
         harness.simulator.with { contents in for name in contents.machines.keys { contents.machines[name]?.hangs = false } }
         var command = try await isGone ? Command.create : .update()
         var failed: [Command] = []
+        var skipsPodWait = false
         for _ in 1...12 {
+            repairWorkload()
             // A user waits a little before retrying.
             try await harness.clock.context.sleep(.seconds(10))
             let spec: Cluster? =
@@ -23,16 +25,30 @@ extension RandomScenario {
                 default: nil
                 }
             try await forgetUnrecordedLosses()
-            let (failure, plans) = await RandomScenario.end(command, spec, harness.context())
+            let (failure, plans) = await RandomScenario.end(command, spec, harness.context(), skipsPodWait: skipsPodWait)
             log.append("\(command): \(RandomScenario.text(failure))")
             try await take(plans, deletes: command.isDelete)
             if failure == nil, case .update = command { return try await problems(wasUpdateEmpty: plans.allSatisfy(\.isEmpty)) }
+            // A random spec may leave no node for an application, and the user accepts that.
+            if Command.errors(in: failure).contains(where: { $0.hint?.contains("--skip-pod-wait") == true }) { skipsPodWait = true }
             if failure != nil { failed.append(command) }
             command = try await isGone ? .create : failure.flatMap { Command.advised(by: $0, after: failed) } ?? .update()
             if case .restore = command, lostMachines.isEmpty, !wasRestoreAttempted { return ["a restore was advised without any loss"] }
         }
         try await describeControlPlane()
         return ["no update succeeded"]
+    }
+
+    /// Fixes what only the user can fix. A restore may bring the cordon back.
+    private func repairWorkload() {
+        guard let shape, let uid = harness.simulator.with({ $0.networks.keys.first }) else { return }
+        harness.simulator.network(uid) { network in
+            network.workloads[shape.workload.name]?.canStart = true
+            guard shape == .cordoned else { return }
+            for index in network.nodes.indices where network.nodes[index].annotations[DesiredNode.cordonAnnotation] == nil {
+                network.nodes[index].unschedulable = false
+            }
+        }
     }
 
     /// Logs the control plane and the next plan, which most dead ends depend on.

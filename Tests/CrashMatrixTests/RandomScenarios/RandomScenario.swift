@@ -29,14 +29,21 @@ struct RandomScenario {
     /// The cluster uid of each backup in the store.
     var backedUp: [String] = []
     private var written = 0
+    /// The application that runs beside the one in the starting point.
+    let shape: WorkloadShape?
 
-    init(seed: Int, on harness: Harness) {
+    init(seed: Int, shape: WorkloadShape?, on harness: Harness) {
         self.harness = harness
+        self.shape = shape
         generator = SeededGenerator(seed: UInt64(seed))
     }
 
     /// - Returns: the problems that remain at the end.
     mutating func live(acts: Int) async throws -> [String] {
+        if let shape {
+            log.append("the workload is \(shape)")
+            harness.simulator.with { contents in for uid in contents.networks.keys { contents.networks[uid]?.deploy(shape) } }
+        }
         try await write()
         for _ in 0..<acts {
             if generator.chance(30) { try await accident() }
@@ -88,7 +95,14 @@ struct RandomScenario {
         case other(Command)
     }
 
+    /// Runs a command. If it is refused, runs it once more without a fix, as a CI job would.
     private mutating func perform(_ command: Command, spec: Cluster?, _ interference: Interference = .nothing) async throws {
+        let failure = try await attempt(command, spec: spec, interference)
+        guard shape != nil, Command.errors(in: failure).contains(where: { $0.code == .refused }) else { return }
+        _ = try await attempt(command, spec: spec, .nothing)
+    }
+
+    private mutating func attempt(_ command: Command, spec: Cluster?, _ interference: Interference) async throws -> (any Error)? {
         try await forgetUnrecordedLosses()
         let there = Mutex<Simulator?>(nil)
         var (inWorld, inStore): (Failpoints?, Failpoints?)
@@ -149,13 +163,16 @@ struct RandomScenario {
                 + (other.map { "; concurrently \($0): \(RandomScenario.text(others.failure))" } ?? ""))
         harness = now.next()
         try await take(own.plans + others.plans, deletes: command.isDelete || other?.isDelete == true)
+        return own.failure
     }
 
     /// Runs a command, and returns its error and its plans.
-    static func end(_ command: Command?, _ spec: Cluster?, _ context: OperationContext) async -> (failure: (any Error)?, plans: [Plan]) {
+    static func end(_ command: Command?, _ spec: Cluster?, _ context: OperationContext, skipsPodWait: Bool = false) async -> (
+        failure: (any Error)?, plans: [Plan]
+    ) {
         let plans = Mutex<[Plan]>([])
         do {
-            try await command?.perform(context, spec: spec) { plan in plans.withLock { $0.append(plan) } }
+            try await command?.perform(context, spec: spec, skipsPodWait: skipsPodWait) { plan in plans.withLock { $0.append(plan) } }
             return (nil, plans.withLock { $0 })
         } catch {
             return (error, plans.withLock { $0 })

@@ -34,7 +34,9 @@ import Testing
             let batch = Array(seeds) + (TestDepth.isLong || wanted != nil ? [] : Self.rareSeeds)
             let failed = try await concurrently(batch) { seed in
                 try await beginnings[seed % 3 / 2][seed % 2].harness { harness in
-                    var scenario = RandomScenario(seed: seed, on: harness)
+                    // Another workload would move the kills of a rare scenario to other steps.
+                    let shape = Self.rareSeeds.contains(seed) ? nil : WorkloadShape.allCases[seed / 2 % WorkloadShape.allCases.count]
+                    var scenario = RandomScenario(seed: seed, shape: shape, on: harness)
                     let problems = try await scenario.live(acts: Self.acts)
                     guard !problems.isEmpty || wanted?.count == 1 else { return "" }
                     return "seed \(seed):\n  \((scenario.log + problems.map { "WRONG: \($0)" }).joined(separator: "\n  "))"
