@@ -73,6 +73,15 @@ struct MatrixCluster: Sendable, Hashable, CustomStringConvertible {
     /// Runs `body` on a copy of the cluster. The caller checks the monitor.
     func withCopy<Result>(_ body: (Shell) async throws -> Result) async throws -> Result {
         let original = try await #require(Self.created[self]).value
+        return try await Shell.withCopy(of: original, body)
+    }
+}
+
+extension Shell {
+    /// Runs `body` on a copy of a simulator and its store, an hour later. The caller checks the monitor.
+    static func withCopy<Result>(of original: (simulator: Simulator, files: FolderCopy), _ body: (Shell) async throws -> Result)
+        async throws -> Result
+    {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent("slipway-safety-\(UUID().uuidString)").path
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(atPath: folder) }
@@ -85,9 +94,7 @@ struct MatrixCluster: Sendable, Hashable, CustomStringConvertible {
         shell.width = 120
         return try await body(shell)
     }
-}
 
-extension Shell {
     /// Turns `"update --yes"` into the arguments of that command for the cluster demo.
     static func arguments(_ line: String) -> [String] {
         let words = line.split(separator: " ").map(String.init)
