@@ -7,6 +7,10 @@ import StateStore
 struct ClusterMetadata: Codable, Equatable, Sendable {
     /// The serial of the state when this copy of the store last applied a changed spec.
     var appliedSerial: Int?
+    /// The spec that was applied last, while the stored one has pending changes. See `AppliedSpec`.
+    var appliedSpec: Cluster?
+    /// True from the first step towards a changed spec until a command has applied it in full.
+    var isSpecUnfinished: Bool?
     /// The release of an upgrade that hasn't finished. Without it, a run that was killed after the last machine would be followed by
     /// an upgrade to the next release.
     var upgradeTarget: KubernetesVersion?

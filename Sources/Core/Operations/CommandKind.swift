@@ -19,15 +19,17 @@ enum CommandKind: Equatable {
     case stop
     case start
     case delete
+    case deleteMachine(String)
+    case deletePool(String)
     case keeper(KeeperRepair.Kind)
 
     /// The name used for the lock's holder and the run's log.
     var name: String {
         switch self {
         case .create: "create"
-        case .update: "update"
+        case .update, .deletePool: "update"
         case .apply: "apply"
-        case .roll: "rolling-update"
+        case .roll, .deleteMachine: "rolling-update"
         case .upgrade: "upgrade"
         case .reconcile: "reconcile"
         case .rotateKeys: "rotate"
@@ -45,9 +47,9 @@ enum CommandKind: Equatable {
         switch self {
         case .stop, .start: []
         case .patch: [.rollMachines]
-        case .create, .update, .apply, .rotateKeys, .restore, .delete: [.removeMachines]
+        case .create, .update, .apply, .rotateKeys, .restore, .delete, .deletePool: [.removeMachines]
         case .roll, .upgrade, .reconcile: [.removeMachines, .rollMachines, .introduceRelease]
-        case .rotateMachines, .keeper(.hung): [.removeMachines, .rollMachines]
+        case .rotateMachines, .deleteMachine, .keeper(.hung): [.removeMachines, .rollMachines]
         case .keeper(let repair): repair.scales ? [.removeMachines, .scaleDown] : [.removeMachines]
         }
     }
@@ -56,7 +58,17 @@ enum CommandKind: Equatable {
     var appliesSpec: Bool {
         switch self {
         case .create, .update, .apply, .roll, .upgrade, .reconcile, .rotateKeys, .rotateMachines, .restore: true
-        case .patch, .stop, .start, .delete, .keeper: false
+        case .patch, .stop, .start, .delete, .deleteMachine, .deletePool, .keeper: false
+        }
+    }
+
+    /// Whether the command works with the spec that was applied last, so that changes in the stored one stay pending.
+    var isNarrow: Bool {
+        switch self {
+        case .patch, .start, .deleteMachine, .deletePool: true
+        case .create, .update, .apply, .roll, .upgrade, .reconcile, .rotateKeys, .rotateMachines, .restore: false
+        // These install nothing, and the keeper repairs nothing while changes are pending.
+        case .stop, .delete, .keeper: false
         }
     }
 
@@ -64,7 +76,7 @@ enum CommandKind: Equatable {
     var finishesRestore: Bool {
         switch self {
         case .update, .restore, .roll, .upgrade, .reconcile: true
-        case .create, .apply, .rotateKeys, .rotateMachines, .patch, .stop, .start, .delete, .keeper: false
+        case .create, .apply, .rotateKeys, .rotateMachines, .patch, .stop, .start, .delete, .deleteMachine, .deletePool, .keeper: false
         }
     }
 
@@ -83,7 +95,7 @@ enum CommandKind: Equatable {
         case .create, .restore, .start: "slipway update cluster \(cluster) --yes"
         case .apply: "slipway plan cluster \(cluster) --out FILE"
         case .keeper: "slipway reconcile cluster \(cluster) --yes"
-        case .update, .roll, .upgrade, .reconcile, .rotateKeys, .rotateMachines, .patch, .stop, .delete: nil
+        case .update, .roll, .upgrade, .reconcile, .rotateKeys, .rotateMachines, .patch, .stop, .delete, .deleteMachine, .deletePool: nil
         }
     }
 }

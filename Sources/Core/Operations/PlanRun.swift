@@ -24,6 +24,7 @@ struct PlanRun {
     var command: CommandKind
     /// One planner per phase. If there are several, empty plans are skipped, and the last phase does whatever the others left undone.
     var planners: [PlanMaker]
+    /// Derives the spec from the state. For a narrow command, that state has the applied spec instead of the stored one.
     var desired: (ClusterState) throws -> Cluster = { $0.desired }
     var drain = DrainOverrides()
     var consents: Set<Consent> = []
@@ -53,9 +54,14 @@ extension OperationContext {
     func execute(
         _ run: PlanRun, in session: any StateSession, yes: Bool, preview: (Plan) -> Void
     ) async throws -> [OperationResult] {
-        let state = try await session.known()
         let command = run.command
+        let stored = try await session.known()
+        let applied = command.isNarrow ? try await AppliedSpec.read(for: stored, in: store) : nil
+        let state = applied.map { stored.showing($0.cluster) } ?? stored
         var desired = try run.desired(state)
+        let hidesStoredSpec: Bool = command.isNarrow && desired != stored.desired
+        let session: any StateSession = hidesStoredSpec ? AppliedSpecSession(session, stored: stored, showing: desired) : session
+        if state.desired != stored.desired { say("the stored spec has changes that stay pending: slipway update cluster \(state.name)") }
         // A saved plan has its own component versions.
         if command.appliesSpec, command.checksCloud, command.savedPlan == nil {
             desired = try await readingMirrorVersions(of: desired, state: state)
@@ -73,7 +79,11 @@ extension OperationContext {
             }
             let phases = Phases(run: run, open: open, desired: desired)
             let location = await open.location(of: state, region: desired.spec.cloud.place.region)
-            func show(_ plan: Plan) { preview(plan.located(on: location)) }
+            func show(_ plan: Plan) {
+                var shown = plan.located(on: location)
+                if let warning = applied?.warning(for: plan) { shown.warnings.append(warning) }
+                preview(shown)
+            }
             return try await yes ? phases.apply(show: show) : phases.preview(show: show)
         }
     }
@@ -110,6 +120,7 @@ struct Phases {
             }
         }
         if command.rollsAll, try await session.known().rolling != nil { try await session.record(.rolling(nil)) }
+        if command.appliesSpec { try await AppliedSpec.finish(on: try await session.known(), in: open.context.store) }
         if command.finishesRestore { try await open.finishRestore() }
         if command.permissions.contains(.introduceRelease) { try await open.finishUpgrade() }
         return results
@@ -171,6 +182,7 @@ struct Phases {
         try await open.refuseLosses(plan, accepting: command.commandAcceptingLosses(on: desired.name))
         if command.checksCloud { try await open.cloud.preflight(plan.newMachines, of: desired) }
         if audited.newRelease != nil { try await open.prepareUpgrade(to: desired, for: plan, run: run) }
+        if command.appliesSpec { try await AppliedSpec.begin(desired, on: try await session.known(), in: open.context.store) }
         if let digest = command.savedPlan { try await session.record(.planBegun(digest)) }
         if command.appliesSpec, try await session.known().desired != desired { try await session.record(.desired(desired)) }
         let state = try await session.known()

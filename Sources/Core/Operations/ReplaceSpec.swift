@@ -29,7 +29,9 @@ public struct ReplaceSpec: Sendable {
             try await ImageStore(cluster.name, in: context.store).check(cluster, stored: stored)
             try Planner.checkUnchangeable(try await session.known(), desired: cluster)
             let differences = SpecDiff.differences(old: stored, new: cluster)
-            if !differences.isEmpty { try await session.record(.desired(cluster)) }
+            guard !differences.isEmpty else { return [] }
+            try await AppliedSpec.keep(of: try await session.known(), in: context.store)
+            try await session.record(.desired(cluster))
             return differences
         }
     }

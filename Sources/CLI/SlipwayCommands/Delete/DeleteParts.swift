@@ -10,7 +10,7 @@ struct DeletePoolCommand: AsyncParsableCommand {
         abstract: "Remove a pool of workers from a cluster.",
         usage: "slipway delete pool <name> <pool> [--yes] [options]",
         discussion:
-            "Shows the plan of an update without the pool. With --yes it removes the pool from the spec, and drains and deletes its machines."
+            "Drains and deletes the pool's machines, then removes the pool from the spec. Other changes in the stored spec stay pending."
     )
 
     @Argument(help: "The cluster's name.", completion: NameCompletion.clusters) var name: String
@@ -47,23 +47,8 @@ struct DeleteMachineCommand: AsyncParsableCommand {
     func run() async throws {
         let preview = Preview(console: Console.current, options: run)
         try await CommandContext.with(store, run: run) { context in
-            if let state = try await context.store.readState(name), let entry = state.machines[machine] {
-                try refuseInPlace(entry, of: state.desired.spec)
-            }
-            let options = RollCluster.Options(selection: .machine(machine), drain: drain.overrides)
-            try preview.finish(try await RollCluster(context)(name, options: options, yes: run.yes) { preview.show($0) })
+            let result = try await DeleteMachine(context)(name, machine: machine, yes: run.yes, drain: drain.overrides) { preview.show($0) }
+            try preview.finish(result)
         }
-    }
-
-    /// A roll would keep a machine that is updated in place, and this command must not report that as a deletion.
-    private func refuseInPlace(_ entry: MachineEntry, of spec: ClusterSpec) throws {
-        let isControlPlane = entry.role == .controlPlane
-        let strategy = isControlPlane ? spec.controlPlane.strategy : spec.pools.first { $0.name == entry.pool }?.update.strategy
-        guard strategy == .inPlace else { return }
-        let field = isControlPlane ? "controlPlane" : "pools.\(entry.pool)"
-        throw SlipwayError(
-            .refused, at: Address(.machine, machine), doing: "replacing it", cause: "its update.strategy is inPlace",
-            hint: entry.host.map { "remove \($0.address) from the spec, then update: slipway edit cluster \(name)" }
-                ?? "allow its replacement first: slipway set cluster \(name) \(field).update.strategy=replace")
     }
 }

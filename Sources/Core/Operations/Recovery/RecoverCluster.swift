@@ -145,7 +145,11 @@ public struct RecoverCluster: Sendable {
         // The cluster's tags were found in this account.
         state.account = try await infrastructure.cloud.account()
         context.reportIfCreated(try await session.rebuild(state, secrets: secrets.encoded()))
-        try await ClusterMetadata.update(for: state, in: context.store) { $0.appliedSerial = survey.seen.appliedSerial ?? 0 }
+        try await ClusterMetadata.update(for: state, in: context.store) { notes in
+            notes.appliedSerial = survey.seen.appliedSerial ?? 0
+            // An older copy of the store doesn't know what was applied last.
+            if isBundleNewer || hasOlderSpec { notes.appliedSpec = nil }
+        }
         var text = "rebuilt the state of cluster \(name): \(rebuilt.state.machines.count) machines by their tags"
         let taken = [isBundleNewer ? "the spec" : nil, stored?.versionID == secrets.versionID ? nil : "the secrets"].compactMap(\.self)
             .joined(

@@ -1,0 +1,75 @@
+import ClusterModel
+import StateStore
+
+/// The spec that the cluster runs with. It differs from the stored spec while changes made with `set`, `edit` or `replace` are pending.
+///
+/// The recovery bundles hold it too, but those of a stopped cluster can't be read, so the store keeps a copy in `ClusterMetadata`.
+struct AppliedSpec {
+    let cluster: Cluster
+    /// Whether the command that applied it stopped early, so that some machines may not have it yet.
+    let isUnfinished: Bool
+
+    static func read(for state: ClusterState, in store: any StateStore) async throws -> AppliedSpec {
+        let notes = try await ClusterMetadata.read(for: state, in: store)
+        return AppliedSpec(
+            cluster: notes.appliedSpec?.withProcedures(of: state) ?? state.desired, isUnfinished: notes.isSpecUnfinished == true)
+    }
+
+    /// Call this before storing a spec that isn't applied.
+    static func keep(of state: ClusterState, in store: any StateStore) async throws {
+        guard !state.machines.isEmpty else { return }
+        try await ClusterMetadata.update(for: state, in: store) { $0.appliedSpec = $0.appliedSpec ?? state.desired }
+    }
+
+    /// Call this before the first step towards `desired`.
+    static func begin(_ desired: Cluster, on state: ClusterState, in store: any StateStore) async throws {
+        try await ClusterMetadata.update(for: state, in: store) { notes in
+            if !state.machines.isEmpty, desired != notes.appliedSpec ?? state.desired { notes.isSpecUnfinished = true }
+            notes.appliedSpec = nil
+        }
+    }
+
+    /// Call this once the stored spec has been applied in full.
+    static func finish(on state: ClusterState, in store: any StateStore) async throws {
+        try await ClusterMetadata.update(for: state, in: store) { ($0.appliedSpec, $0.isSpecUnfinished) = (nil, nil) }
+    }
+
+    /// Returns a warning if the plan of a narrow command may deliver part of an unfinished update.
+    func warning(for plan: Plan) -> String? {
+        let delivering: Set<Action.Name> = [.ensureNetwork, .createMachine, .installBinaries, .installContent, .admitNode, .applyAddon]
+        guard isUnfinished, plan.steps.contains(where: { delivering.contains($0.action.name) }) else { return nil }
+        return "the last change of the spec was only partly applied, and whatever this plan sets up gets that change too; "
+            + "to review it: slipway update cluster \(cluster.name)"
+    }
+}
+
+extension Cluster {
+    /// Returns a copy with the stored spec's update strategies and host logins. They say how to work on machines and change nothing on
+    /// them, so they take effect as soon as they are stored.
+    fileprivate func withProcedures(of state: ClusterState) -> Cluster {
+        let stored = state.desired.spec
+        let (listedBefore, listed) = (spec.listedHosts, stored.listedHosts)
+        let used = Set(state.machines.values.compactMap { $0.host?.address })
+        func hosts(_ lines: [HostSpec]?, of pool: String) -> [HostSpec]? {
+            guard let lines else { return nil }
+            // The state follows a host to its new address as soon as that is stored.
+            let addresses = state.machines.values.filter { $0.pool == pool }.sorted { $0.ordinal < $1.ordinal }.map { $0.host?.address }
+            let moved: [HostSpec] = addresses.compactMap { $0.flatMap { listedBefore[$0] == nil ? listed[$0] : nil } }
+            let kept: [HostSpec] = lines.compactMap { old in
+                guard let new = listed[old.address] else { return moved.isEmpty || used.contains(old.address) ? old : nil }
+                var line = old
+                (line.login, line.name, line.hostKey) = (new.login, new.name, new.hostKey)
+                return line
+            }
+            return kept + moved
+        }
+        var copy = self
+        copy.spec.controlPlane.update = stored.controlPlane.update
+        copy.spec.controlPlane.hosts = hosts(spec.controlPlane.hosts, of: MachineRole.controlPlanePool)
+        for (index, pool) in spec.pools.enumerated() {
+            copy.spec.pools[index].update = stored.pools.first { $0.name == pool.name }?.update ?? pool.update
+            copy.spec.pools[index].hosts = hosts(pool.hosts, of: pool.name)
+        }
+        return copy
+    }
+}

@@ -1,0 +1,24 @@
+public import ClusterModel
+public import Planning
+
+/// Replaces one machine with a new one, and leaves all pending changes for the next update.
+public struct DeleteMachine: Sendable {
+    private let context: OperationContext
+
+    public init(_ context: OperationContext) { self.context = context }
+
+    /// Plans, and with `yes` applies the plan.
+    /// - Throws: `.notFound`; `.refused` if the machine can only be updated in place; any error from planning or the run.
+    public func callAsFunction(
+        _ name: String, machine: String, yes: Bool, drain: DrainOverrides, preview: @Sendable (Plan) -> Void
+    ) async throws -> OperationResult {
+        // The machine may be gone by the time that a later plan creates its replacement.
+        var pool: String?
+        let planner: PlanRun.PlanMaker = { open, desired, _ in
+            if pool == nil { pool = try await open.session.known().machines[machine]?.pool }
+            return try await open.plan(desired, drain: drain) { [pool] in try Planner.replace($0, machine: machine, of: pool) }
+        }
+        let run = PlanRun(command: .deleteMachine(machine), planners: [planner], drain: drain)
+        return try await context.execute(run, on: name, yes: yes, preview: preview).finalResult
+    }
+}

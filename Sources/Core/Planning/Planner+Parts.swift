@@ -1,0 +1,79 @@
+public import ClusterModel
+
+/// Plans for the commands that name one machine or one pool.
+extension Planner {
+    /// Plans replacing one machine.
+    /// - Parameter pool: The pool that the machine was in when the command began, or nil if there was no such machine.
+    /// - Throws: `.refused` if the machine can only be updated in place or another one has to go first, or any error from `roll`.
+    public static func replace(_ facts: PlanningInput, machine name: String, of pool: String?) throws -> Plan {
+        var input = facts
+        input.onlyPool = pool
+        let entry = input.state.machines[name]
+        if let entry { try refuseInPlace(entry, input) }
+        let plan = entry == nil && pool != nil ? try converge(input, intent: .roll) : try roll(input, .machine(name))
+
+        let begun: [DesiredMachine] = input.state.machines.values.filter { $0.isNew == true || $0.replaces == name }.map(\.design)
+        let candidates = (plan.newMachines + begun).filter { $0.pool == pool }
+        let successors = candidates.filter { $0.replaces == name }
+        // The successor of a lost control plane machine doesn't name it.
+        let unnamed = candidates.filter { $0.replaces == nil }.min { $0.ordinal < $1.ordinal }
+        let own = Set([name] + (successors.isEmpty ? [unnamed].compactMap(\.self) : successors).map(\.name))
+        return try limit(plan, to: own, andActions: [.ensureNetwork], input)
+    }
+
+    /// Plans deleting the machines of a pool that `facts.desired` no longer has.
+    /// - Throws: `.refused` if another machine has to go first, or any error from `converge`.
+    public static func remove(_ facts: PlanningInput, pool: String) throws -> Plan {
+        var input = facts
+        input.onlyPool = pool
+        let own = Set(input.state.machines.values.filter { $0.pool == pool }.map(\.name))
+        // The network, the recovery bundles and the autoscaler's add-on are derived from the list of pools.
+        let derived: Set<Action.Name> = [.ensureNetwork, .keepRecoveryKit, .applyAddon]
+        var plan = try limit(try converge(input, intent: .update), to: own, andActions: derived, input)
+        // If a drain is blocked the pool stays in the spec, so it has to stay in the bundles too. No step waits for a bundle.
+        let deletions = plan.steps.filter { $0.action.name == .deleteMachine }.map(\.id)
+        var bundles = plan.steps.filter { $0.action.name == .keepRecoveryKit }
+        for index in bundles.indices { bundles[index].after += deletions }
+        plan.steps = plan.steps.filter { $0.action.name != .keepRecoveryKit } + bundles
+        return plan
+    }
+
+    /// Keeps the steps of these machines and actions, and the steps that they wait for.
+    private static func limit(_ whole: Plan, to own: Set<String>, andActions actions: Set<Action.Name>, _ input: PlanningInput) throws
+        -> Plan
+    {
+        var plan = whole
+        // The next plan depends on all steps of a deferred one.
+        if !plan.isDeferred {
+            var needed: Set<String> = []
+            for step in plan.steps.reversed()
+            where own.contains(step.machineName) || actions.contains(step.action.name) || needed.contains(step.id) {
+                needed.formUnion(step.after + [step.id])
+            }
+            plan.steps.removeAll { !needed.contains($0.id) }
+        }
+        let disruptive: Set<Action.Name> = [.cordonNode, .drainNode, .stopMachine, .resizeMachine, .deleteMachine]
+        for step in plan.steps where disruptive.contains(step.action.name) && !own.contains(step.machineName) {
+            guard let status = input.seen.machines[step.machineName]?.status, status != .terminated else { continue }
+            throw SlipwayError(
+                .refused, at: Address(.machine, step.machineName), doing: "planning the deletion",
+                cause: "an unfinished change has to remove this machine first (\(step.reason))",
+                hint: "review and finish that change: slipway update cluster \(input.state.name)")
+        }
+        return plan
+    }
+
+    /// A rolling update would keep a machine that is updated in place, which must not be reported as a deletion.
+    private static func refuseInPlace(_ entry: MachineEntry, _ input: PlanningInput) throws {
+        let (spec, name) = (input.desired.spec, input.state.name)
+        let isControlPlane = entry.role == .controlPlane
+        let strategy = isControlPlane ? spec.controlPlane.strategy : spec.pools.first { $0.name == entry.pool }?.update.strategy
+        guard strategy == .inPlace else { return }
+        let field = isControlPlane ? "controlPlane" : "pools.\(entry.pool)"
+        throw SlipwayError(
+            .refused, at: Address(.machine, entry.name), doing: "replacing it",
+            cause: entry.host == nil ? "its update.strategy is inPlace" : "its host is updated in place, and no spare host replaces it",
+            hint: entry.host.map { "remove \($0.address) from the spec, then update: slipway edit cluster \(name)" }
+                ?? "allow its replacement first: slipway set cluster \(name) \(field).update.strategy=replace")
+    }
+}

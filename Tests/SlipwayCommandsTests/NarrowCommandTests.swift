@@ -1,0 +1,128 @@
+import ClusterModel
+import SimulatedCloud
+import Testing
+
+/// Commands that name what they change leave everything else in the stored spec pending.
+@Suite struct NarrowCommandTests {
+    enum Command: CaseIterable { case start, deleteMachine, deleteControlPlaneMachine, deletePool, patch }
+
+    private static let newRelease = "\(MatrixCluster.releases[1])"
+
+    private func require(_ shell: Shell, _ arguments: [String]) async throws {
+        let run = await shell.run(arguments)
+        try #require(run.code == 0, "\(arguments): \(run.messages)")
+    }
+
+    private func addBatchPool(to cluster: MatrixCluster, _ shell: Shell) async throws {
+        let machines = cluster.provider == .hosts ? ["--hosts", "192.0.2.31"] : ["--count", "1", "--size", cluster.sizes.small]
+        try await require(shell, ["create", "pool", "demo", "batch", "--yes"] + machines)
+    }
+
+    private func storeChanges(for cluster: MatrixCluster, _ shell: Shell) async throws {
+        var changes = [
+            "pools.nodes.setupScript=touch /root/seen", "components.apiServer.flags.event-ttl=2h", "pools.nodes.labels.team=shop",
+            "pools.nodes.taints=[{key: dedicated, value: x, effect: PreferNoSchedule}]", "addons=[{name: dns}]",
+            "kubernetesVersion=\(Self.newRelease)",
+        ]
+        if cluster.provider != .hosts { changes += ["pools.nodes.count=2", "pools.batch.instanceType=\(cluster.sizes.large)"] }
+        try await require(shell, ["set", "cluster", "demo"] + changes)
+    }
+
+    /// Returns the kinds of stored changes that have reached the cluster.
+    private func appliedChanges(of cluster: MatrixCluster, _ shell: Shell) -> Set<String> {
+        let machines = shell.simulator.with { Array($0.machines.values) }
+        let nodes = shell.simulator.with { $0.networks.values.flatMap(\.nodes) }
+        let objects = shell.simulator.with { $0.networks.values.flatMap(\.objects.keys) }
+        var found: [String: Bool] = [:]
+        found["script"] = machines.contains { $0.setupRuns?.isEmpty == false }
+        found["flag"] = machines.contains { $0.files.values.contains { $0.text.contains("event-ttl=2h") } }
+        found["label"] = nodes.contains { $0.labels["team"] != nil }
+        found["taint"] = nodes.flatMap(\.taints).contains { $0.key == "dedicated" }
+        found["add-on"] = objects.contains { $0.contains("slipway-addon-dns") }
+        found["release"] = machines.contains { $0.kubeletRelease == Self.newRelease }
+        found["size"] = machines.contains { $0.record.instanceType == cluster.sizes.large }
+        found["count"] = machines.count { $0.record.name.hasPrefix("demo-nodes-") } != MatrixCluster.workerCount
+        return Set(found.filter(\.value).keys)
+    }
+
+    @Test(arguments: Command.allCases, [CloudProvider.local, .aws, .hosts])
+    func pendingChangesWaitForUpdate(_ command: Command, on provider: CloudProvider) async throws {
+        let cluster = MatrixCluster(provider: provider, controlPlaneCount: command == .deleteControlPlaneMachine ? 3 : 1)
+        try await cluster.withCopy { shell in
+            try await addBatchPool(to: cluster, shell)
+            if command == .start { try await shell.require("stop --yes") }
+            try await storeChanges(for: cluster, shell)
+            let before = shell.simulator.with { Set($0.machines.keys) }
+
+            let arguments: [String]
+            var deleted: String?
+            var isRefused = false
+            switch command {
+            case .start: arguments = Shell.arguments("start")
+            case .deleteMachine, .deleteControlPlaneMachine:
+                let prefix = command == .deleteMachine ? "demo-nodes-" : "demo-control-plane-"
+                let machine = try #require(before.sorted().first { $0.hasPrefix(prefix) })
+                arguments = ["delete", "machine", "demo", machine]
+                // There is no spare host.
+                isRefused = provider == .hosts
+                deleted = isRefused ? nil : machine
+            case .deletePool:
+                arguments = ["delete", "pool", "demo", "batch"]
+                deleted = before.first { $0.hasPrefix("demo-batch-") }
+            case .patch:
+                shell.offerUpgrades(["linux-image-amd64"])
+                arguments = Shell.arguments("patch")
+                isRefused = provider == .local
+            }
+            let run = await shell.run(arguments + ["--yes"])
+            #expect(run.code == (isRefused ? 77 : 0), "\(run.messages)")
+            let after = shell.simulator.with { Set($0.machines.keys) }
+            #expect(Array(before.subtracting(after)) == [deleted].compactMap(\.self))
+            #expect(after.count == before.count - (command == .deletePool ? 1 : 0))
+            #expect(appliedChanges(of: cluster, shell) == [])
+
+            try await shell.require("update --yes")
+            let expected = Set(["script", "flag", "label", "taint", "add-on"] + (provider == .hosts ? [] : ["count"]))
+            #expect(appliedChanges(of: cluster, shell) == expected)
+            #expect(shell.simulator.monitor?.violations == [])
+        }
+    }
+
+    @Test func startAfterUpdateKeepsWhatWasApplied() async throws {
+        let cluster = MatrixCluster(provider: .local, controlPlaneCount: 1)
+        try await cluster.withCopy { shell in
+            try await shell.require("set pools.nodes.labels.team=shop")
+            try await shell.require("update --yes")
+            try await shell.require("stop --yes")
+            try await shell.require("set components.apiServer.flags.event-ttl=2h")
+            try await shell.require("start --yes")
+            #expect(appliedChanges(of: cluster, shell) == ["label"])
+        }
+    }
+
+    @Test func blockedDeletionLeavesThePoolInTheSpec() async throws {
+        let cluster = MatrixCluster(provider: .local, controlPlaneCount: 1)
+        try await cluster.withCopy { shell in
+            shell.simulator.network(try shell.uid) { $0.deploy("db", replicas: 3, minAvailable: 3) }
+            try await addBatchPool(to: cluster, shell)
+            #expect(await shell.run("delete", "pool", "demo", "nodes", "--drain-timeout", "30s", "--yes").code == 77)
+            #expect(await shell.run("get", "spec", "demo").output.contains("name: nodes"))
+            try await shell.require("update --yes")
+            #expect(shell.machines(.worker).count == MatrixCluster.workerCount + 1)
+            try await shell.require("validate")
+        }
+    }
+
+    @Test func deleteMachineDoesNotFinishABlockedShrink() async throws {
+        let cluster = MatrixCluster(provider: .local, controlPlaneCount: 1)
+        try await cluster.withCopy { shell in
+            shell.simulator.network(try shell.uid) { $0.deploy("db", replicas: 3, minAvailable: 3) }
+            try await addBatchPool(to: cluster, shell)
+            try await shell.require("set pools.nodes.count=0")
+            #expect(await shell.run(Shell.arguments("update --drain-timeout 30s --yes")).code == 77)
+            let workers = shell.machines(.worker).map(\.name)
+            try await require(shell, ["delete", "machine", "demo", workers[0], "--yes"])
+            #expect(shell.machines(.worker).map(\.name) == ["demo-batch-a-2"] + workers.dropFirst())
+        }
+    }
+}
