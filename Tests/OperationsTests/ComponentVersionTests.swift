@@ -63,6 +63,32 @@ import Testing
         }
     }
 
+    @Test func containerdPinReachesControlPlaneThenOneWorker() async throws {
+        try await withCluster { harness in
+            var spec = Self.cluster { $0.pools[0].count = 2 }
+            try await harness.update(spec)
+            spec.spec.components = ComponentsSpec()
+            spec.spec.components?.containerd = ComponentSpec(version: ComponentVersion("2.1.99"))
+            let steps = try await harness.update(spec).plan.steps
+            func prerequisites(_ machine: String) -> [String] { steps.first { $0.id == "host/\(machine)#install-binaries" }?.after ?? [] }
+            #expect(prerequisites(Harness.worker).contains("host/\(Harness.controlPlaneNode)#install-content"))
+            #expect(prerequisites("demo-nodes-a-2").contains("node/\(Harness.worker)#validate-node"))
+            try await expectSettled(harness)
+        }
+    }
+
+    @Test(arguments: [("3.6.99", false), ("3.7.0", true)])
+    func onlyEtcdMinorReleaseWarnsAndTakesBackup(version: String, isMinor: Bool) async throws {
+        try await withCluster { harness in
+            let warnings = try await harness.update(pinning(etcd: version), yes: false).plan.warnings
+            #expect(warnings.contains { $0.contains("can't be undone") } == isMinor)
+            try await harness.update(pinning(etcd: version))
+            let backups = try await BackupStore("demo", in: harness.store).records(uid: try await harness.uid)
+            #expect(backups.count == (isMinor ? 1 : 0))
+            try await expectSettled(harness)
+        }
+    }
+
     @Test(arguments: ["3.5.35", "3.8.0", "4.0.0"]) func etcdDowngradeAndMinorSkipAreRefused(version: String) async throws {
         try await withCluster { harness in
             harness.simulator.changes.clear()

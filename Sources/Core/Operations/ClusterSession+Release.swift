@@ -1,7 +1,8 @@
 import ClusterModel
+import Planning
 import StateStore
 
-/// The checks and backups that every command runs when it installs a new Kubernetes release.
+/// The checks and backups that every command runs when it installs a new release of Kubernetes or etcd.
 extension ClusterSession {
     /// Checks clients and assets and takes a backup, once per run and before the release is stored.
     /// - Parameter plan: the plan that installs the release, or nil if it can't be created yet.
@@ -9,10 +10,7 @@ extension ClusterSession {
         guard await !memory.isUpgradePrepared else { return }
         try await checkRemovedAPIs(of: desired, run: run)
         if let plan { try await checkAssets(for: plan, towards: desired) }
-        var context = context
-        // The recovery is already done, and another one would wait for this run's lock.
-        context.recovery = nil
-        let backup = try await BackupCluster(context)(desired.name)
+        let backup = try await takeBackup()
         let state = try await session.known()
         context.say(
             state.isBetweenReleases && state.releaseBeforeUpgrade == nil
@@ -20,6 +18,22 @@ extension ClusterSession {
                 : "backup \(backup.id) has everything as it was: slipway restore cluster \(state.name) --backup \(backup.id)")
         try await ClusterMetadata.update(for: state, in: context.store) { $0.upgradeTarget = desired.spec.kubernetesVersion }
         await memory.recordUpgradePrepared()
+    }
+
+    /// Takes a backup before a pin or a mirror moves etcd to another minor release, because its data can't go back.
+    func prepareEtcdUpgrade(to desired: Cluster, for plan: Plan) async throws {
+        guard plan.steps.contains(where: { $0.action.name == .installBinaries }), await !memory.isUpgradePrepared else { return }
+        let state = try await session.known().showing(desired)
+        guard let upgrade = try EtcdUpgradeRules.minorUpgrade(of: state, seen: try await lastObservation()) else { return }
+        try await checkAssets(for: plan, towards: desired)
+        context.say("backup \(try await takeBackup().id) has the data of etcd \(upgrade.from)")
+    }
+
+    private func takeBackup() async throws -> BackupSummary {
+        var context = context
+        // The recovery is already done, and another one would wait for this run's lock.
+        context.recovery = nil
+        return try await BackupCluster(context)(session.cluster)
     }
 
     func finishUpgrade() async throws {

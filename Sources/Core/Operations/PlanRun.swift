@@ -182,6 +182,7 @@ struct Phases {
         try await open.refuseLosses(plan, accepting: command.commandAcceptingLosses(on: desired.name))
         if command.checksCloud { try await open.cloud.preflight(plan.newMachines, of: desired) }
         if audited.newRelease != nil { try await open.prepareUpgrade(to: desired, for: plan, run: run) }
+        try await open.prepareEtcdUpgrade(to: desired, for: plan)
         if command.appliesSpec { try await AppliedSpec.begin(desired, on: try await session.known(), in: open.context.store) }
         if let digest = command.savedPlan { try await session.record(.planBegun(digest)) }
         if command.appliesSpec, try await session.known().desired != desired { try await session.record(.desired(desired)) }

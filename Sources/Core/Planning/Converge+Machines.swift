@@ -100,6 +100,7 @@ extension Converge {
         // On a new machine, files and binaries can be installed in parallel.
         let isNew = machine.needsCreation || facts.map { $0.binaries == nil && $0.specDigest == nil } ?? false
         if needsBinaries {
+            if facts?.binaries == version { repinned.insert(name) }
             done.append(
                 builder.add(
                     host, .machine(.installBinaries(version: version)), after: [connected],

@@ -1,7 +1,7 @@
 import Bootstrap
 import ClusterModel
 
-/// Orders changes of the user's settings, so that a bad one reaches a single machine.
+/// Orders changes of the user's settings and of component versions, so that a bad one reaches a single machine.
 extension Converge {
     func settingsChange(of machine: MachineSituation) -> SettingsChange? {
         SettingsChange(on: machine.facts, to: NodeSettings(of: machine.design, in: input.desired.spec), role: machine.design.role)
@@ -10,7 +10,7 @@ extension Converge {
     /// Makes workers wait for the control plane, whose nodes change one at a time, and then for one worker of their pool. Call it after all
     /// other steps are planned.
     mutating func orderSettingsChanges() {
-        let first = controlPlane.compactMap(settingsStep)
+        let first = controlPlane.flatMap(riskySteps)
         for (_, machines) in Dictionary(grouping: workers, by: \.design.pool).sorted(by: { $0.key < $1.key }) {
             let waiting = workersThatWait(among: machines)
             for (_, step) in waiting { builder.amend(step) { $0.after += first } }
@@ -28,7 +28,7 @@ extension Converge {
 
     /// Returns the pool's machines that must not get new settings all at once, with their steps.
     private func workersThatWait(among machines: [MachineSituation]) -> [(machine: MachineSituation, step: String)] {
-        let changing = machines.compactMap { machine in settingsStep(of: machine).map { (machine: machine, step: $0) } }
+        let changing = machines.compactMap { machine in riskySteps(of: machine).first.map { (machine: machine, step: $0) } }
         // A stopped or unreachable machine doesn't report its settings, so it may have any.
         let unseen = machines.filter { $0.lacksFacts && !$0.needsCreation && $0.entry?.hasNeverServed == false }.compactMap { machine in
             contentStep(of: machine).map { (machine: machine, step: $0) }
@@ -43,15 +43,22 @@ extension Converge {
     /// Returns the worker that must be healthy with the new settings before the others get them. Prefers one that has them.
     private func canary(among machines: [MachineSituation], waiting: [MachineSituation]) -> MachineSituation? {
         let isFree = { (machine: MachineSituation) in !builder.contains(Step.id(Address(.node, machine.design.name), .validateNode)) }
-        let done = machines.filter { $0.facts?.specDigest != nil && $0.node?.isAdmitted == true && settingsChange(of: $0) == nil }
+        let done = machines.filter { $0.facts?.specDigest != nil && $0.node?.isAdmitted == true && !hasRiskyChange($0) }
         guard !waiting.isEmpty else { return nil }
         // If an earlier run's canary didn't become healthy, running the command again must not try the next machine.
         return (done.filter(\.isReady) + done + waiting.filter { !$0.lacksFacts || $0.needsStart }).first(where: isFree)
     }
 
-    /// Returns the step that changes the settings of a machine that keeps running, or nil if there is none.
-    private func settingsStep(of machine: MachineSituation) -> String? {
-        contentStep(of: machine).flatMap { settingsChange(of: machine) == nil ? nil : $0 }
+    private func hasRiskyChange(_ machine: MachineSituation) -> Bool {
+        repinned.contains(machine.design.name) || settingsChange(of: machine) != nil
+    }
+
+    /// Returns the steps that change the component versions or the settings of a machine that keeps running, in order.
+    private func riskySteps(of machine: MachineSituation) -> [String] {
+        let name = machine.design.name
+        guard hasRiskyChange(machine), !changedInPlace.contains(name) else { return [] }
+        let binaries = repinned.contains(name) ? Step.id(Address(.host, name), .installBinaries) : nil
+        return [binaries, contentStep(of: machine)].compactMap(\.self)
     }
 
     private func contentStep(of machine: MachineSituation) -> String? {

@@ -26,6 +26,8 @@ struct Converge {
     var bastionSteps: [String] = []
     /// The steps that must finish before a machine's services start, by machine.
     var prepared: [String: [String]] = [:]
+    /// The machines that keep their Kubernetes release and get other versions of its companions, such as containerd.
+    var repinned: Set<String> = []
     var routes: [String: String] = [:]
     /// The steps that kubelet's start waits for in a new cluster, by machine. Kubelet doesn't wait for the API there.
     var runtimes: [String: [String]] = [:]

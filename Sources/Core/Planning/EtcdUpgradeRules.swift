@@ -23,6 +23,26 @@ public enum EtcdUpgradeRules {
             hint: "slipway set cluster \(cluster) components.etcd.version=\(problem.pin), then slipway update cluster \(cluster) --yes")
     }
 
+    /// Returns the change of etcd's minor release that the state's spec asks of a member which keeps its Kubernetes release, if any.
+    public static func minorUpgrade(of state: ClusterState, seen: Observation) throws -> (from: ComponentVersion, to: ComponentVersion)? {
+        for entry in state.machines.controlPlane {
+            guard let facts = seen.hosts[entry.name]?.facts, let release = state.version(of: entry), facts.binaries == release,
+                let running = NodeBinaries.etcdVersion(in: facts.companions ?? []),
+                let wanted = try state.desired.spec.companions(for: release)?.etcd, wanted.minor > running.minor
+            else { continue }
+            return (running, wanted)
+        }
+        return nil
+    }
+
+    static func warnings(_ input: PlanningInput) throws -> [String] {
+        var state = input.state
+        state.desired = input.desired
+        guard let upgrade = try minorUpgrade(of: state, seen: input.observation) else { return [] }
+        let outage = state.machines.controlPlane.count == 1 ? ["the API does not answer while the only etcd member restarts"] : []
+        return ["etcd goes from \(upgrade.from) to \(upgrade.to), which can't be undone: a backup is taken first"] + outage
+    }
+
     /// Checks each member's path from its running version to the one for its own Kubernetes release, and from there to the one for the
     /// spec's.
     static func check(_ input: PlanningInput) throws {

@@ -73,6 +73,7 @@ public enum Planner {
             try converge.buildStart(ofEtcdOn: stoppedEtcdMachines)
         }
         if isBlocked { converge.warnings.append("the API is down, so workloads are unknown: removals are planned once it responds") }
+        converge.warnings += try EtcdUpgradeRules.warnings(input)
         if !fleet.deferrals.isEmpty, input.usesExistingHosts {
             let rest =
                 intent == .roll
