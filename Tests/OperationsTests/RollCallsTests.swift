@@ -14,8 +14,10 @@ import Testing
     }
 
     /// A replacing roll validates only the first machine. An in-place roll validates each one.
-    @Test(arguments: [(UpdateStrategy.replace, 1, 251, 368), (.inPlace, 10, 183, 398)])
-    func rollOfTenMachinesObservesOnce(_ strategy: UpdateStrategy, validated: Int, mostScripts: Int, mostCalls: Int) async throws {
+    @Test(arguments: [(UpdateStrategy.replace, 1, 262, 372), (.inPlace, 10, 194, 402)])
+    func rollOfTenMachinesObservesOnlyToPlanAndVerify(_ strategy: UpdateStrategy, validated: Int, mostScripts: Int, mostCalls: Int)
+        async throws
+    {
         try await Self.ten.copy { harness in
             var spec = Fixtures.cluster(workers: 10)
             spec.spec.pools[0].instanceType = "local.medium"
@@ -23,12 +25,12 @@ import Testing
             _ = try await RollCluster(harness.context)("demo", spec: spec, yes: true) { _ in }
             let (scripts, reads) = (harness.simulator.scripts.all, harness.simulator.reads.all("api "))
             #expect(reads.count { $0 == "api pods" } == 1)
-            #expect(reads.count { $0 == "api nodes" } == 2, "for the plan and for the first cordon")
+            #expect(reads.count { $0 == "api nodes" } == 3, "for the plan, the first cordon and the result")
             #expect(reads.count { $0 == "api node changes" } == 9)
             // A validation must pass twice, each time querying the control plane node and its own machine. A new machine is also queried
-            // before its files are delivered.
+            // before its files are delivered. All eleven are queried for the plan and for the result.
             let new = harness.simulator.changes.all("createMachine").count
-            let (asked, needed) = (scripts.count { $0 == ObservationScript.text }, 11 + validated * 4 + new)
+            let (asked, needed) = (scripts.count { $0 == ObservationScript.text }, 2 * 11 + validated * 4 + new)
             #expect(asked == needed)
             let calls = reads.count + harness.simulator.changes.all("api ").count
             #expect(scripts.count <= mostScripts && calls <= mostCalls)

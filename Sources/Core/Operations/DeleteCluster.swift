@@ -94,9 +94,25 @@ public struct DeleteCluster: Sendable {
                 if try await !keepsBackups(of: identity, removing: deletingBackups), stored?.uid == state?.uid {
                     try await ImageStore(name, in: context.store).removeAll()
                 }
+                // Forgotten hosts keep what they have.
+                if !forgetsMachines { try await verifyNothingIsLeft(of: identity, in: cloud) }
                 return OperationResult(plan: plan, report: report)
             }
         }
+    }
+
+    private func verifyNothingIsLeft(of cluster: ClusterIdentity, in cloud: any Cloud) async throws {
+        let left = try await context.observeUntilNone { () -> [String] in
+            let seen = try await cloud.observe(cluster)
+            // Existing hosts have no network that could be deleted.
+            let hasNetwork = seen.network != nil && !cloud.provider.traits.usesExistingHosts
+            return seen.machines.filter { $0.status != .terminated }.map(\.name).sorted() + (hasNetwork ? ["its network"] : [])
+        }
+        guard !left.isEmpty else { return }
+        throw SlipwayError(
+            .failed, at: Address(.cluster, cluster.name), doing: "verifying the result",
+            cause: "the cloud still has \(left.joined(separator: ", "))",
+            hint: "delete the rest: \(LostCluster.deletion(of: cluster.name, on: cloud.provider, uid: cluster.uid))")
     }
 
     /// Removes the backups that an earlier delete kept.

@@ -119,6 +119,8 @@ struct Phases {
                     hint: "run the same command again to resume")
             }
         }
+        // This comes before the run's marks are cleared, so that a rerun after an interrupt doesn't roll or restore again.
+        try await verifyOutcome(of: results)
         if command.rollsAll, try await session.known().rolling != nil { try await session.record(.rolling(nil)) }
         if command.appliesSpec { try await AppliedSpec.finish(on: try await session.known(), in: open.context.store) }
         if command.finishesRestore { try await open.finishRestore() }

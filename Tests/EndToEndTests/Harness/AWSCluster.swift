@@ -26,7 +26,7 @@ struct AWSCluster: Sendable {
         let made = try await self.calls() - calls
         harness.say("created with \(made) calls")
         // A slower run polls more often.
-        try check(made <= 200 + Int(max(0, created.seconds - 120) * 2), "the create made \(made) calls")
+        try check(made <= 225 + Int(max(0, created.seconds - 120) * 2), "the create made \(made) calls")
         try await store.expectHealthy(Self.name, wait: "8m")
     }
 
