@@ -55,6 +55,44 @@ import Testing
         }
     }
 
+    @Test func upgradeThatInstallsNothingFailsAtItsMachine() async throws {
+        try await Self.hosts.withCopy { shell in
+            let workers = shell.machines(.worker).map(\.name)
+            shell.offerUpgrades(["curl"])
+            shell.simulator.machine(workers[0]) { $0.upgrades = ["unreachable"] }
+            let run = await patch(shell, "--pool", "nodes", "--yes")
+            #expect(run.code == 1 && run.messages.contains("Failed to fetch"), "\(run.messages)")
+            #expect(shell.simulator.with { $0.machines[workers[1]]?.upgrades } == ["curl"])
+        }
+    }
+
+    @Test func skippedMachineFailsAnEmptyPatchOnlyIfItHasUpdates() async throws {
+        try await Self.hosts.withCopy { shell in
+            let worker = shell.machines(.worker)[0].name
+            shell.simulator.machine(worker) { $0.specDigest = "older" }
+            #expect(await patch(shell, "--yes").code == 0)
+            shell.simulator.machine(worker) { $0.upgrades = ["curl"] }
+            #expect(await patch(shell).code == 0)
+            #expect(await patch(shell, "--detailed-exit-code").code == 2)
+            let run = await patch(shell, "--yes")
+            #expect(run.code == 77 && run.messages.contains(/slipway\s+update\s+cluster/), "\(run.messages)")
+            try await shell.require("update --yes")
+            try await shell.require("patch --yes")
+            #expect(shell.simulator.with { $0.machines[worker]?.upgrades } == nil)
+        }
+    }
+
+    @Test func pendingTaintIsNotApplied() async throws {
+        try await Self.hosts.withCopy { shell in
+            let set = await shell.run("set", "cluster", "demo", "pools.nodes.taints=[{key: dedicated, value: x, effect: NoSchedule}]")
+            try #require(set.code == 0, "\(set.messages)")
+            shell.offerUpgrades(["curl"])
+            _ = await patch(shell, "--pool", "nodes", "--yes")
+            let taints = shell.simulator.with { $0.networks.values.flatMap(\.nodes).flatMap(\.taints) }
+            #expect(!taints.contains { $0.key == "dedicated" })
+        }
+    }
+
     /// The run was killed after the reboot, so only the cordon shows that the machine isn't finished.
     @Test func cordonOfAnInterruptedPatchIsResumedFirst() async throws {
         try await Self.hosts.withCopy { shell in
@@ -80,7 +118,8 @@ import Testing
             let worker = shell.machines(.worker)[0].name
             shell.simulator.machine(worker) { $0.hangs = true }
             let run = await patch(shell, "--yes")
-            #expect(run.code == 0 && run.messages.contains("\(worker) is skipped"), "\(run.messages)")
+            #expect(run.code == 77 && run.messages.contains("\(worker) is skipped"), "\(run.messages)")
+            #expect(shell.simulator.with { $0.machines.values.filter { $0.upgrades != nil }.map(\.record.name) } == [worker])
             shell.simulator.machine(shell.machines(.controlPlane)[2].name) { $0.hangs = true }
             #expect(await patch(shell, "--yes").code == 77)
         }

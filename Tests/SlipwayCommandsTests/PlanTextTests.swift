@@ -214,7 +214,7 @@ import Testing
             .machine(.installBinaries(version: Fixtures.version)),
             .machine(.installContent(specDigest: "f")),
             .machine(.keepRecoveryKit(digest: "f")),
-            .machine(.upgradePackages), .machine(.rebootMachine),
+            .machine(.upgradePackages()), .machine(.rebootMachine),
             .machine(.startEtcd), .machine(.startServices(services: [.kubelet])), .machine(.stopServices(services: [.kubelet])),
             .etcd(.formEtcd(token: "t", members: ["m"])), .etcd(.joinEtcd),
             .etcd(.leaveEtcd), .etcd(.handOverEtcd), .etcd(.restoreEtcd(backup: "b", machine: "m", members: ["m"])), .cluster(.waitForAPI),

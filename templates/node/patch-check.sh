@@ -1,6 +1,7 @@
 #!/bin/sh
 # Prints the package upgrades that are available, and changes nothing: the package lists are refreshed in a temporary folder.
-# Output: `package NAME` for each upgrade; `unfinished` if dpkg was interrupted; `problem TEXT` if the answer may be incomplete.
+# Output: `package NAME` for each upgrade, and `version NAME NEW` if it is installed already; `unfinished` if dpkg was interrupted;
+# `problem TEXT` if the answer may be incomplete. Packages that apt holds back or phases aren't listed.
 set -u
 export LC_ALL=C
 lists=$(mktemp -d) || exit
@@ -17,7 +18,7 @@ problem() { printf 'problem %s\n' "$(printf '%s\n' "$1" | sed -n 's/^E: //p' | g
 
 output=$(apt -o APT::Update::Error-Mode=any -o Acquire::Retries=1 -o Acquire::http::Timeout=20 -qq update) || problem "$output"
 if output=$(apt --simulate --with-new-pkgs upgrade); then
-    printf '%s\n' "$output" | awk '$1 == "Inst" { print "package", $2 }'
+    printf '%s\n' "$output" | awk '$1 == "Inst" { print "package", $2; if ($3 ~ /^\[/) print "version", $2, substr($4, 2) }'
 else
     problem "$output"
 fi

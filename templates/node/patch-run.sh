@@ -15,7 +15,12 @@ else
     mkdir -m 700 $folder
     : >$folder/log
     printf '%s\n' "$UPGRADE" >$folder/upgrade
-    printf '%s\n' "sh $folder/upgrade >$folder/log 2>&1" "echo \$? >$folder/status" >$folder/main
+    # A unit doesn't inherit the login's proxy. The values may hold passwords, so they go through this folder and not through arguments.
+    : >$folder/main
+    for name in http_proxy https_proxy ftp_proxy all_proxy no_proxy HTTP_PROXY HTTPS_PROXY FTP_PROXY ALL_PROXY NO_PROXY; do
+        if printenv $name >$folder/$name; then echo "export $name=\"\$(cat $folder/$name)\"" >>$folder/main; fi
+    done
+    printf '%s\n' "sh $folder/upgrade >$folder/log 2>&1" "echo \$? >$folder/status" >>$folder/main
     systemd-run --quiet --collect --unit slipway-patch --description 'Package upgrade by Slipway' /bin/sh $folder/main
     echo running
 fi

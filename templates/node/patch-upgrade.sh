@@ -1,14 +1,27 @@
 #!/bin/sh
 # Upgrades the machine's packages. Follows node-apt.sh. It removes no package, and keeps configuration files that were changed.
+# Environment: WANTED, words of the form NAME=VERSION. Exits with 3 if one of these packages is older afterwards.
 set -eu
 export LC_ALL=C
 # If another program has dpkg's lock, apt waits for it below.
 dpkg --force-confdef --force-confold --configure -a </dev/null || :
-# The preview has reported an unreachable archive. The others may still have upgrades.
-run_apt update -qq || :
+# An unreachable archive matters only if a wanted package is in it. The option puts apt's reason into the log.
+run_apt update -qq -o APT::Update::Error-Mode=any || :
 run_apt upgrade -q --yes --with-new-pkgs -o Dpkg::Use-Pty=0 -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold
 
 # Programs keep the old code of a replaced library until they restart. Those of containers have their own libraries.
 grep -lsE ' /(usr/)?lib[^ ]*[.]so[^ ]* [(]deleted[)]$' /proc/[0-9]*/maps | while read -r maps; do
     if [ "$(readlink "${maps%/maps}/ns/mnt")" = "$(readlink /proc/1/ns/mnt)" ]; then : >>/run/reboot-required; fi
 done
+
+pending=
+for package in $WANTED; do
+    installed=$(dpkg-query --show --showformat='${Version}\n' "${package%%=*}" 2>/dev/null | head -n 1)
+    # A package that was removed in the meantime needs no upgrade.
+    [ -z "$installed" ] || dpkg --compare-versions "$installed" ge "${package#*=}" || pending="$pending ${package%%=*}"
+done
+if [ -n "$pending" ]; then
+    printf '%s\n' "${apt_output-}" | tail -n 5
+    echo "Not upgraded:$pending"
+    exit 3
+fi

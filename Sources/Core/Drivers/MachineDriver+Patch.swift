@@ -8,25 +8,28 @@ extension MachineDriver {
     /// Physical servers can spend many minutes in their firmware.
     private static let rebootTimeout: Duration = .seconds(1200)
 
-    func upgradePackages(on machine: String, state: ClusterState, context: StepContext) async throws -> StepOutcome {
+    func upgradePackages(to versions: [String: String], on machine: String, state: ClusterState, context: StepContext) async throws
+        -> StepOutcome
+    {
         try await ControlPlaneGate(login: login, machine: machine, state: state).begin(context)
         let doing = "upgrading its packages"
         context.progress("\(doing); if you interrupt, apt continues and the node stays cordoned")
-        try await login.run(SystemPatch.upgradeScript(isFirst: true), on: machine, state: state, doing: doing)
+        try await login.run(SystemPatch.upgradeScript(to: versions, isFirst: true), on: machine, state: state, doing: doing)
         let lines = ProgressOnChange(context.progress)
         let result = try await context.run.poll(every: .seconds(2), for: Self.upgradeTimeout, onTransientError: { lines.report($0.cause) })
         {
             SystemPatch.upgradeResult(
-                from: try await login.run(SystemPatch.upgradeScript(isFirst: false), on: machine, state: state, doing: doing).text)
+                from: try await login.run(SystemPatch.upgradeScript(to: versions, isFirst: false), on: machine, state: state, doing: doing)
+                    .text)
         }
         guard let result else {
             throw SlipwayError(
                 .failed, doing: doing, cause: "apt is still running after \(Self.upgradeTimeout)",
                 hint: "see what it is doing: slipway ssh \(state.name) \(machine) -- systemctl status slipway-patch")
         }
-        guard result.succeeded else {
+        guard result.end == .succeeded else {
             throw SlipwayError(
-                .failed, doing: doing, cause: "apt failed",
+                .failed, doing: doing, cause: result.end == .incomplete ? "packages of the plan are still pending" : "apt failed",
                 hint: "the remaining machines were not changed; fix the problem with slipway ssh \(state.name) \(machine), "
                     + "then run the same command again", log: result.log)
         }

@@ -52,7 +52,8 @@ public struct MachineDriver: Driver {
         case .installBinaries(let version): return try await installBinaries(version, on: machine, state: state, context: context)
         case .installContent: return try await installContent(on: machine, state: state, context: context)
         case .keepRecoveryKit: return try await keepRecoveryKit(on: machine, state: state)
-        case .upgradePackages: return try await upgradePackages(on: machine, state: state, context: context)
+        case .upgradePackages(let versions):
+            return try await upgradePackages(to: versions ?? [:], on: machine, state: state, context: context)
         case .rebootMachine: return try await rebootIfNeeded(machine, state: state, context: context)
         case .startEtcd: return try await serviceStart.startEtcd(on: machine, state: state, context: context)
         case .startServices(let services):

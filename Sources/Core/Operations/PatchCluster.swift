@@ -1,6 +1,7 @@
 import Bootstrap
 public import ClusterModel
 import Drivers
+import Engine
 public import Planning
 import StateStore
 
@@ -17,11 +18,14 @@ public struct PatchCluster: Sendable {
 
     /// Plans, and with `yes` applies the plan. A rerun needs no record: machines that are done have no updates pending, and the one that
     /// was interrupted is still cordoned.
-    /// - Throws: `.notFound`; `.refused` for local machines or an unhealthy control plane; any error from planning or the run.
+    /// - Returns: the result, and whether a preview skips machines that may have updates pending.
+    /// - Throws: `.notFound`; `.refused` for local machines or an unhealthy control plane, and after the run if it skipped such machines;
+    ///   any error from planning or the run.
     public func callAsFunction(
         _ name: String, pool: String? = nil, machine: String? = nil, drain: DrainOverrides = DrainOverrides(), yes: Bool,
         preview: @Sendable (Plan) -> Void
-    ) async throws -> OperationResult {
+    ) async throws -> (result: OperationResult, skipsMachines: Bool) {
+        var refusal: SlipwayError?
         let planner: PlanRun.PlanMaker = { open, desired, _ in
             let state = try await open.session.known()
             let selected = try Self.select(pool: pool, machine: machine, in: state)
@@ -37,13 +41,31 @@ public struct PatchCluster: Sendable {
                 }
             }
             var plan = try await open.plan(desired, drain: drain, observation: seen) {
-                try Planner.patch($0, pending: Dictionary(uniqueKeysWithValues: zip(names, pending)), interrupted: Set(interrupted))
+                let made = try Planner.patch(
+                    $0, pending: Dictionary(uniqueKeysWithValues: zip(names, pending)), interrupted: Set(interrupted))
+                refusal = Self.refusal(of: made.skipped, in: state)
+                return made.plan
             }
             plan.warnings += await Self.newerImages(for: selected, state: state, cloud: open.cloud)
             return plan
         }
         let run = PlanRun(command: .patch, planners: [planner], drain: drain)
-        return try await context.execute(run, on: name, yes: yes, preview: preview).finalResult
+        let result = try await context.execute(run, on: name, yes: yes, preview: preview).finalResult
+        if yes, let refusal { throw refusal }
+        return (result, refusal != nil)
+    }
+
+    /// Returns the error for skipped machines, or nil if there are none. Broken ones come first, because an update would fail on them.
+    private static func refusal(of skipped: [String: PatchObstacle], in state: ClusterState) -> SlipwayError? {
+        let all = skipped.sorted { ($0.value.isBroken ? 0 : 1, $0.key) < ($1.value.isBroken ? 0 : 1, $1.key) }
+        guard let first = all.first else { return nil }
+        var hint = "run \(first.value.command(on: state.name)), then patch again"
+        if first.value.isBroken, let machine = state.machines[first.key], let advice = RunFailure.replacement(of: machine, in: state) {
+            hint += "; if \(first.key) stays broken, \(advice)"
+        }
+        return SlipwayError(
+            .refused, at: Address(.cluster, state.name), doing: "patching the machines",
+            cause: all.map { "\($0.key) was not patched, because \($0.value.rawValue)" }.joined(separator: "; "), hint: hint)
     }
 
     private static func select(pool: String?, machine: String?, in state: ClusterState) throws -> [String] {

@@ -36,7 +36,7 @@ extension RunFailure {
     }
 
     /// Returns advice on replacing a machine, or nil for the only control plane machine, which holds the cluster's data.
-    private static func replacement(of machine: MachineEntry, in state: ClusterState) -> String? {
+    static func replacement(of machine: MachineEntry, in state: ClusterState) -> String? {
         let (name, spec) = (state.name, state.desired.spec)
         let isControlPlane = machine.role == .controlPlane
         guard !isControlPlane || state.machines.controlPlane.count > 1 else { return nil }

@@ -1,15 +1,40 @@
 public import Bootstrap
 public import ClusterModel
 
+/// The reason that a machine can't be patched.
+public enum PatchObstacle: String, Sendable {
+    case differs = "it differs from the spec"
+    case notRunning = "it isn't running"
+    case notReady = "its node isn't ready"
+    case silent = "it doesn't respond"
+    case rolling = "a rolling update of it is unfinished"
+
+    /// Whether the machine runs but doesn't work, so that no command is sure to help.
+    public var isBroken: Bool { self == .notReady || self == .silent }
+
+    /// Returns the command that removes the obstacle, or explains it if the machine is broken.
+    public func command(on cluster: String) -> String {
+        switch self {
+        case .differs, .notRunning: "slipway update cluster \(cluster) --yes"
+        case .notReady, .silent: "slipway validate cluster \(cluster)"
+        case .rolling: "slipway rolling-update cluster \(cluster) --yes"
+        }
+    }
+}
+
 extension Planner {
     /// Plans the update of the machines' operating systems, one machine at a time: the control plane, the workers, then the bastion.
     /// - Parameters:
     ///   - pending: the updates of each selected machine, or nil for a machine that didn't respond.
     ///   - interrupted: the machines that an earlier patch left cordoned. They come first, whether or not they respond.
+    /// - Returns: the plan, and the selected machines that it skips although they may have updates pending.
     /// - Throws: `.refused` if the control plane isn't healthy or differs from the spec.
-    public static func patch(_ input: PlanningInput, pending: [String: SystemPatch.Pending?], interrupted: Set<String>) throws -> Plan {
+    public static func patch(_ input: PlanningInput, pending: [String: SystemPatch.Pending?], interrupted: Set<String>) throws -> (
+        plan: Plan, skipped: [String: PatchObstacle]
+    ) {
         var patch = Patch(input: input, pending: pending, interrupted: interrupted)
-        return try patch.plan()
+        let plan = try patch.plan()
+        return (plan, patch.skipped)
     }
 }
 
@@ -18,6 +43,7 @@ private struct Patch {
     let pending: [String: SystemPatch.Pending?]
     let interrupted: Set<String>
     var builder = PlanBuilder()
+    var skipped: [String: PatchObstacle] = [:]
 
     private var name: String { input.state.name }
 
@@ -33,7 +59,9 @@ private struct Patch {
         for machine in input.state.machines.values.sorted(by: { (rank($0), $0.name) < (rank($1), $1.name) }) {
             guard interrupted.contains(machine.name) || pending.keys.contains(machine.name) else { continue }
             if let obstacle = obstacles[machine.name] {
-                warnings.append("\(machine.name) is skipped, because \(obstacle): slipway validate cluster \(name)")
+                warnings.append("\(machine.name) is skipped, because \(obstacle.rawValue): \(obstacle.command(on: name))")
+                let isUpToDate = updates(of: machine).map { !$0.needsUpgrade && !$0.needsReboot && $0.problem == nil } ?? false
+                if !isUpToDate { skipped[machine.name] = obstacle }
             } else if interrupted.contains(machine.name) || updates(of: machine).map({ $0.needsUpgrade || $0.needsReboot }) == true {
                 machines.append(machine)
             }
@@ -54,31 +82,35 @@ private struct Patch {
 
     /// Returns why machines wouldn't pass the validation after their patch.
     /// - Throws: `.refused` if that is true of a control plane machine, since every validation includes the control plane.
-    private func obstacles() throws -> [String: String] {
+    private func obstacles() throws -> [String: PatchObstacle] {
         guard input.observation.cluster.api.status == .ready else {
             throw SlipwayError(
                 .refused, at: Address(.cluster, name), doing: "planning the patch", cause: "the API isn't ready",
                 hint: "if a machine is rebooting, wait and run the same command again; otherwise: slipway validate cluster \(name)")
         }
-        var found: [String: String] = [:]
+        var found: [String: PatchObstacle] = [:]
         let repairs: Set<Action.Name> = [.createMachine, .startMachine, .deleteMachine, .installBinaries, .installContent, .startServices]
         // The plan for an interrupted machine's pool may be refused while that machine is down.
         let update = interrupted.isEmpty ? try Planner.converge(input, intent: .update) : try? Planner.converge(input, intent: .update)
         for step in update?.steps ?? [] where repairs.contains(step.action.name) && input.state.machines[step.machineName] != nil {
-            found[step.machineName] = "it differs from the spec"
+            found[step.machineName] = .differs
         }
         for machine in input.state.machines.values {
             let node = input.seen.nodes[machine.name]
-            if machine.isNode, node?.isServing != true { found[machine.name] = "its node isn't ready" }
-            if node?.isMarkedByRoll == true { found[machine.name] = "a rolling update of it is unfinished" }
-            if pending[machine.name] == .some(nil) { found[machine.name] = "it doesn't respond" }
+            if machine.isNode, node?.isServing != true { found[machine.name] = .notReady }
+            if node?.isMarkedByRoll == true { found[machine.name] = .rolling }
+            if pending[machine.name] == .some(nil) { found[machine.name] = .silent }
+            if found[machine.name]?.isBroken == true, input.seen.machines[machine.name]?.status != .running {
+                found[machine.name] = .notRunning
+            }
         }
         for machine in interrupted { found[machine] = nil }
         for machine in input.state.machines.controlPlane {
             guard let obstacle = found[machine.name] else { continue }
             throw SlipwayError(
                 .refused, at: Address(.machine, machine.name), doing: "planning the patch",
-                cause: "the control plane must be healthy first, and \(obstacle)", hint: "see what it needs: slipway update cluster \(name)"
+                cause: "the control plane must be healthy first, and \(obstacle.rawValue)",
+                hint: "see what it needs: slipway update cluster \(name)"
             )
         }
         return found
@@ -113,11 +145,11 @@ private struct Patch {
         if machine.role == .controlPlane, input.state.machines.controlPlane.count > 1, !isDone {
             add(Address(.etcd, machine.name), .etcd(.handOverEtcd), guards: [.etcdQuorum])
         }
-        if updates?.needsUpgrade != false { add(host, .machine(.upgradePackages)) }
+        if updates?.needsUpgrade != false { add(host, .machine(.upgradePackages(versions: updates?.versions))) }
         add(host, .machine(.rebootMachine))
         guard machine.isNode else { return last }
         add(Address(.service, "\(machine.name)/start"), .machine(.startServices(services: services)))
-        add(node, .cluster(.admitNode(design: input.content.node(machine.design))))
+        add(node, .cluster(.admitNode(design: currentDesign(of: machine))))
         add(node, .cluster(.uncordonNode))
         add(node, .cluster(.validateNode))
         return last
@@ -140,16 +172,18 @@ private struct Patch {
     }
 
     private func downtime(_ machines: [MachineEntry]) -> [String] {
-        var warnings: [String] = []
-        if input.state.machines.controlPlane.count == 1, let only = machines.first(where: { $0.role == .controlPlane }) {
-            warnings.append("the API does not answer while \(only.name), the only control plane node, reboots")
+        guard input.state.machines.controlPlane.count == 1, let only = machines.first(where: { $0.role == .controlPlane }) else {
+            return []
         }
-        let nodes = input.state.machines.values.filter { input.desired.spec.runsWorkloads(on: $0.role) }
-        if nodes.count == 1, let only = machines.first(where: { $0.name == nodes[0].name }) {
-            warnings.append(
-                "workloads are down until \(only.name) is back, because no other node runs them; "
-                    + "if a PodDisruptionBudget forbids that, add --force-drain --drain-timeout 30s")
-        }
-        return warnings
+        return ["the API does not answer while \(only.name), the only control plane node, reboots"]
+    }
+
+    /// Returns the node with the labels and taints that Slipway gave it last, so that a patch doesn't apply pending ones.
+    private func currentDesign(of machine: MachineEntry) -> DesiredNode {
+        guard let node = input.seen.nodes[machine.name] else { return input.content.node(machine.design) }
+        // Compared with a design that has none, all of them are stale.
+        let bare = DesiredNode(podCIDR: machine.design.podCIDR, labels: [:], taints: [])
+        let keys = Set(bare.staleLabels(on: node))
+        return DesiredNode(podCIDR: bare.podCIDR, labels: node.labels.filter { keys.contains($0.key) }, taints: bare.staleTaints(on: node))
     }
 }

@@ -40,10 +40,13 @@ struct PatchClusterCommand: AsyncParsableCommand {
     func run() async throws {
         let preview = Preview(console: Console.current, options: run)
         try await CommandContext.building(name, store, run: run, interactive: interactive) { context in
-            let result = try await PatchCluster(context)(name, pool: pool, machine: machine, drain: drain.overrides, yes: run.yes) {
+            let (result, skipsMachines) = try await PatchCluster(context)(
+                name, pool: pool, machine: machine, drain: drain.overrides, yes: run.yes
+            ) {
                 preview.show($0)
             }
             try preview.finish(result)
+            if skipsMachines, run.detailedExitCode { throw SilentExit.no }
         }
     }
 }

@@ -184,7 +184,8 @@ public enum MachineAction: Codable, Sendable, Equatable {
     case startServices(services: [NodeService])
     case stopServices(services: [NodeService])
     /// Upgrades the operating system's packages.
-    case upgradePackages
+    /// - Parameter versions: the version that each package must at least have afterwards.
+    case upgradePackages(versions: [String: String]? = nil)
     /// Reboots the machine if an update needs it, and waits for the new boot.
     case rebootMachine
 

@@ -7,6 +7,8 @@ public enum SystemPatch {
     public struct Pending: Sendable, Equatable {
         /// The packages that an upgrade would install, sorted.
         public var packages: [String] = []
+        /// The new version of each package that is already installed. New dependencies may change with the archive.
+        public var versions: [String: String] = [:]
         /// Whether an earlier installation was interrupted.
         public var isUnfinished = false
         public var needsReboot = false
@@ -25,6 +27,9 @@ public enum SystemPatch {
                 lines.filter { $0.hasPrefix(key + " ") }.map { TerminalText.clean(String($0.dropFirst(key.count + 1))) }
             }
             packages = Set(values("package")).sorted()
+            for words in values("version").map({ $0.split(separator: " ") }) where words.count == 2 {
+                versions[String(words[0])] = String(words[1])
+            }
             isUnfinished = lines.contains("unfinished")
             problem = values("problem").first
             self.needsReboot = needsReboot
@@ -37,16 +42,29 @@ public enum SystemPatch {
     public static let checkScript = NodeTemplates.patchCheckScript
 
     /// Returns a script that starts the upgrade or reports on it.
-    /// - Parameter isFirst: whether to ignore the result of an upgrade that an earlier run left behind.
-    public static func upgradeScript(isFirst: Bool) -> String {
-        "FRESH=\(isFirst ? "yes" : "")\nUPGRADE=\(NodeTemplates.patchUpgradeScript.shellQuoted)\n" + NodeTemplates.patchRunScript
+    /// - Parameters:
+    ///   - versions: the version that each package must at least have afterwards.
+    ///   - isFirst: whether to ignore the result of an upgrade that an earlier run left behind.
+    public static func upgradeScript(to versions: [String: String], isFirst: Bool) -> String {
+        let wanted = versions.map { "\($0.key)=\($0.value)" }.sorted().joined(separator: " ")
+        let upgrade = "WANTED=\(wanted.shellQuoted)\n" + NodeTemplates.patchUpgradeScript
+        return upgradePrefix(isFirst: isFirst) + upgrade.shellQuoted + "\n" + NodeTemplates.patchRunScript
+    }
+
+    /// Returns the text that `upgradeScript` starts with.
+    public static func upgradePrefix(isFirst: Bool) -> String { "FRESH=\(isFirst ? "yes" : "")\nUPGRADE=" }
+
+    public enum UpgradeEnd: Sendable {
+        case succeeded, failed
+        /// apt reported success, but some packages don't have the version of the plan.
+        case incomplete
     }
 
     /// Parses the output of `upgradeScript`. Returns nil while the upgrade runs.
-    public static func upgradeResult(from output: String) -> (succeeded: Bool, log: [String])? {
+    public static func upgradeResult(from output: String) -> (end: UpgradeEnd, log: [String])? {
         let lines = output.split(separator: "\n").map(String.init)
         guard let first = lines.first, first.hasPrefix("ended ") else { return nil }
-        return (first == "ended 0", Array(lines.dropFirst()))
+        return (first == "ended 0" ? .succeeded : first == "ended 3" ? .incomplete : .failed, Array(lines.dropFirst()))
     }
 
     /// A script that prints the id of the current boot.
