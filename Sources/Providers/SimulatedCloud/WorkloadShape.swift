@@ -15,7 +15,7 @@ public enum WorkloadShape: String, Sendable, CaseIterable {
     /// Two pods that have stayed on the control plane since before it was tainted.
     case controlPlane
     case slowDaemonSet
-    /// Two pods, one of them on a worker that the user has cordoned.
+    /// Two pods, one of them on a worker that the user has cordoned. It is drained first, so both end up on the other.
     case cordoned
 
     public var workload: Simulator.Workload {
@@ -42,7 +42,7 @@ extension Simulator.Network {
     public mutating func deploy(_ shape: WorkloadShape) {
         let controlPlane = nodes.filter { $0.labels[DesiredNodes.poolLabel] == MachineRole.controlPlanePool }.map(\.name)
         deploy(shape.workload, on: shape == .controlPlane ? controlPlane : [])
-        guard shape == .cordoned, let last = nodes.lastIndex(where: { !controlPlane.contains($0.name) }) else { return }
-        nodes[last].unschedulable = true
+        guard shape == .cordoned, let first = nodes.firstIndex(where: { !controlPlane.contains($0.name) }) else { return }
+        nodes[first].unschedulable = true
     }
 }
