@@ -39,6 +39,14 @@ import Testing
         #expect(schedule.next().map(\.address.name) == ["c"])
     }
 
+    @Test func waitingCordonLeavesItsSlotToOtherSteps() throws {
+        let steps = [("a", Action.cluster(.cordonNode)), ("b", .cluster(.validateNode)), ("c", .cluster(.validateNode))]
+            .map { Step(Address(.node, $0.0), $0.1, reason: Reason("test")) }
+        var schedule = try Schedule(Plans.plan(steps), limits: EngineLimits(parallelism: 1))
+        #expect(schedule.next().map(\.address.name) == ["a", "b"])
+        #expect(schedule.runningCount == 2)
+    }
+
     @Test func noStepStartsAfterAnInterrupt() throws {
         var schedule = try Schedule(Plans.plan([Plans.step("a"), Plans.step("b", after: ["a"])]), limits: .standard)
         _ = schedule.next()

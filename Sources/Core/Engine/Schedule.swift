@@ -61,7 +61,7 @@ public struct Schedule: Sendable {
     }
 
     public var isFinished: Bool { statuses.allSatisfy { $0 != .waiting && $0 != .running } }
-    public var runningCount: Int { runningByKind.values.reduce(0, +) }
+    public private(set) var runningCount = 0
     public func steps(_ status: Status) -> [Step] { steps.indices.filter { statuses[$0] == status }.map { steps[$0] } }
 
     /// Returns the steps to start now and marks them as running.
@@ -80,11 +80,17 @@ public struct Schedule: Sendable {
                 continue
             }
             for token in tokens { freeTokens[token, default: 0] -= 1 }
-            runningByKind[step.action.kind, default: 0] += 1
+            count(step, 1)
             statuses[index] = .running
             started.append(index)
         }
         return started.sorted().map { steps[$0] }
+    }
+
+    /// A cordon or a drain may wait for another machine's steps, so it leaves its slot to them. Tokens limit how many there are.
+    private mutating func count(_ step: Step, _ change: Int) {
+        runningCount += change
+        if ![.cordonNode, .drainNode].contains(step.action.name) { runningByKind[step.action.kind, default: 0] += change }
     }
 
     private mutating func makeReady(_ index: Int) {
@@ -124,7 +130,7 @@ public struct Schedule: Sendable {
         guard let index = indexByID[id], statuses[index] == .running else { return [] }
         let step = steps[index]
         for token in step.tokens { freeTokens[token, default: 0] += 1 }
-        runningByKind[step.action.kind, default: 1] -= 1
+        count(step, -1)
         statuses[index] = result == .done ? .done : .failed
         guard result == .done else { return fail(index) }
         for token in step.gives ?? [] { freeTokens[token, default: 0] += 1 }
@@ -139,7 +145,7 @@ public struct Schedule: Sendable {
     public mutating func withdraw(_ id: String) {
         guard let index = indexByID[id], statuses[index] == .running else { return }
         for token in steps[index].tokens + (steps[index].takes ?? []) { freeTokens[token, default: 0] += 1 }
-        runningByKind[steps[index].action.kind, default: 1] -= 1
+        count(steps[index], -1)
         statuses[index] = .skipped
     }
 
