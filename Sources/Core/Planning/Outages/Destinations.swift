@@ -1,0 +1,115 @@
+public import ClusterModel
+
+/// The nodes that can take pods once a plan has been applied. It considers taints, node selectors, required node affinity and volumes,
+/// but not room or other pods.
+struct Destinations {
+    /// The nodes that can take one pod.
+    enum Choice: Equatable {
+        case none
+        /// - Parameter isAvoidable: whether another node could take the pod, if it were ready and not cordoned.
+        case only(String, isAvoidable: Bool)
+        case several
+    }
+
+    private struct Node {
+        /// The name of the node, or of the one that is deleted to make way for it.
+        var name: String
+        var labels: [String: String]
+        var taints: [Taint]
+        var isOpen: Bool
+        var isNew = false
+    }
+
+    private struct Key: Hashable {
+        var placement: PodPlacement
+        var claims: [String]
+    }
+
+    private static let zoneLabel = "topology.kubernetes.io/zone"
+
+    private var nodes: [Node] = []
+    private let zones: [String: String]
+    private let volumes: [String: BoundVolume]
+    private var cache: [Key: Choice] = [:]
+
+    init(after plan: Plan, seen: Observation) {
+        let observed = Dictionary(seen.cluster.nodes.map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
+        let designs = plan.admissions
+        let deleted = plan.targets(of: .deleteNode).subtracting(designs.keys)
+        let stopped = Set(seen.cloud.machines.filter { $0.status != .running }.map(\.name))
+        zones = observed.compactMapValues { $0.labels[Self.zoneLabel] }
+        volumes = Dictionary(
+            (seen.cluster.workload?.boundVolumes ?? []).map { ("\($0.namespace)/\($0.claim)", $0) }, uniquingKeysWith: { first, _ in first }
+        )
+        for node in seen.cluster.nodes where !deleted.contains(node.name) {
+            let design = designs[node.name]
+            let (staleLabels, staleTaints) = (design?.staleLabels(on: node) ?? [], design?.staleTaints(on: node) ?? [])
+            // Kubernetes derives its own taints from the node's condition.
+            let taints = node.taints.filter {
+                !$0.key.hasPrefix("node.kubernetes.io/") && $0 != DesiredNode.startupTaint && !staleTaints.contains($0)
+            }
+            let isCordonedByHand = node.unschedulable && node.annotations[DesiredNode.cordonAnnotation] == nil
+            nodes.append(
+                Node(
+                    name: node.name, labels: node.labels.filter { !staleLabels.contains($0.key) }.merging(design?.labels ?? [:]) { $1 },
+                    taints: taints + (design?.taints ?? []),
+                    isOpen: !isCordonedByHand && (design != nil || node.isServing && !stopped.contains(node.name))))
+        }
+        let replaced = Dictionary(plan.newMachines.map { ($0.name, $0.replaces) }, uniquingKeysWith: { first, _ in first })
+        let predecessors = Dictionary(plan.lateSuccessors.map { ($0.value, $0.key) }, uniquingKeysWith: { first, _ in first })
+        let common = (seen.cluster.nodes.first?.labels ?? [:]).filter { ["kubernetes.io/os", "kubernetes.io/arch"].contains($0.key) }
+        for (name, design) in designs.sorted(by: { $0.key < $1.key }) where observed[name] == nil {
+            // Kubelet and controllers add labels that the plan doesn't know, most likely those of the node that is replaced.
+            var labels = (replaced[name] ?? nil).flatMap { observed[$0]?.labels } ?? common
+            labels["kubernetes.io/hostname"] = name
+            nodes.append(
+                Node(
+                    name: predecessors[name] ?? name, labels: labels.merging(design.labels) { $1 }, taints: design.taints, isOpen: true,
+                    isNew: true))
+        }
+    }
+
+    /// Returns the pod's volumes that only some nodes can mount.
+    func boundVolumes(of pod: PodObservation) -> [BoundVolume] { (pod.claims ?? []).compactMap { volumes["\(pod.namespace)/\($0)"] } }
+
+    mutating func choice(for pod: PodObservation) -> Choice {
+        let bound = boundVolumes(of: pod)
+        let key = Key(placement: pod.placement, claims: bound.map { "\($0.namespace)/\($0.claim)" })
+        if let known = cache[key] { return known }
+        var open: [String] = []
+        var isAvoidable = false
+        for node in nodes where open.count < 2 {
+            guard key.placement.allows(labels: node.labels, taints: node.taints), bound.allSatisfy({ canMount($0, on: node) }) else {
+                continue
+            }
+            if node.isOpen { open.append(node.name) } else { isAvoidable = true }
+        }
+        let choice: Choice = open.count > 1 ? .several : open.first.map { .only($0, isAvoidable: isAvoidable) } ?? .none
+        cache[key] = choice
+        return choice
+    }
+
+    private func canMount(_ volume: BoundVolume, on node: Node) -> Bool {
+        guard node.isNew else { return volume.nodes.contains(node.name) }
+        return !volume.isOfMachine && volume.nodes.contains { zones[$0] == node.labels[Self.zoneLabel] }
+    }
+}
+
+extension Plan {
+    /// The desired node of each machine that the plan admits.
+    var admissions: [String: DesiredNode] {
+        steps.reduce(into: [:]) { designs, step in
+            if case .cluster(.admitNode(let design)) = step.action { designs[step.address.name] = design }
+        }
+    }
+
+    /// The replacements that are created only after their machine is deleted, by the name of that machine.
+    public var lateSuccessors: [String: String] {
+        steps.reduce(into: [:]) { successors, step in
+            guard case .cloud(.createMachine(let design)) = step.action, let old = design.replaces,
+                step.after.contains(Step.id(Address(.machine, old), .deleteMachine))
+            else { return }
+            successors[old] = design.name
+        }
+    }
+}

@@ -1,0 +1,149 @@
+public import ClusterModel
+
+/// Finds the applications that a plan takes down, from the plan's steps and the cluster's pods. It doesn't matter which planner made it.
+public struct OutageForecast {
+    private let plan: Plan
+    private let state: ClusterState
+    private let spec: ClusterSpec
+    private let drain: DrainOverrides
+    private let nodes: [String: NodeObservation]
+    /// The pods on nodes that work.
+    private let pods: [PodObservation]
+    /// The position of each node's drain in the plan.
+    private let drains: [String: Int]
+    /// The `NoExecute` taints that each node gets.
+    private let newTaints: [String: [Taint]]
+    /// Whether the plan leaves no node for workloads, so that Kubernetes' own add-ons have nothing left to serve.
+    private let leavesNoWorker: Bool
+    private var destinations: Destinations
+
+    /// - Parameter spec: the spec that the plan leads to.
+    public static func outages(of plan: Plan, seen: Observation, state: ClusterState, spec: ClusterSpec, drain: DrainOverrides) -> [Outage]
+    {
+        guard !plan.takesClusterDown, plan.mayEndPods, seen.cluster.workload?.pods.isEmpty == false else { return [] }
+        var forecast = OutageForecast(plan, seen: seen, state: state, spec: spec, drain: drain)
+        var outages = forecast.rejections
+        for (application, pods) in forecast.pods.filter(\.isServing).byApplication {
+            if let outage = forecast.outage(of: application, pods: pods) { outages.append(outage) }
+        }
+        return outages.sorted { ($0.application, $0.cause.rawValue) < ($1.application, $1.cause.rawValue) }
+    }
+
+    private init(_ plan: Plan, seen: Observation, state: ClusterState, spec: ClusterSpec, drain: DrainOverrides) {
+        (self.plan, self.state, self.spec, self.drain) = (plan, state, spec, drain)
+        let running = Set(seen.cloud.machines.filter { $0.status == .running }.map(\.name))
+        let working = seen.cluster.nodes.filter { $0.isServing && running.contains($0.name) }
+        let nodes = Dictionary(working.map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
+        self.nodes = nodes
+        pods = (seen.cluster.workload?.pods ?? []).filter { nodes[$0.node ?? ""] != nil }
+        drains = Dictionary(
+            plan.steps.enumerated().filter { $0.element.action.name == .drainNode }.map { ($0.element.address.name, $0.offset) },
+            uniquingKeysWith: min)
+        newTaints = plan.admissions.reduce(into: [:]) { taints, admission in
+            guard let node = nodes[admission.key] else { return }
+            taints[node.name] = admission.value.taints.filter { $0.effect == .noExecute && !node.taints.contains($0) }
+        }
+        let deleted = plan.targets(of: .deleteMachine)
+        leavesNoWorker =
+            !plan.newMachines.contains { $0.role == .worker }
+            && !state.machines.values.contains { $0.role == .worker && !deleted.contains($0.name) }
+        destinations = Destinations(after: plan, seen: seen)
+    }
+
+    private func evictingTaint(of pod: PodObservation) -> Taint? { newTaints[pod.node ?? ""]?.first(where: pod.placement.isEvicted) }
+
+    /// - Parameter all: the application's ready pods.
+    private mutating func outage(of application: Application, pods all: [PodObservation]) -> Outage? {
+        let isWaived = drain.skipsPodWait == true || all.allSatisfy { $0.traits?.allowsDowntime == true }
+        func outage(_ cause: Outage.Cause, _ pods: [PodObservation], _ explanation: String, needsConsent: Bool = false) -> Outage {
+            Outage(application, cause, pods: pods, explanation, needsConsent: needsConsent && !isWaived)
+        }
+        let tainted = all.filter { evictingTaint(of: $0) != nil }
+        let intolerance = tainted.first.flatMap(evictingTaint).map { "the pods don't tolerate the taint \($0)" }
+        if application.isDaemonSet {
+            guard let intolerance else { return nil }
+            let isEverywhere = tainted.count == all.count
+            return outage(.taint, tainted, "\(intolerance), and \(isEverywhere ? "all" : "some") of them end", needsConsent: isEverywhere)
+        }
+        let ended = all.filter { drains[$0.node ?? ""] != nil || evictingTaint(of: $0) != nil }
+        guard !ended.isEmpty else { return nil }
+        let choices = ended.map { destinations.choice(for: $0) }
+        let stranded = zip(ended, choices).filter { $0.1 == .none }.map(\.0)
+        if !stranded.isEmpty {
+            if let intolerance { return outage(.taint, stranded, "\(intolerance), and no other node can take them", needsConsent: true) }
+            if plan.isDeferred(by: .hostInUse) { return outage(.noOtherNode, stranded, "down until the host has joined again") }
+            let volumes = stranded.map(destinations.boundVolumes)
+            // The user has agreed to lose those volumes, but not that the other replicas go with them.
+            let losesVolumes = volumes.allSatisfy { $0.contains(where: \.isOfMachine) } && (all.count == 1 || stranded.count < all.count)
+            let isIdle = leavesNoWorker && application.namespace == Validation.systemNamespace
+            return outage(
+                .nowhereToGo, stranded,
+                "no remaining node can \(volumes.contains { !$0.isEmpty } ? "mount the pods' volumes" : "take the pods")",
+                needsConsent: !losesVolumes && !isIdle)
+        }
+        if ended.count == all.count, case .only(let node, let isAvoidable) = choices[0], let turn = drains[node],
+            choices.allSatisfy({ $0 == choices[0] }), ended.allSatisfy({ drains[$0.node ?? ""] ?? 0 <= turn })
+        {
+            var found = outage(
+                .noOtherNode, ended,
+                "down while \(node) is out of service, because "
+                    + (isAvoidable ? "the other nodes are cordoned or not ready" : "no other node can take the pods"),
+                needsConsent: isAvoidable && all.count > 1 && drain.isForced != true)
+            found.nodes = [node]
+            return found
+        }
+        if let intolerance { return outage(.taint, tainted, "\(intolerance), and move to other nodes") }
+        return all.count == 1 ? outage(.singleReplica, ended, "down until the only ready pod has been replaced") : nil
+    }
+
+    /// The pods that a restarted kubelet would reject.
+    private var rejections: [Outage] {
+        let podsByNode = Dictionary(grouping: pods) { $0.node ?? "" }
+        var rejected: [Application: (pods: [PodObservation], explanation: String)] = [:]
+        for name in plan.targets(of: .installContent).sorted() where drains[name] == nil {
+            guard let machine = state.machines[name], let limits = KubeletLimits(of: machine.design, in: spec),
+                let excess = limits.excess(among: podsByNode[name] ?? [], capacity: nodes[name]?.capacity)
+            else { continue }
+            for pod in excess.pods {
+                let owner = pod.application ?? Application(namespace: pod.namespace, kind: "Pod", name: pod.name, apiVersion: "v1")
+                rejected[owner, default: ([], "kubelet on \(name) would reject pods, because \(excess.reason)")].pods.append(pod)
+            }
+        }
+        return rejected.map { Outage($0.key, .limit, pods: $0.value.pods, $0.value.explanation, needsConsent: drain.skipsPodWait != true) }
+    }
+}
+
+extension Outage {
+    fileprivate init(_ application: Application, _ cause: Cause, pods: [PodObservation], _ explanation: String, needsConsent: Bool) {
+        self.init(
+            application: application, cause: cause, pods: pods.map(\.name).sorted(), nodes: Set(pods.compactMap(\.node)).sorted(),
+            explanation: explanation, needsConsent: needsConsent)
+    }
+}
+
+extension Plan {
+    /// Whether a step may end pods on a machine that existed before the plan.
+    public var mayEndPods: Bool {
+        let created = targets(of: .createMachine)
+        return steps.contains { step in
+            !created.contains(step.machineName)
+                && (step.terminatesPods || [.drainNode, .installContent, .admitNode].contains(step.action.name))
+        }
+    }
+}
+
+extension DrainOverrides {
+    /// The losses that these options allow.
+    public var consents: [Plan.Consent] {
+        Plan.Consent.allCases.filter { consent in
+            switch consent {
+            case .forceDrain: isForced == true
+            case .skipPodWait: skipsPodWait == true
+            case .deleteEmptyDirData: deletesEmptyDirData
+            case .deleteUnmanagedPods: deletesUnmanagedPods
+            case .deleteVolumes: deletesVolumes == true
+            case .deleteCustomObjects: deletesCustomObjects == true
+            }
+        }
+    }
+}
