@@ -19,7 +19,7 @@ import Testing
         func remove(_ pod: PodObservation) { pods.withLock { $0.removeAll { $0.uid == pod.uid } } }
     }
 
-    /// The Node object, which persists across runs.
+    /// The Node object.
     private final class Node: Sendable {
         private let node = Mutex(NodeObservation(name: Sample.worker, conditions: [.init(type: "Ready", status: "True")]))
         var value: NodeObservation { node.withLock { $0 } }
@@ -27,9 +27,9 @@ import Testing
     }
     private let node = Node()
 
-    private static func pod(_ name: String, on node: String? = Sample.worker, isReady: Bool = true) -> PodObservation {
+    private static func pod(_ name: String) -> PodObservation {
         PodObservation(
-            namespace: "shop", name: name, uid: name, node: node, phase: "Running", isReady: isReady, podIP: nil, labels: [:],
+            namespace: "shop", name: name, uid: name, node: Sample.worker, phase: "Running", isReady: true, podIP: nil, labels: [:],
             controller: .init(kind: "ReplicaSet", name: "web"))
     }
 
@@ -97,53 +97,5 @@ import Testing
         }
         let time = harness.clock.now.timeIntervalSince(start)
         #expect(polls == 3 ? queries.withLock { $0 } == 3 : (120...130).contains(time), "\(time)")
-    }
-
-    /// - Parameter ready: The number of ready pods after the drain.
-    @Test(arguments: [2, 3]) func drainWaitsUntilEvictedPodsAreReadyAgain(ready: Int) async throws {
-        let pods = Pods([Self.pod("web-1")])
-        let options = DrainOptions(timeout: Seconds(60), awaitsPods: true)
-        func run() async throws {
-            try await drain(pods, options) { stubs in
-                stubs.get = { _ in
-                    ["kind": "ReplicaSet", "spec": ["replicas": 3], "status": ["availableReplicas": .int(pods.all.isEmpty ? ready : 3)]]
-                }
-                stubs.pods = { _ in [Self.pod("web-4", on: nil, isReady: false)] }
-                stubs.events = { kind, name in ["Normal Other: x", "Warning FailedScheduling: no node for \(kind) \(name)"] }
-            }
-        }
-        guard ready < 3 else { return try await run() }
-        let error = try await expectError(.refused) { try await run() }
-        #expect(
-            error.cause == "2 of 3 pods of shop/web are ready; shop/web-4: FailedScheduling: no node for Pod web-4", "\(error.cause)")
-    }
-
-    /// A run was killed after the node's only pod was evicted, but before its replacement was ready.
-    @Test(arguments: [2, 3]) func resumedDrainWaitsForPodsEvictedEarlier(ready: Int) async throws {
-        let pods = Pods([Self.pod("web-1")])
-        let options = DrainOptions(timeout: Seconds(60), awaitsPods: true)
-        let recorded = Mutex<NodeObservation?>(nil)
-        func run(ready: Int) async throws {
-            try await drain(pods, options) { stubs in
-                stubs.get = { _ in
-                    ["kind": "ReplicaSet", "spec": ["replicas": 3], "status": ["availableReplicas": .int(pods.all.isEmpty ? ready : 3)]]
-                }
-                stubs.pods = { _ in [] }
-                stubs.events = { _, _ in [] }
-                stubs.evict = { [node] pod in
-                    pods.remove(pod)
-                    recorded.withLock { $0 = node.value }
-                    return .accepted
-                }
-            }
-        }
-        try await run(ready: 3)
-        let killed = try #require(recorded.withLock { $0 }, "nothing was evicted")
-        node.change { $0 = killed }
-        #expect(pods.all.isEmpty)
-        guard ready < 3 else { return try await run(ready: ready) }
-        let error = try await expectError(.refused) { try await run(ready: ready) }
-        #expect(error.cause == "2 of 3 pods of shop/web are ready", "\(error.cause)")
-        #expect(node.value.annotations.isEmpty && node.value.taints.isEmpty, "the node keeps no annotation or taint from the drain")
     }
 }

@@ -55,25 +55,4 @@ import Testing
             #expect(harness.simulator.changes.all("api evict").count >= 2)
         }
     }
-
-    @Test func resumedInPlaceRollWaitsForPodsOfLastMachine() async throws {
-        try await Self.created.copy { harness in
-            let uid = try await harness.uid
-            // No node accepts the evicted pod.
-            harness.simulator.network(uid) { network in
-                for index in network.nodes.indices { network.nodes[index].taints.append(Taint(key: "full", effect: .noSchedule)) }
-            }
-            for _ in 1...2 {
-                let failure = await #expect(throws: RunFailure.self) { try await roll(harness, .inPlace) }
-                #expect(failure?.report.errors.first?.hint?.contains("--skip-pod-wait") == true)
-                #expect(harness.simulator.changes.all("api evict").count == 1)
-            }
-            harness.simulator.network(uid) { network in
-                for index in network.nodes.indices { network.nodes[index].taints.removeAll { $0.key == "full" } }
-            }
-            try await roll(harness, .inPlace)
-            let notes = harness.simulator.with { $0.networks.values.flatMap(\.nodes).flatMap(\.annotations.keys) }
-            #expect(!notes.contains { $0.hasSuffix("-pods") })
-        }
-    }
 }

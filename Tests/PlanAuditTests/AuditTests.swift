@@ -41,8 +41,7 @@ import Testing
         #expect(error?.code == code && error?.cause.contains(cause) == true, "\(String(describing: error))", sourceLocation: sourceLocation)
     }
 
-    private let drain = Action.cluster(.drainNode(options: DrainOptions(awaitsPods: true)))
-    private let hastyDrain = Action.cluster(.drainNode(options: DrainOptions()))
+    private let drain = Action.cluster(.drainNode(options: DrainOptions()))
     private let delete = Action.cloud(.deleteMachine)
 
     @Test func drainedSurplusMachineMayBeDeleted() throws {
@@ -55,12 +54,6 @@ import Testing
     func readyMachineMustBeDrainedFirst(_ action: Action) {
         expectRejected("doesn't wait for a drain") { try audit([action]) }
         expectRejected("doesn't wait for a drain") { try audit([drain, action], chained: false) }
-    }
-
-    @Test func evictedPodsMustBeAwaitedUnlessSkipped() throws {
-        expectRejected("nothing waits for the pods") { try audit([hastyDrain, delete]) }
-        expectRejected("nothing waits for the pods") { try audit([hastyDrain, .cloud(.stopMachine)]) }
-        _ = try audit([hastyDrain, delete], permissions: [.removeMachines, .skipPodWait])
     }
 
     @Test func planMustStayWithinItsPermissions() {

@@ -5,7 +5,7 @@ public import Planning
 
 /// Performs the steps that use the Kubernetes API.
 public struct ClusterDriver: Driver {
-    private let api: APIConnection
+    let api: APIConnection
     let machines: MachineLogin
     /// The importer for add-on images. If nil, machines pull them themselves.
     let images: ImageImport?
@@ -16,7 +16,10 @@ public struct ClusterDriver: Driver {
     /// Serializes cordons, so that two nodes can't each count the other as available.
     let cordons = WorkQueue()
     let watch = NodeWatch()
-    let returning = ReturningNodes()
+    /// The guard for applications, or nil if the user has waived it.
+    package var applications: ApplicationGuard?
+    /// The user's options, for the evictions that a taint needs.
+    package var overrides = DrainOverrides()
     private let podNetwork = PodNetworkCheck()
     /// Returns the problems of the control plane and of one machine.
     let problems: @Sendable (_ machine: String) async throws -> [String]
@@ -115,9 +118,11 @@ public struct ClusterDriver: Driver {
         }
         try await waitForStorage(name, cluster: cluster, context: context)
         await waitForKubelet(of: registered, state: state)
+        let daemonSets = try await evictPods(notTolerating: design, from: registered, context: context)
         try await update(name, cluster: cluster, context: context) { node in
             NodePatch.design(design, on: node)
         }
+        applications?.forget(daemonSets, on: name, areLost: true)
         // Remove the taint last, so that pods are scheduled only after labels, route, reachability and proxy are verified.
         if try await podNetwork.isInstalled(at: context.run.now(), check: { try await hasNetwork(state, cluster) }) {
             if wasAdmitted { try await waitForHeartbeat(of: name, state: state, cluster: cluster, context: context) }
@@ -160,7 +165,7 @@ public struct ClusterDriver: Driver {
 
     /// Waits for the first heartbeat of a restarted kubelet, which may report not ready. Until then the node shows the old status.
     /// Timestamps have whole seconds, and a heartbeat from the second of the start counts, because the next one takes minutes.
-    private func waitForHeartbeat(of name: String, state: ClusterState, cluster: any ClusterAccess, context: StepContext) async throws {
+    func waitForHeartbeat(of name: String, state: ClusterState, cluster: any ClusterAccess, context: StepContext) async throws {
         @Sendable func lastHeartbeat() async throws -> Date? {
             let conditions = try await cluster.get(path: "/api/v1/nodes/\(name)")?["status"]?["conditions"]?.elements ?? []
             let ready = conditions.first { $0["type"]?.text == "Ready" }

@@ -2,6 +2,9 @@ import ClusterModel
 
 /// Strategic merge patches for nodes. Each function returns nil if there is nothing to change.
 enum NodePatch {
+    /// Annotations that an interrupted run of an earlier release may have left.
+    private static let obsoleteAnnotations = ["slipway.dev/moved-pods", "slipway.dev/returning-pods"]
+
     static func design(_ design: DesiredNode, on node: NodeObservation) -> JSONValue? {
         var metadata: [String: JSONValue] = [:]
         var spec: [String: JSONValue] = [:]
@@ -31,24 +34,10 @@ enum NodePatch {
     /// Opens the node to pods by removing the startup taint and anything left by an interrupted rolling update.
     static func open(_ node: NodeObservation) -> JSONValue? { freed(node, of: [DesiredNode.startupTaint, DesiredNode.leavingTaint]) }
 
-    /// - Parameter moved: The annotation value that lists the pods to wait for. It is removed with the taint if the node stays.
-    static func leaving(_ node: NodeObservation, moved: String? = nil) -> JSONValue? {
-        var metadata: [String: JSONValue] = [:]
-        var spec: [String: JSONValue] = [:]
-        if let moved, node.annotations[MovedPods.annotation] != moved {
-            metadata["annotations"] = .object([MovedPods.annotation: .string(moved)])
-        }
-        if !node.taints.contains(DesiredNode.leavingTaint) {
-            spec["taints"] = taints(node.taints.filter { !$0.isSame(as: DesiredNode.leavingTaint) } + [DesiredNode.leavingTaint])
-        }
-        return patch(node, metadata: metadata, spec: spec)
-    }
-
-    /// Sets or removes the annotation that lists the pods to wait for after an in-place change.
-    static func returning(_ node: NodeObservation, pods record: String?) -> JSONValue? {
-        guard node.annotations[MovedPods.returningAnnotation] != record else { return nil }
-        return patch(
-            node, metadata: ["annotations": .object([MovedPods.returningAnnotation: record.map { .string($0) } ?? .null])], spec: [:])
+    static func leaving(_ node: NodeObservation) -> JSONValue? {
+        guard !node.taints.contains(DesiredNode.leavingTaint) else { return nil }
+        let all = node.taints.filter { !$0.isSame(as: DesiredNode.leavingTaint) } + [DesiredNode.leavingTaint]
+        return patch(node, metadata: [:], spec: ["taints": taints(all)])
     }
 
     /// Cordons the node. An existing cordon isn't marked as Slipway's, so that Slipway never lifts it.
@@ -73,7 +62,7 @@ enum NodePatch {
     private static func freed(_ node: NodeObservation, of unwanted: [Taint]) -> JSONValue? {
         var metadata: [String: JSONValue] = [:]
         var spec: [String: JSONValue] = [:]
-        let notes = [DesiredNode.cordonAnnotation, MovedPods.annotation].filter { node.annotations[$0] != nil }
+        let notes = ([DesiredNode.cordonAnnotation] + obsoleteAnnotations).filter { node.annotations[$0] != nil }
         if !notes.isEmpty { metadata["annotations"] = .object(Dictionary(uniqueKeysWithValues: notes.map { ($0, .null) })) }
         if node.annotations[DesiredNode.cordonAnnotation] != nil { spec["unschedulable"] = false }
         if node.isExcludedFromLoadBalancers { metadata["labels"] = .object([DesiredNode.excludeFromLoadBalancersLabel: .null]) }

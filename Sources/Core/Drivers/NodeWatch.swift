@@ -9,15 +9,13 @@ actor NodeWatch {
     private var balanced: Set<String> = []
     /// Nodes that this run has cordoned. A watch may lag behind the run's own changes.
     private var cordoned: Set<String> = []
-    /// Nodes that are back from an in-place change and whose evicted pods haven't been waited for.
-    private(set) var returned: Set<String> = []
 
     /// Calls must not overlap.
     func refresh(from cluster: any ClusterAccess, state: ClusterState) async throws {
         var changes = version == nil ? nil : try await cluster.nodeChanges(since: version)
         if changes == nil {
             changes = try await cluster.nodeChanges(since: nil)
-            (available, balanced, returned) = ([:], [], [])
+            (available, balanced) = ([:], [])
         }
         version = changes?.version
         for name in changes?.deleted ?? [] {
@@ -29,7 +27,6 @@ actor NodeWatch {
             if node.isReady, node.labels[DesiredNode.excludeFromLoadBalancersLabel] == nil { balanced.insert(node.name) }
             guard node.takesPods else { continue }
             if let pool = state.machines[node.name]?.pool { available[pool, default: []].insert(node.name) }
-            if node.annotations[MovedPods.returningAnnotation] != nil { returned.insert(node.name) }
         }
     }
 
@@ -52,6 +49,5 @@ actor NodeWatch {
     private func forget(_ name: String) {
         for pool in Array(available.keys) { available[pool]?.remove(name) }
         balanced.remove(name)
-        returned.remove(name)
     }
 }

@@ -61,7 +61,9 @@ public struct ApplyPlan: Sendable {
                     + differences.map { "  \($0)" }.joined(separator: "\n"),
                 isBegun: isBegun)
         }
-        return file.plan
+        var plan = file.plan
+        (plan.outages, plan.consents) = (now.plan.outages, now.plan.consents)
+        return plan
     }
 
     private func refusal(of file: PlanFile, _ cause: String, isBegun: Bool = false) -> SlipwayError {

@@ -2,7 +2,7 @@ package import Bootstrap
 package import ClusterModel
 package import Drivers
 import PKI
-import Planning
+package import Planning
 
 /// The clients for one cluster: its secrets, SSH logins to its machines, and its API.
 package struct ClusterClients: Sendable {
@@ -59,7 +59,8 @@ package struct ClusterClients: Sendable {
     ///   - forget: removes the cluster from the store.
     package func drivers(
         for plan: Plan, store: String, storeID: String? = nil, runID: String = "run", backup: RestoredBackup = RestoredBackup(),
-        digests: NodeDigests = NodeDigests(), watchesBoots: Bool = true,
+        digests: NodeDigests = NodeDigests(), watchesBoots: Bool = true, applications: ApplicationGuard?,
+        drain: DrainOverrides = DrainOverrides(),
         problems: @escaping @Sendable (_ machine: String) async throws -> [String] = { _ in [] },
         blockers: @escaping ClusterDriver.DrainCheck = { _, _ in [] },
         forget: @escaping @Sendable () async throws -> Void = {}
@@ -68,15 +69,17 @@ package struct ClusterClients: Sendable {
         var machines = MachineDriver(
             login: login, assets: assets, secretsCache: secretsCache, cloud: cloud, watchesBoots: watchesBoots, digests: digests)
         machines.program = infrastructure.program
-        return [
+        var cluster = ClusterDriver(
+            api: api, machines: login, images: machines.images, cloud: cloud, runID: runID, problems: problems, blockers: blockers)
+        (cluster.applications, cluster.overrides) = (applications, drain)
+        return cluster.guarding([
             .cloud: CloudDriver(
                 cloud: cloud, secretsCache: secretsCache, assets: assets, store: store, storeID: storeID, machines: plan.newMachines),
             .machine: machines,
             .etcd: EtcdDriver(login: login, cloud: cloud, backup: backup),
-            .cluster: ClusterDriver(
-                api: api, machines: login, images: machines.images, cloud: cloud, runID: runID, problems: problems, blockers: blockers),
+            .cluster: cluster,
             .record: RecordDriver(cloud: cloud, secretsCache: secretsCache, forget: forget),
-        ]
+        ])
     }
 
     /// Runs `work` and closes the connections, even if it fails.

@@ -5,8 +5,13 @@ import Planning
 
 extension ClusterSession {
     /// - Parameter accepting: the command that takes the flags which allow the loss of pods, or nil for the running command.
-    /// - Throws: `.refused`, before anything is changed, if the plan would lose pods or volumes without the user's consent.
+    /// - Throws: `.refused`, before anything is changed, if the plan would lose pods, volumes or applications without the user's consent.
     func refuseLosses(_ plan: Plan, accepting: String?) async throws {
+        try await refuseLostData(plan, accepting: accepting)
+        try await refuseOutages(plan, accepting: accepting)
+    }
+
+    private func refuseLostData(_ plan: Plan, accepting: String?) async throws {
         guard plan.steps.contains(where: { [.drainNode, .deleteMachine].contains($0.action.name) }) else { return }
         let seen = try await lastObservation()
         let volumes = Planner.refusedVolumes(plan, seen: seen)

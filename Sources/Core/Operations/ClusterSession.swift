@@ -26,7 +26,17 @@ struct ClusterSession: Sendable {
         private(set) var isAdmitted = false
         private(set) var isUpgradePrepared = false
         private var firstState: ClusterState?
-        func track(_ observation: Observation) { self.observation = observation }
+        /// The options that the last plan was created with.
+        private(set) var drain = DrainOverrides()
+        /// The applications that were running when the command first read the pods.
+        private(set) var runningApplications: Set<Application>?
+
+        func track(_ observation: Observation) {
+            self.observation = observation
+            runningApplications = runningApplications ?? observation.runningApplications
+        }
+
+        fileprivate func track(_ drain: DrainOverrides) { self.drain = drain }
 
         fileprivate func recordAdmitted() { isAdmitted = true }
 
@@ -150,8 +160,12 @@ struct ClusterSession: Sendable {
             guard let blocker = await cloud.blocker(to: step.address.name) else { continue }
             plan.warnings.append("\(step.address.name): \(blocker)")
         }
+        await memory.track(drain)
+        // A saved plan is planned again with the pods of its time, but it would take down those of today.
+        let current = await memory.observation ?? seen
         return try await RunContext.waiting { [plan] in
-            try await addingObjectForecast(plan, desired: desired, state: state, seen: seen, drain: drain)
+            let plan = try await addingOutages(to: plan, towards: desired, seen: current, drain: drain)
+            return try await addingObjectForecast(plan, desired: desired, state: state, seen: seen, drain: drain)
         }
     }
 
@@ -255,9 +269,12 @@ struct ClusterSession: Sendable {
         let checks = RollChecks(Prober(clients: clients, run: context.run), plan: plan, state: await journal.state(), broken: broken)
         let runID = RunID.text(operation, at: context.run.now())
         let log = try await session.runLog(runID)
+        let drain = await memory.drain
+        let applications = ApplicationGuard(for: plan, seen: await memory.observation, drain: drain)
         let drivers = clients.drivers(
             for: plan, store: context.store.location, storeID: try await context.store.id(), runID: runID, backup: context.backup,
-            digests: digests, problems: { try await problems($0, leaving: leaving, broken: broken, checks: checks) },
+            digests: digests, applications: applications, drain: drain,
+            problems: { try await problems($0, leaving: leaving, broken: broken, checks: checks) },
             blockers: { try await checks.blockers(toDraining: $0, state: $1) }, forget: { try await forget() })
         let questions = context.approve.map { approve in
             { @Sendable [questions = plan.questions] (step: Step) async -> Bool in
@@ -273,6 +290,7 @@ struct ClusterSession: Sendable {
                 var event = event
                 // This includes the calls made while observing and planning.
                 if event.kind == .runFinished { event.calls = cloud.calls }
+                applications?.track(event)
                 log.append(event)
                 context.emit(event)
             })

@@ -7,7 +7,7 @@ extension Phases {
     func preview(show: (Plan) -> Void) async throws -> [OperationResult] {
         for index in run.planners.indices {
             guard var plan = try await firstPlan(ofPhase: index, isFirstShown: true) else { continue }
-            var newRelease = try await open.audit(plan, towards: desired, permissions: run.permissions).newRelease
+            var newRelease = try await open.audit(plan, towards: desired, permissions: run.command.permissions).newRelease
             var forecast = Forecast()
             let isRollPhase = if case .lastPhase = run.laterRoll { true } else { false }
             switch isRollPhase && index == run.planners.count - 1 ? nil : try await laterRoll() {
@@ -23,6 +23,9 @@ extension Phases {
                     plan = roll.plan
                 } else {
                     forecast = Forecast(disruptions: more, unknown: roll.plan.deferrals?.map(\.explanation) ?? [])
+                    let later = (roll.plan.outages ?? []).filter { plan.outages?.contains($0) != true }
+                    if !later.isEmpty { plan.outages = (plan.outages ?? []) + later }
+                    plan.consents = plan.consents ?? roll.plan.consents
                 }
                 if run.command != .restore, rolledToo.contains(where: \.role.isNodeRole) {
                     forecast.unknown.append("the machines that are added first are rolled as well")
@@ -79,6 +82,6 @@ extension Phases {
         } catch let error as SlipwayError where error.code != .invalidSpec && error.code != .tryAgain {
             return .failure(error)
         }
-        return .success(try await open.audit(plan, towards: desired, permissions: roll.permissions))
+        return .success(try await open.audit(plan, towards: desired, permissions: roll.command.permissions))
     }
 }

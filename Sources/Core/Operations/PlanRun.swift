@@ -33,8 +33,6 @@ struct PlanRun {
     var unplanned: [String] = []
     /// Whether the store must have the archives of the images that the spec names.
     var needsImages = true
-
-    var permissions: Permissions { command.permissions.union(drain.skipsPodWait == true ? .skipPodWait : []) }
 }
 
 extension OperationContext {
@@ -125,6 +123,7 @@ struct Phases {
         if command.appliesSpec { try await AppliedSpec.finish(on: try await session.known(), in: open.context.store) }
         if command.finishesRestore { try await open.finishRestore() }
         if command.permissions.contains(.introduceRelease) { try await open.finishUpgrade() }
+        try await open.verifyApplications(after: results.map(\.plan))
         return results
     }
 
@@ -180,7 +179,7 @@ struct Phases {
     }
 
     private func apply(_ plan: Plan) async throws -> OperationResult {
-        let audited = try await open.audit(plan, towards: desired, permissions: run.permissions)
+        let audited = try await open.audit(plan, towards: desired, permissions: command.permissions)
         try await open.refuseLosses(plan, accepting: command.commandAcceptingLosses(on: desired.name))
         if command.checksCloud { try await open.cloud.preflight(plan.newMachines, of: desired) }
         if audited.newRelease != nil { try await open.prepareUpgrade(to: desired, for: plan, run: run) }

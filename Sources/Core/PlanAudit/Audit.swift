@@ -34,7 +34,7 @@ struct Audit {
     }
 
     var violations: [String] {
-        unpermitted + (plan.takesClusterDown ? [] : undrained + strandedPods + lostCapacity)
+        unpermitted + (plan.takesClusterDown ? [] : undrained + lostCapacity)
     }
 
     private var unpermitted: [String] {
@@ -60,31 +60,6 @@ struct Audit {
             }
         }
         return found
-    }
-
-    /// Violations of the rule that a drained node's workloads run again before the plan moves on, if another node can take them.
-    private var strandedPods: [String] {
-        guard !permissions.contains(.skipPodWait) else { return [] }
-        let spec = state.desired.spec
-        let hasWorkers =
-            spec.controlPlane.runsWorkloads || created.contains { $0.role == .worker }
-            || serving.contains { state.machines[$0]?.role == .worker && !deleted.contains($0) }
-        let replaced = Set(plan.newMachines.compactMap(\.replaces))
-        return plan.steps.compactMap { step in
-            guard case .cluster(.drainNode(let options)) = step.action, let machine = state.machines[step.address.name],
-                spec.runsWorkloads(on: machine.role)
-            else { return nil }
-            let isSafe =
-                deleted.contains(machine.name)
-                ? options.awaitsPods == true || !hasWorkers || (replaced.contains(machine.name) && !allowsSurge(machine.pool))
-                : options.awaitsPodsOnReturn == true
-            return isSafe ? nil : "nothing waits for the pods of \(machine.name)"
-        }
-    }
-
-    private func allowsSurge(_ name: String) -> Bool {
-        guard let pool = state.desired.spec.pools.first(where: { $0.name == name }) else { return true }
-        return pool.update.strategy == .replace && pool.update.maxSurge.count(of: 100, roundingUp: true) > 0
     }
 
     /// Violations of the rule that a serving machine of an outdated size is deleted only if it has a successor, or if its pool ends up

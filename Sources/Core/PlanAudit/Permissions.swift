@@ -10,8 +10,6 @@ public struct Permissions: OptionSet, Sendable {
     public static let rollMachines = Permissions(rawValue: 1 << 1)
     /// Install a Kubernetes release that no machine has yet.
     public static let introduceRelease = Permissions(rawValue: 1 << 2)
-    /// Move on after a drain without waiting for the evicted pods.
-    public static let skipPodWait = Permissions(rawValue: 1 << 3)
     /// Remove machines that cluster-autoscaler chose, whatever their size.
-    public static let scaleDown = Permissions(rawValue: 1 << 4)
+    public static let scaleDown = Permissions(rawValue: 1 << 3)
 }

@@ -117,11 +117,7 @@ private struct Patch {
     }
 
     private func drainOptions(for machine: MachineEntry) -> DrainOptions {
-        var options = input.drain.options(input.desired.spec.pools.first { $0.name == machine.pool })
-        // The disk is kept, so its volumes are safe.
-        options.deletesVolumes = true
-        if input.drain.skipsPodWait != true { options.awaitsPodsOnReturn = true }
-        return options
+        input.drain.options(keepingIn: input.desired.spec.pools.first { $0.name == machine.pool })
     }
 
     /// Adds one machine's steps, and returns the last of them.

@@ -54,7 +54,8 @@ public struct RehearsePlan: Sendable {
             run: time.context)
         let events = Events()
         let engine = Engine(
-            drivers: clients.drivers(for: plan, store: store, watchesBoots: false), journal: journal ?? TransientJournal(state),
+            drivers: clients.drivers(for: plan, store: store, watchesBoots: false, applications: nil),
+            journal: journal ?? TransientJournal(state),
             run: time.context,
             limits: EngineLimits(parallelism: parallelism, plan: plan), emit: { events.add($0) })
         _ = try await time.run { try await engine.run(plan) }

@@ -104,6 +104,33 @@ import Testing
         #expect(drain.next(pods: pods, now: start + 61) == .giveUp([.init(pod: pods[0], reason: nil)]))
     }
 
+    @Test func podWithinItsGracePeriodIsReportedAsSuch() {
+        var drain = drain()
+        let pods = [pod("slow") { $0.gracePeriod = Seconds(600) }]
+        drain.answered(pods[0], .accepted, now: start)
+        #expect(drain.next(pods: pods, now: start + 61) == .giveUp([.init(pod: pods[0], reason: nil, isInGracePeriod: true)]))
+    }
+
+    @Test func forcedDrainLetsEveryPodUseItsGracePeriod() {
+        var options = DrainOptions(timeout: Seconds(20))
+        options.isForced = true
+        var drain = drain(options)
+        let (job, guarded) = (pod("job", kind: "Job") { $0.gracePeriod = Seconds(600) }, pod("web"))
+        drain.answered(job, .accepted, now: start)
+        drain.answered(guarded, .blocked(reason: "budget"), now: start)
+        #expect(drain.next(pods: [job, guarded], now: start + 20) == .delete([guarded]))
+        #expect(drain.next(pods: [guarded], now: start + 50) == .wait)
+        #expect(drain.next(pods: [job], now: start + 600) == .wait)
+        #expect(drain.next(pods: [job], now: start + 606) == .done)
+    }
+
+    @Test func heldPodDoesNotUseUpTheTimeout() {
+        var drain = drain()
+        let pods = [pod("last")]
+        drain.hold(pods[0], because: "it is the last one", now: start + 59)
+        #expect(drain.next(pods: pods, now: start + 100) == .evict(pods))
+    }
+
     @Test func impossibleEvictionStopsTheDrainImmediately() {
         var drain = drain()
         let pods = [pod("a"), pod("b")]

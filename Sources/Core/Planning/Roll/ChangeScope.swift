@@ -61,11 +61,26 @@ public struct DrainOverrides: Codable, Sendable, Equatable {
         self.deletesCustomObjects = deletesCustomObjects
     }
 
-    func options(_ pool: PoolSpec?) -> DrainOptions {
+    public func options(_ pool: PoolSpec?) -> DrainOptions {
         var options = DrainOptions(
             timeout: timeout ?? pool?.update.drainTimeout ?? UpdateSpec().drainTimeout, deletesEmptyDirData: deletesEmptyDirData,
             deletesUnmanagedPods: deletesUnmanagedPods, deletesVolumes: deletesVolumes)
         options.isForced = isForced
+        return options
+    }
+
+    /// Returns the options for a machine that is deleted after its drain.
+    func options(removingFrom pool: PoolSpec?) -> DrainOptions {
+        var options = options(pool)
+        options.awaitsPods = skipsPodWait == true ? nil : true
+        return options
+    }
+
+    /// Returns the options for a machine that returns to service. It keeps its disk, so its volumes are safe.
+    func options(keepingIn pool: PoolSpec?) -> DrainOptions {
+        var options = options(pool)
+        options.deletesVolumes = true
+        options.awaitsPodsOnReturn = skipsPodWait == true ? nil : true
         return options
     }
 }

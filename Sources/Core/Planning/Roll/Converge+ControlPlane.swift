@@ -130,8 +130,7 @@ extension Converge {
         let node = Address(.node, machine.entry.name)
         guard input.seen.nodes[node.name] != nil else { return after }
         let cordoned = builder.add(node, .cluster(.cordonNode), after: after, reason: machine.reason)
-        var options = input.drain.options(nil)
-        if input.desired.spec.controlPlane.runsWorkloads, input.drain.skipsPodWait != true { options.awaitsPods = true }
+        let options = input.drain.options(removingFrom: nil)
         return [builder.add(node, .cluster(.drainNode(options: options)), after: [cordoned], reason: machine.reason)]
     }
 

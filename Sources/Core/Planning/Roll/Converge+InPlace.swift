@@ -69,10 +69,7 @@ extension Converge {
                     reason: Reason("kubernetesVersion", old: "\(old)", new: "\(version)")))
         }
         if change.machine.condition == .alive {
-            var options = input.drain.options(pool)
-            // The disk is kept, so its volumes are safe.
-            options.deletesVolumes = true
-            if input.desired.spec.runsWorkloads(on: design.role), input.drain.skipsPodWait != true { options.awaitsPodsOnReturn = true }
+            let options = input.drain.options(keepingIn: pool)
             before = [builder.add(node, .cluster(.cordonNode), after: before, takes: takes, guards: guards, reason: reason)]
             before = [builder.add(node, .cluster(.drainNode(options: options)), after: before, reason: reason)]
             var services = stoppable(services, on: change.machine)

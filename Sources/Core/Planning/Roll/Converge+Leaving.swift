@@ -175,8 +175,7 @@ extension Converge {
             let cordoned = builder.add(
                 node, .cluster(.cordonNode), after: before, takes: taken(),
                 guards: pool == nil ? [] : [.poolAvailable(pool: changeSet.pool, least: changeSet.least)], reason: machine.reason)
-            var options = input.drain.options(pool)
-            if awaitsPods(of: name, in: changeSet) { options.awaitsPods = true }
+            let options = input.drain.options(removingFrom: pool)
             let drained = builder.add(node, .cluster(.drainNode(options: options)), after: [cordoned], reason: machine.reason)
             before = [stopKubelet(of: machine, after: [drained])]
         case .hung:
@@ -193,14 +192,6 @@ extension Converge {
             : unlisted
         return builder.add(
             Address(.machine, name), .cloud(.deleteMachine), after: [routeless], gives: gives, guards: [.ownership], reason: machine.reason)
-    }
-
-    /// Returns whether the drain waits for the evicted pods to run again. It doesn't if they have nowhere to go: no worker remains, or the
-    /// pool allows no surge, so the replacement is created only after this machine is deleted.
-    private func awaitsPods(of machine: String, in changeSet: PoolChanges) -> Bool {
-        let hasWorkers = poolChanges.contains { !$0.kept.isEmpty || !$0.added.isEmpty || !$0.swaps.isEmpty }
-        guard input.drain.skipsPodWait != true, hasWorkers || input.desired.spec.controlPlane.runsWorkloads else { return false }
-        return changeSet.budget?.surge != 0 || !changeSet.replaced.contains(machine)
     }
 
     /// Stops a drained machine's kubelet before its node is deleted.

@@ -29,6 +29,8 @@ public struct Drain: Sendable {
         public var reason: String?
         /// Whether the eviction failed with an API error instead of being blocked by a budget.
         public var isBroken = false
+        /// Whether the pod was evicted and may still use more time to terminate.
+        public var isInGracePeriod = false
     }
 
     public struct Refused: Sendable, Equatable {
@@ -100,7 +102,9 @@ public struct Drain: Sendable {
             if let silentSince, now.timeIntervalSince(silentSince) > Drain.slack { return .done }
             return .giveUp(
                 going.map { pod in
-                    guard evictedAt[pod.uid] == nil, let blocked = blocked[pod.uid] else { return Blocked(pod: pod) }
+                    guard evictedAt[pod.uid] == nil, let blocked = blocked[pod.uid] else {
+                        return Blocked(pod: pod, isInGracePeriod: isInGracePeriod(pod, now: now))
+                    }
                     return Blocked(pod: pod, reason: blocked.reason, isBroken: blocked.isBroken)
                 })
         }
@@ -108,14 +112,23 @@ public struct Drain: Sendable {
         return due.isEmpty ? .wait : .evict(due)
     }
 
-    /// Deletes the remaining pods with their grace period. Any that are left after that are deleted with the machine.
+    /// Deletes the pods that couldn't be evicted, and gives every pod its grace period. Any that outlast it end with the machine.
     private mutating func force(_ pods: [PodObservation], now: Date) -> Move {
         let blockedPods = pods.filter { evictedAt[$0.uid] == nil }
-        guard !hasForced, !blockedPods.isEmpty else { return .done }
+        guard !hasForced, !blockedPods.isEmpty else { return pods.contains { isInGracePeriod($0, now: now) } ? .wait : .done }
         hasForced = true
-        deadline = now.addingTimeInterval(Double(blockedPods.map(\.gracePeriod.value).max() ?? 0) + Drain.slack)
-        for pod in blockedPods { blocked[pod.uid] = (deadline, "it is being deleted", false) }
+        for pod in blockedPods { (evictedAt[pod.uid], blocked[pod.uid]) = (now, nil) }
         return .delete(blockedPods)
+    }
+
+    private func isInGracePeriod(_ pod: PodObservation, now: Date) -> Bool {
+        evictedAt[pod.uid].map { now.timeIntervalSince($0) <= Double(pod.gracePeriod.value) + Drain.slack } ?? false
+    }
+
+    /// Records that the caller keeps a pod for now. It has its own timeout for that, so the drain's starts again, unless it is forced.
+    public mutating func hold(_ pod: PodObservation, because reason: String, now: Date) {
+        blocked[pod.uid] = (now.addingTimeInterval(1), reason, false)
+        if options.isForced != true { deadline = now.addingTimeInterval(max(Double(options.timeout.value), Drain.pause)) }
     }
 
     /// Records the result of an eviction.

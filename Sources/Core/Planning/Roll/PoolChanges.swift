@@ -21,8 +21,6 @@ struct PoolChanges: Equatable {
     private(set) var waiting: [String] = []
     /// The replacements, in order.
     private(set) var swaps: [Swap] = []
-    /// The old machines of `swaps`.
-    private(set) var replaced: Set<String> = []
     /// The machines in `kept` that are changed in place, in order.
     private(set) var changes: [InPlaceChange] = []
     /// The machines in `changes` that are already out of service and may never recover. Empty if the only serving machine has to wait for
@@ -271,7 +269,6 @@ struct PoolChanges: Equatable {
             var design = try names.next(zone: zone, after: .replaced, ranges: &ranges)
             if style == .surge { ranges.release(member.entry.podCIDR, by: .replaced) }
             design.replaces = member.entry.name
-            replaced.insert(member.entry.name)
             swaps.append(Swap(old: member.retirement(reason, input), new: design, style: style))
         }
         // A selected machine that is waiting for a spare doesn't prove that new machines work.

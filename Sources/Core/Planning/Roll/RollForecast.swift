@@ -195,6 +195,13 @@ struct RollForecast {
             let more = moving.count > Self.namedPods ? " and \(moving.count - Self.namedPods) more" : ""
             notes.append("\(node): \(moving.count == 1 ? "1 pod moves" : "\(moving.count) pods move"): \(names)\(more)")
         }
+        if let slow = moving.max(by: { $0.gracePeriod.value < $1.gracePeriod.value }), slow.gracePeriod.value > options.timeout.value,
+            options.isForced != true
+        {
+            warnings.append(
+                "pod \(slow.title) on \(node) may take \(slow.gracePeriod) to stop, and the drain gives up after \(options.timeout): "
+                    + "raise --drain-timeout")
+        }
         for budget in workload.budgets where budget.disruptionsAllowed == 0 {
             let held = moving.filter(budget.covers)
             guard !held.isEmpty else { continue }

@@ -1,0 +1,270 @@
+package import ClusterModel
+import Foundation
+package import Planning
+import Synchronization
+
+/// Keeps applications up while a plan runs. All steps of the run share one guard, which enforces two rules from the pods that the cluster
+/// has at that moment:
+///
+/// - No step ends the last ready pod of an application that wants more than one.
+/// - A node isn't done until the pods that it ended are ready again.
+///
+/// Nothing outlasts the run, so the damage of a stopped run can't become the next one's permission to do more.
+package final class ApplicationGuard: Sendable {
+    /// The way in which a step ends a node's pods.
+    enum Action {
+        /// The node is drained, and later steps stop it.
+        case drain
+        /// The node gets a taint that the pods don't tolerate.
+        case taint
+        /// The node's services restart. Pods should survive that, but may be unready for a moment.
+        case restart
+    }
+
+    private struct State {
+        var ledger: PodLedger
+        /// Nodes whose reservation ends within the step that made it.
+        var inStep: Set<String> = []
+        /// Nodes that won't finish in this run.
+        var failed: Set<String> = []
+        /// The node that needs another one to stay open, because it has all pods of an application and adds no machine first.
+        var needsRoom: String?
+        /// Applications that have been checked for pods that don't start.
+        var checked: Set<Application> = []
+        /// Requested, and replaced, whenever a reservation ends.
+        var change = Interrupt()
+    }
+
+    let returnPoints: ReturnPoints
+    /// The nodes that were running pods when the plan was created.
+    let servingNodes: Set<String>
+    private let isForced: Bool
+    /// The outages that can't be avoided. The preview has shown them.
+    private let announced: [Application: Outage]
+    private let state: Mutex<State>
+
+    /// Returns nil if the user has waived the guard, or if the plan takes the cluster down on purpose.
+    /// - Parameter seen: the observation that the plan was based on.
+    package init?(for plan: Plan, seen: Observation?, drain: DrainOverrides) {
+        guard drain.skipsPodWait != true, !plan.takesClusterDown else { return nil }
+        let running = Set((seen?.cloud.machines ?? []).filter { $0.status == .running }.map(\.name))
+        let nodes = seen?.cluster.api.status == .ready ? seen?.cluster.nodes ?? [] : []
+        returnPoints = ReturnPoints(plan)
+        servingNodes = running.intersection(nodes.filter(\.isServing).map(\.name))
+        isForced = drain.isForced == true
+        announced = Dictionary(
+            (plan.outages ?? []).filter { [.noOtherNode, .nowhereToGo].contains($0.cause) && !$0.needsConsent }
+                .map { ($0.application, $0) },
+            uniquingKeysWith: { first, _ in first })
+        let known = Set((seen?.cloud.machines ?? []).map(\.name)).union(plan.targets(of: .deleteMachine))
+        state = Mutex(State(ledger: PodLedger(stoppedNodes: known.subtracting(running))))
+    }
+
+    /// Follows the engine's events, so that no step waits for a node whose remaining steps won't run.
+    package func track(_ event: RunEvent) {
+        guard let name = event.address?.name.prefix(while: { $0 != "/" }) else { return }
+        guard [.stepFailed, .stepSkipped].contains(event.kind) else { return }
+        change { $0.failed.formUnion([String(name)] + [returnPoints.predecessors[String(name)]].compactMap(\.self)) }
+    }
+
+    func applications(on node: String) -> Set<Application> { state.withLock { $0.ledger.applications(on: node) } }
+
+    func isUp(_ node: String) -> Bool { state.withLock { !$0.ledger.stoppedNodes.contains(node) } }
+
+    func recordDown(_ node: String) { state.withLock { _ = $0.ledger.stoppedNodes.insert(node) } }
+
+    func recordUp(_ node: String) { state.withLock { _ = $0.ledger.stoppedNodes.remove(node) } }
+
+    // MARK: Before pods end
+
+    /// Waits until the node's pods may be ended, and reserves them all at once, so that two nodes never wait for each other.
+    func reserve(_ pods: [PodObservation], for action: Action, _ wait: ApplicationWait) async throws {
+        let node = wait.node
+        let groups = state.withLock { state in pods.filter(state.ledger.isUp) }.guarded
+        guard !groups.isEmpty else { return }
+        if action == .drain, !isForced { try await checkNewPods(of: groups, wait) }
+        let isReserved = try await wait.until("checking that applications keep a ready pod", givesUp: isForced) {
+            let statuses = try await read(groups.mapValues(\.count), from: wait.cluster)
+            return state.withLock { state in
+                if let obstacle = obstacle(to: action, statuses, on: node, in: state) { return obstacle }
+                for status in statuses { state.ledger.reserve(groups[status.application] ?? [], status, on: node) }
+                if action != .drain { state.inStep.insert(node) }
+                if action == .drain, needsRoom(statuses, on: node, in: state) { state.needsRoom = node }
+                return nil
+            }
+        }
+        if !isReserved { wait.context.warn("\(node): an application may lose its last ready pod, because of --force-drain") }
+    }
+
+    private func obstacle(to action: Action, _ statuses: [ApplicationStatus], on node: String, in state: State) -> ApplicationWait.Obstacle?
+    {
+        for status in statuses {
+            let holders = state.ledger.holders(of: status.application, besides: node)
+            if let failed = holders.intersection(state.failed).min() {
+                return .final(status, "the pods of \(status.application) that were on \(failed) are still missing")
+            }
+            guard state.ledger.isLast(status, on: node), !isAnnounced(status.application, on: node) else { continue }
+            // A step that keeps its slot in the engine may wait only for steps that are already running.
+            let awaitable = action == .drain ? holders.subtracting(returnPoints.dependent) : holders.intersection(state.inStep)
+            if let other = awaitable.min() {
+                return .turn(state.change, "\(status.application) has its other pods on \(other), which goes first")
+            }
+            // An eviction holds back the last pod by itself, until a replacement is ready. A DaemonSet's pod has none.
+            if !holders.isEmpty || status.application.isDaemonSet && action != .restart {
+                return .pods(status, Self.lastPodProblem(status, on: node), isProgressing: !holders.isEmpty)
+            }
+        }
+        guard action == .drain, let other = state.needsRoom, other != node, !state.failed.contains(other),
+            needsRoom(statuses, on: node, in: state)
+        else { return nil }
+        return .turn(state.change, "\(other) is moving its pods first")
+    }
+
+    private func needsRoom(_ statuses: [ApplicationStatus], on node: String, in state: State) -> Bool {
+        !returnPoints.removed.contains(node) && statuses.contains { state.ledger.isLast($0, on: node) }
+    }
+
+    /// Waits for a pod that is still starting, and refuses if an application's new pods can't start: each eviction would cost it one more.
+    private func checkNewPods(of groups: [Application: [PodObservation]], _ wait: ApplicationWait) async throws {
+        let unchecked = state.withLock { state in
+            groups.filter { !$0.key.isDaemonSet && state.ledger.reservedCount(of: $0.key) == 0 && state.checked.insert($0.key).inserted }
+        }
+        guard !unchecked.isEmpty else { return }
+        let start = wait.context.run.now()
+        try await wait.until("checking that evicted pods can start again") {
+            let statuses = try await read(unchecked.mapValues(\.count), from: wait.cluster)
+            let now = wait.context.run.now()
+            return statuses.lazy.compactMap { status in
+                let own = unchecked[status.application] ?? []
+                return NewestPod(of: status, evicting: own, now: now, waited: now.timeIntervalSince(start))?.obstacle
+            }.first
+        }
+    }
+
+    /// Splits the pods into those that may be evicted now, and those that are the last ready ones of their applications.
+    func evictable(
+        among due: [PodObservation], _ wait: ApplicationWait
+    ) async throws -> (allowed: [PodObservation], held: [(pod: PodObservation, obstacle: ApplicationWait.Obstacle)]) {
+        let node = wait.node
+        let groups = state.withLock { state in due.filter(state.ledger.isUp) }.guarded
+        let statuses = try await read(groups.mapValues(\.count), from: wait.cluster)
+        return state.withLock { state in
+            var held: [(pod: PodObservation, obstacle: ApplicationWait.Obstacle)] = []
+            for status in statuses {
+                let pods = groups[status.application] ?? []
+                state.ledger.reserve(pods, status, on: node)
+                let staying = status.pods?.contains { pod in
+                    pod.node == node && state.ledger.isUp(pod) && !pods.contains { $0.uid == pod.uid }
+                }
+                guard state.ledger.isLast(status, on: node), staying != true, !isAnnounced(status.application, on: node),
+                    let last = pods.max(by: { $0.name < $1.name })
+                else { continue }
+                // A replacement may have to wait for a node that this run has cordoned.
+                let isBusy = state.ledger.hasReservations(besides: state.failed.union([node]))
+                held.append((last, .pods(status, Self.lastPodProblem(status, on: node), isProgressing: isBusy)))
+            }
+            return (due.filter { pod in !held.contains { $0.pod.uid == pod.uid } }, held)
+        }
+    }
+
+    /// Waits until the pods that a drain has left on the node may be stopped with it.
+    func checkStop(_ wait: ApplicationWait) async throws {
+        let node = wait.node
+        guard !isForced, !applications(on: node).isEmpty else { return }
+        try await wait.until("checking that applications keep a ready pod") {
+            guard try await wait.cluster.node(node)?.isReady == true else { return nil }
+            let groups = try await wait.cluster.pods(onNode: node).guarded
+            let statuses = try await read(groups.mapValues(\.count), from: wait.cluster)
+            return state.withLock { state in
+                if let last = statuses.first(where: { state.ledger.isLast($0, on: node) && !isAnnounced($0.application, on: node) }) {
+                    return .pods(last, Self.lastPodProblem(last, on: node), isProgressing: false)
+                }
+                for status in statuses { state.ledger.reserve(groups[status.application] ?? [], status, on: node) }
+                return nil
+            }
+        }
+    }
+
+    private static func lastPodProblem(_ status: ApplicationStatus, on node: String) -> String {
+        "\(status.application) wants \(status.wanted) pods, and has no ready one besides those on \(node)"
+    }
+
+    private func isAnnounced(_ application: Application, on node: String) -> Bool { announced[application]?.nodes.contains(node) == true }
+
+    // MARK: After pods have ended
+
+    func recordEnded(_ pod: PodObservation, on node: String) {
+        change { state in
+            state.ledger.recordEnded(pod)
+            guard let application = pod.application, let outage = announced[application], outage.cause == .nowhereToGo,
+                outage.pods.contains(pod.name)
+            else { return }
+            state.ledger.writeOff(application, on: node, only: [pod.uid])
+        }
+    }
+
+    /// Ends a drain. If the node is being removed, waits until its evicted pods are ready elsewhere.
+    func finishDrain(_ wait: ApplicationWait) async throws {
+        change { if $0.needsRoom == wait.node { $0.needsRoom = nil } }
+        guard returnPoints.removed.contains(wait.node) else { return }
+        try await settle(applications(on: wait.node).filter { !$0.isDaemonSet && announced[$0]?.cause != .noOtherNode }, wait)
+    }
+
+    /// Waits until the applications have as many ready pods as before, or as many as they now want if that is fewer.
+    /// - Parameter keepsExpectation: whether they are checked again when the node is back in service.
+    /// - Throws: `.refused` on timeout, with the reason why the pods aren't ready.
+    func settle(_ applications: Set<Application>, keepsExpectation: Bool = false, _ wait: ApplicationWait) async throws {
+        let node = wait.node
+        let left = Mutex(applications)
+        try await wait.until("waiting for the node's pods to be ready again") {
+            let open = left.withLock { $0 }
+            let statuses = try await read(Dictionary(uniqueKeysWithValues: open.map { ($0, 0) }), from: wait.cluster)
+            return change { state in
+                let lacking = statuses.compactMap { status in state.ledger.shortfall(status, on: node).map { (status, $0) } }
+                for application in open.subtracting(lacking.map(\.0.application)) {
+                    state.ledger.release(application, on: node, keepsExpectation: keepsExpectation)
+                    left.withLock { _ = $0.remove(application) }
+                }
+                return lacking.first.map { status, count in
+                    .pods(
+                        status, "\(count.ready) of \(count.least) pods of \(status.application) are ready", isProgressing: false,
+                        controller: state.ledger.controller(of: status.application))
+                }
+            }
+        }
+        change { _ = $0.inStep.remove(node) }
+    }
+
+    /// Ends the node's reservations without waiting.
+    /// - Parameter areLost: whether the pods are gone for good, as opposed to untouched.
+    func forget(_ applications: Set<Application>, on node: String, areLost: Bool) {
+        change { state in
+            for application in applications {
+                if areLost { state.ledger.writeOff(application, on: node) } else { state.ledger.release(application, on: node) }
+            }
+        }
+    }
+
+    // MARK: Shared state
+
+    /// Changes the state, and wakes the steps that wait for their turn if that may have come.
+    private func change<Value>(_ body: (inout State) -> Value) -> Value {
+        let (value, signal) = state.withLock { state in
+            let before = (state.ledger.releases, state.failed.count, state.needsRoom)
+            let value = body(&state)
+            guard before != (state.ledger.releases, state.failed.count, state.needsRoom) else { return (value, Interrupt?.none) }
+            defer { state.change = Interrupt() }
+            return (value, state.change)
+        }
+        signal?.request()
+        return value
+    }
+
+    /// - Parameter ending: the number of each application's pods that the caller is about to end.
+    private func read(_ ending: [Application: Int], from cluster: any ClusterAccess) async throws -> [ApplicationStatus] {
+        let discounts = state.withLock { state in ending.map { ($0.key, $0.value + state.ledger.reservedCount(of: $0.key)) } }
+        return try await discounts.sorted { $0.0 < $1.0 }
+            .concurrentMap(atOnce: 8) { try await ApplicationStatus.read($0.0, discounting: $0.1, from: cluster) }
+            .compactMap(\.self)
+    }
+}

@@ -1,0 +1,75 @@
+import ClusterModel
+import Foundation
+
+/// A step's wait for applications, with its timeouts, progress and errors.
+struct ApplicationWait: Sendable {
+    enum Obstacle: Sendable {
+        /// Another node of this run goes first. The wait has no timeout, because that node's own steps have theirs.
+        case turn(Interrupt, String)
+        /// Something that ends by itself.
+        case delay(String)
+        /// Pods that have to become ready. `isProgressing` is true if other steps may still bring that about.
+        case pods(ApplicationStatus, String, isProgressing: Bool, controller: PodObservation.Controller? = nil)
+        /// Something that waiting doesn't change.
+        case final(ApplicationStatus, String)
+
+        var problem: String {
+            switch self {
+            case .turn(_, let text), .delay(let text), .pods(_, let text, _, _), .final(_, let text): text
+            }
+        }
+    }
+
+    let node: String
+    let state: ClusterState
+    let cluster: any ClusterAccess
+    let context: StepContext
+    /// The time after which a wait that may give up does so.
+    var drainTimeout = UpdateSpec().drainTimeout
+    /// The seconds for which the API may be down, for example while its only server restarts.
+    var outageTimeout = 120.0
+
+    /// Repeats `check` until it finds no obstacle.
+    /// - Parameter givesUp: whether to return false after the drain's timeout, instead of throwing after the guard's own.
+    /// - Throws: `.refused` if the obstacle stays.
+    @discardableResult
+    func until(_ doing: String, givesUp: Bool = false, _ check: @Sendable () async throws -> Obstacle?) async throws -> Bool {
+        let lines = ProgressOnChange(context.progress)
+        var start = context.run.now()
+        var lastAnswer = start
+        while true {
+            do {
+                guard let obstacle = try await RunContext.waiting(check) else { return true }
+                lines.report("waiting: \(obstacle.problem)")
+                if case .turn(let change, _) = obstacle {
+                    try await RunContext.waiting { await change.wait() }
+                    try Task.checkCancellation()
+                    (start, lastAnswer) = (context.run.now(), context.run.now())
+                    continue
+                }
+                lastAnswer = context.run.now()
+                let waited = lastAnswer.timeIntervalSince(start)
+                if givesUp, waited >= Double(drainTimeout.value) { return false }
+                if !givesUp { try await refuseIfOverdue(obstacle, doing: doing, waited: waited) }
+            } catch let error as SlipwayError where error.retry == .transient {
+                guard context.run.now().timeIntervalSince(lastAnswer) < outageTimeout else { throw error }
+                lines.report(error.cause)
+            }
+            try await context.run.pause(.seconds(context.run.now().timeIntervalSince(start) < 30 ? 1 : 3))
+        }
+    }
+
+    /// - Throws: `.refused` once the obstacle has lasted too long. A pod that is starting gets more time, as it may be pulling its image.
+    func refuseIfOverdue(_ obstacle: Obstacle, doing: String, waited: TimeInterval) async throws {
+        switch obstacle {
+        case .turn, .delay: return
+        case .final(let status, let problem):
+            throw await status.refusal(doing: doing, problem: problem, controller: nil, state: state, cluster: cluster)
+        case .pods(let status, let problem, let isProgressing, let controller):
+            let isStarting = isProgressing || status.pods?.contains { !$0.isReady && $0.isStarting } != false
+            guard waited >= (isStarting ? ClusterDriver.pullTimeout : ClusterDriver.readyTimeout) / .seconds(1) else { return }
+            throw await status.refusal(
+                doing: doing, problem: problem, controller: controller ?? status.pods?.first?.controller, state: state, cluster: cluster)
+        }
+    }
+}

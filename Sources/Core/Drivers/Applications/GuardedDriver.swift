@@ -1,0 +1,126 @@
+package import ClusterModel
+import Planning
+
+/// Passes a driver's steps through the guard for applications. It selects them by their action, so a planner can't leave the guard out.
+/// Evictions pass through it one by one, in `ClusterDriver`.
+private struct GuardedDriver: Driver {
+    let base: any Driver
+    let cluster: ClusterDriver
+    let applications: ApplicationGuard
+
+    func perform(_ step: Step, in context: StepContext) async throws -> StepOutcome {
+        let node = step.machineName
+        let points = applications.returnPoints
+        switch step.podEffect {
+        case .announcesDrain:
+            let wait = try await cluster.wait(on: node, context)
+            try await applications.reserve(try await wait.runningPods(), for: .drain, wait)
+        case .terminates where points.drained.contains(node) && applications.isUp(node):
+            try await applications.checkStop(cluster.wait(on: node, context))
+        case .restarts where applications.servingNodes.contains(node) && !points.drained.contains(node):
+            return try await restart(step, in: context)
+        case .terminates, .restarts, .evicts, .none: break
+        }
+        let outcome = try await base.perform(step, in: context)
+        if step.terminatesPods { applications.recordDown(node) }
+        if step.action.name == .admitNode { applications.recordUp(node) }
+        if step.action.name == .deleteNode, points.removed.contains(node) {
+            applications.forget(applications.applications(on: node), on: node, areLost: true)
+        }
+        for node in points.nodes(returningAfter: step) where !applications.applications(on: node).isEmpty {
+            // A DaemonSet's status counts a new node only a moment after it is admitted.
+            if node != step.machineName { try await context.run.pause(.seconds(1)) }
+            try await applications.settle(applications.applications(on: node), cluster.wait(on: node, context))
+        }
+        return outcome
+    }
+
+    private func restart(_ step: Step, in context: StepContext) async throws -> StepOutcome {
+        let node = step.machineName
+        var wait = try await cluster.wait(on: node, context)
+        wait.outageTimeout = 30
+        do {
+            let pods = try await wait.runningPods()
+            try await refuseLimits(for: pods, wait)
+            try await applications.reserve(pods, for: .restart, wait)
+        } catch let error as SlipwayError where ![.refused, .tryAgain].contains(error.code) {
+            // The new files may be what brings the API back.
+            context.progress("continuing without checking the node's pods: \(error.cause)")
+        }
+        let reserved = applications.applications(on: node)
+        let outcome: StepOutcome
+        do {
+            outcome = try await base.perform(step, in: context)
+        } catch {
+            applications.forget(reserved, on: node, areLost: false)
+            throw error
+        }
+        guard !reserved.isEmpty else { return outcome }
+        if outcome == .changed {
+            // Until a restarted kubelet has reported on its pods, they show their old status.
+            try? await cluster.waitForHeartbeat(of: node, state: wait.state, cluster: wait.cluster, context: context)
+            try await context.run.pause(.seconds(2))
+        }
+        try await applications.settle(reserved, keepsExpectation: true, cluster.wait(on: node, context))
+        return outcome
+    }
+
+    /// A kubelet that starts rejects the running pods that exceed its limits, whatever their disruption budgets.
+    private func refuseLimits(for pods: [PodObservation], _ wait: ApplicationWait) async throws {
+        guard let machine = wait.state.machines[wait.node], let limits = KubeletLimits(of: machine.design, in: wait.state.desired.spec),
+            let excess = limits.excess(among: pods, capacity: try await wait.cluster.node(wait.node)?.capacity)
+        else { return }
+        throw SlipwayError(
+            .refused, doing: "checking kubelet's settings",
+            cause: "kubelet would reject \(excess.pods.map(\.title).joined(separator: ", ")), because \(excess.reason)",
+            hint: "correct the spec with slipway edit cluster \(wait.state.name), or allow it: --skip-pod-wait")
+    }
+}
+
+extension ApplicationWait {
+    /// Returns the node's pods, or none if the node isn't ready, because then they serve nobody whatever their status.
+    fileprivate func runningPods() async throws -> [PodObservation] {
+        let found = try await context.run.poll(every: .seconds(1), for: .seconds(outageTimeout), onTransientError: { _ in }) {
+            try await cluster.pods(onNode: node)
+        }
+        let pods = if let found { found } else { try await cluster.pods(onNode: node) }
+        guard pods.contains(where: \.isServing) else { return pods }
+        return try await cluster.node(node)?.isReady == true ? pods : []
+    }
+}
+
+extension ClusterDriver {
+    /// Returns the drivers with the guard around each of them.
+    package func guarding(_ drivers: [Action.Kind: any Driver]) -> [Action.Kind: any Driver] {
+        guard let applications else { return drivers }
+        return drivers.mapValues { GuardedDriver(base: $0, cluster: self, applications: applications) }
+    }
+
+    func wait(on node: String, _ context: StepContext) async throws -> ApplicationWait {
+        let state = await context.state()
+        return ApplicationWait(
+            node: node, state: state, cluster: try await api.access(state), context: context,
+            drainTimeout: drainOptions(for: node, state: state).timeout)
+    }
+}
+
+extension Step {
+    fileprivate enum PodEffect { case announcesDrain, evicts, terminates, restarts, none }
+
+    /// The switch has no default, so a new action has to state what it does to the pods of its machine.
+    fileprivate var podEffect: PodEffect {
+        switch action.name {
+        case .cordonNode: .announcesDrain
+        case .drainNode, .admitNode: .evicts
+        case .installContent: .restarts
+        case .stopMachine, .deleteMachine, .deleteNode, .upgradePackages, .rebootMachine, .stopServices:
+            terminatesPods ? .terminates : .none
+        // New binaries take effect when `installContent` or `startServices` restarts them.
+        case .stageBinaries, .installBinaries, .startServices, .startEtcd, .connect, .keepRecoveryKit, .ensureNetwork, .createMachine,
+            .startMachine, .resizeMachine, .setRoute, .deleteRoute, .deleteNetwork, .deleteVolume, .publishIssuer, .withdrawIssuers,
+            .formEtcd, .joinEtcd, .leaveEtcd, .handOverEtcd, .restoreEtcd, .waitForAPI, .applyManifests, .applyAddon, .removeAddon,
+            .taintNode, .uncordonNode, .validateNode, .ensureSecrets, .markEtcd, .useIssuer, .markDeleting, .forgetCluster:
+            .none
+        }
+    }
+}

@@ -1,0 +1,99 @@
+import ClusterModel
+
+/// The pods that the steps of one run are ending, so that two nodes never count each other's pods as the ones that stay.
+struct PodLedger: Sendable {
+    private struct Account {
+        /// The number of ready pods before the first of the reservations.
+        var expected: Int
+        /// The UIDs of the reserved pods, by node.
+        var reserved: [String: Set<String>] = [:]
+        var controller: PodObservation.Controller?
+
+        func pods(besides node: String) -> Set<String> { Set(reserved.lazy.filter { $0.key != node }.flatMap(\.value)) }
+    }
+
+    private var accounts: [Application: Account] = [:]
+    private var applicationsByNode: [String: Set<Application>] = [:]
+    /// Pods that are gone for good. A list that was read a moment ago may still show them as ready.
+    private var ended: Set<String> = []
+    /// Nodes whose machines aren't running. Kubernetes shows their pods as ready for most of a minute.
+    var stoppedNodes: Set<String>
+    /// The number of times that a reservation has ended.
+    private(set) var releases = 0
+
+    init(stoppedNodes: Set<String> = []) { self.stoppedNodes = stoppedNodes }
+
+    func applications(on node: String) -> Set<Application> { applicationsByNode[node] ?? [] }
+
+    func hasReservations(besides nodes: Set<String>) -> Bool { applicationsByNode.keys.contains { !nodes.contains($0) } }
+
+    func controller(of application: Application) -> PodObservation.Controller? { accounts[application]?.controller }
+
+    func reservedCount(of application: Application) -> Int { accounts[application]?.reserved.values.reduce(0) { $0 + $1.count } ?? 0 }
+
+    /// Returns the other nodes that have reserved pods of the application.
+    func holders(of application: Application, besides node: String) -> Set<String> {
+        Set((accounts[application]?.reserved ?? [:]).filter { $0.key != node && !$0.value.isEmpty }.keys)
+    }
+
+    /// Returns whether ending the node's pods would leave an application that wants several without a ready one.
+    func isLast(_ status: ApplicationStatus, on node: String) -> Bool {
+        wanted(status) > 1 && available(status, to: node)?.contains { $0.node != node } == false
+    }
+
+    /// Returns the counts if the application has yet to make up for the node's pods. Pods that other nodes have reserved are their
+    /// concern, so each pod that becomes ready lets exactly one node move on.
+    func shortfall(_ status: ApplicationStatus, on node: String) -> (ready: Int, least: Int)? {
+        guard let account = accounts[status.application] else { return nil }
+        let least = min(account.expected, wanted(status)) - account.pods(besides: node).count
+        let ready = available(status, to: node)?.count ?? status.reportedReady
+        return ready < least ? (ready, least) : nil
+    }
+
+    mutating func reserve(_ pods: [PodObservation], _ status: ApplicationStatus, on node: String) {
+        let ready = status.pods?.count(where: isUp) ?? status.reportedReady
+        var account = accounts[status.application] ?? Account(expected: ready)
+        account.expected = max(account.expected, ready)
+        account.controller = pods.first?.controller ?? account.controller
+        account.reserved[node, default: []].formUnion(pods.map(\.uid))
+        accounts[status.application] = account
+        applicationsByNode[node, default: []].insert(status.application)
+    }
+
+    mutating func recordEnded(_ pod: PodObservation) { ended.insert(pod.uid) }
+
+    /// Frees the node's reservation, because the application has made up for it.
+    /// - Parameter keepsExpectation: whether the application is checked again later.
+    mutating func release(_ application: Application, on node: String, keepsExpectation: Bool = false) {
+        releases += 1
+        accounts[application]?.reserved[node] = keepsExpectation ? [] : nil
+        guard !keepsExpectation else { return }
+        applicationsByNode[node]?.remove(application)
+        if applicationsByNode[node]?.isEmpty == true { applicationsByNode[node] = nil }
+        if accounts[application]?.reserved.isEmpty == true { accounts[application] = nil }
+    }
+
+    /// Stops expecting replacements for the node's reserved pods, such as those of a DaemonSet on a node that is removed.
+    /// - Parameter uids: the pods concerned, or nil for all.
+    mutating func writeOff(_ application: Application, on node: String, only uids: Set<String>? = nil) {
+        guard let reserved = accounts[application]?.reserved[node] else { return }
+        let lost = uids?.intersection(reserved) ?? reserved
+        ended.formUnion(lost)
+        accounts[application]?.expected -= lost.count
+        accounts[application]?.reserved[node] = reserved.subtracting(lost)
+        if lost == reserved { release(application, on: node) }
+    }
+
+    func isUp(_ pod: PodObservation) -> Bool { pod.isServing && !ended.contains(pod.uid) && !stoppedNodes.contains(pod.node ?? "") }
+
+    /// Returns the ready pods that no other node has reserved, or nil if there are too many to list.
+    private func available(_ status: ApplicationStatus, to node: String) -> [PodObservation]? {
+        let taken = accounts[status.application]?.pods(besides: node) ?? []
+        return status.pods?.filter { isUp($0) && !taken.contains($0.uid) }
+    }
+
+    /// An operator may take a moment to replace a pod, and meanwhile seems to want fewer.
+    private func wanted(_ status: ApplicationStatus) -> Int {
+        status.application.path == nil ? max(status.wanted, accounts[status.application]?.expected ?? 0) : status.wanted
+    }
+}

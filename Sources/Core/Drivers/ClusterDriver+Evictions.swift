@@ -1,0 +1,153 @@
+import ClusterModel
+import Foundation
+import Planning
+
+extension ClusterDriver {
+    private static let drainPause: Duration = .milliseconds(500)
+
+    /// Evicts a node's pods within their disruption budgets and the guard's rules, and waits until they are gone.
+    func evict(
+        from wait: ApplicationWait, _ options: DrainOptions, where isEvicted: @Sendable (PodObservation) -> Bool = { _ in true }
+    ) async throws {
+        let (name, state, cluster, context) = (wait.node, wait.state, wait.cluster, wait.context)
+        let lines = ProgressOnChange(context.progress)
+        var drain = Drain(options: options, start: context.run.now())
+        var lastAnswer = context.run.now()
+        var heldSince: [String: Date] = [:]
+        while true {
+            do {
+                let snapshot = try await RunContext.waiting { () -> NodeSnapshot? in
+                    guard let node = try await find(name, cluster) else { return nil }
+                    let pods = try await cluster.pods(onNode: name).filter(isEvicted)
+                    return NodeSnapshot(isReady: node.isReady, pods: pods, orphans: try await orphans(among: pods, cluster: cluster))
+                }
+                guard let snapshot else { return }
+                lastAnswer = context.run.now()
+                switch drain.next(pods: snapshot.pods, orphans: snapshot.orphans, nodeIsReady: snapshot.isReady, now: context.run.now()) {
+                case .done: return
+                case .wait: break
+                case .evict(let due):
+                    let (allowed, held) = (snapshot.isReady ? try await applications?.evictable(among: due, wait) : nil) ?? (due, [])
+                    let answers = try await evict(allowed, cluster: cluster)
+                    let now = context.run.now()
+                    for (pod, answer) in answers {
+                        drain.answered(pod, answer, now: now)
+                        if answer == .accepted { applications?.recordEnded(pod, on: name) }
+                    }
+                    for (pod, obstacle) in held {
+                        // If the other pods can't be evicted, their obstacle is the one to report.
+                        if let other = answers.first(where: { $0.0.application == pod.application && ![.accepted, .gone].contains($0.1) }) {
+                            drain.answered(pod, other.1, now: now)
+                            continue
+                        }
+                        drain.hold(pod, because: obstacle.problem, now: now)
+                        let since = heldSince[pod.uid] ?? now
+                        heldSince[pod.uid] = since
+                        guard options.isForced != true else { continue }
+                        try await wait.refuseIfOverdue(obstacle, doing: "draining the node", waited: now.timeIntervalSince(since))
+                    }
+                case .delete(let pods):
+                    for pod in pods { context.progress("\(pod.title) can't be evicted: deleting it, because of --force-drain") }
+                    _ = try await pods.concurrentMap { pod in
+                        try await RetryingAccess(access: cluster, run: context.run).delete(pod.reference)
+                    }
+                    for pod in pods { applications?.recordEnded(pod, on: name) }
+                case .forceDelete(let stuck): try await forceDelete(stuck, cluster: cluster, context: context)
+                case .giveUp(let left): throw try await timeoutError(left, options: options, state: state, cluster: cluster)
+                case .stop(let pod, let reason):
+                    throw SlipwayError(
+                        .refused, doing: "draining the node", cause: "the pod \(pod.title) can never be evicted: \(reason)",
+                        hint:
+                            "two PodDisruptionBudgets may cover it: keep only one, then run the same command again; --force-drain deletes such pods instead"
+                    )
+                case .refuse(let refused):
+                    throw SlipwayError(
+                        .refused, doing: "draining the node",
+                        cause: refused.map { "the pod \($0.pod.title): \($0.why)" }.joined(separator: "; "),
+                        hint: "move them, or allow it: " + Set(refused.map(\.flag)).sorted().joined(separator: " "))
+                }
+                lines.report(drain.progress(snapshot.pods))
+            } catch let error as SlipwayError where error.retry == .transient {
+                // Tolerate an API server restart.
+                guard context.run.now().timeIntervalSince(lastAnswer) < wait.outageTimeout else { throw error }
+                lines.report(error.cause)
+            }
+            try await context.run.pause(Self.drainPause)
+        }
+    }
+
+    /// Deletes pods that are stuck terminating, without waiting for their kubelet.
+    func forceDelete(_ pods: [PodObservation], cluster: any ClusterAccess, context: StepContext) async throws {
+        for pod in pods {
+            context.progress("\(pod.title) is still terminating long after its grace period of \(pod.gracePeriod): deleting it")
+            try await cluster.deletePod(pod)
+        }
+    }
+
+    /// A snapshot of a node that is being drained.
+    private struct NodeSnapshot: Sendable {
+        var isReady: Bool
+        var pods: [PodObservation]
+        /// The UIDs of pods whose DaemonSet was deleted.
+        var orphans: Set<String>
+    }
+
+    private func evict(
+        _ pods: [PodObservation], cluster: any ClusterAccess
+    ) async throws -> [(PodObservation, EvictionResult)] {
+        try await withThrowingTaskGroup(of: (PodObservation, EvictionResult).self) { group in
+            for pod in pods {
+                group.addTask {
+                    do {
+                        return (pod, try await cluster.evict(pod))
+                    } catch let error as SlipwayError where error.retry == .transient {
+                        // One failed eviction, for example because a webhook is down, must not affect the others.
+                        return (pod, .failed(reason: error.cause))
+                    }
+                }
+            }
+            return try await group.reduce(into: []) { $0.append($1) }
+        }
+    }
+
+    /// Returns the UIDs of pods whose DaemonSet was deleted. Nothing would recreate them.
+    private func orphans(among pods: [PodObservation], cluster: any ClusterAccess) async throws -> Set<String> {
+        var exists: [String: Bool] = [:]
+        var orphans: Set<String> = []
+        for pod in pods {
+            guard let set = pod.controller, set.kind == "DaemonSet" else { continue }
+            let path = "/apis/\(set.apiVersion)/namespaces/\(pod.namespace)/daemonsets/\(set.name)"
+            if exists[path] == nil { exists[path] = try await cluster.get(path: path) != nil }
+            if exists[path] == false { orphans.insert(pod.uid) }
+        }
+        return orphans
+    }
+
+    private func timeoutError(
+        _ left: [Drain.Blocked], options: DrainOptions, state: ClusterState, cluster: any ClusterAccess
+    ) async throws -> SlipwayError {
+        let budgets = try await cluster.disruptionBudgets()
+        let parts = left.map { blocked -> String in
+            let covering = budgets.filter { $0.covers(blocked.pod) }.map { "\($0.namespace)/\($0.name)" }
+            guard let reason = blocked.reason else {
+                if blocked.isInGracePeriod {
+                    return "the pod \(blocked.pod.title) is still within its grace period of \(blocked.pod.gracePeriod)"
+                }
+                guard let finalizer = blocked.pod.finalizers?.first else { return "the pod \(blocked.pod.title) is not terminating" }
+                return "the pod \(blocked.pod.title) is blocked by the finalizer \(finalizer), which its controller must remove"
+            }
+            guard !blocked.isBroken else { return "the pod \(blocked.pod.title) cannot be evicted: \(reason)" }
+            let named = covering.isEmpty ? "" : " by PodDisruptionBudget \(covering.joined(separator: ", "))"
+            return "the pod \(blocked.pod.title) is blocked\(named) (\(reason))"
+        }
+        let longest = Seconds((left.map(\.pod.gracePeriod.value).max() ?? 0) + 60)
+        let hint =
+            left.allSatisfy(\.isInGracePeriod)
+            ? "run the same command again with --drain-timeout \(longest); the node is schedulable again"
+            : (left.contains(where: \.isBroken)
+                ? "fix or remove the object named in the error" : "make room for its replacement or change the budget")
+                + ", then run the same command again; the node is schedulable again; --force-drain deletes such pods instead"
+        return SlipwayError(
+            .refused, doing: "draining the node", cause: "timed out after \(options.timeout): " + parts.joined(separator: "; "), hint: hint)
+    }
+}

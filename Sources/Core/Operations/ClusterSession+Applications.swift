@@ -1,0 +1,110 @@
+import ClusterModel
+import Drivers
+import Foundation
+import Planning
+
+/// What a command says about applications before it starts, and checks when it is done.
+extension ClusterSession {
+    /// The time that applications get to run again after the last step.
+    private static let recoveryTimeout: Duration = .seconds(300)
+
+    /// Adds the applications that the plan takes down, and the consents that it carries.
+    func addingOutages(to plan: Plan, towards desired: Cluster, seen: Observation, drain: DrainOverrides) async throws -> Plan {
+        var plan = plan
+        let state = try await session.known()
+        var outages = OutageForecast.outages(of: plan, seen: seen, state: state, spec: desired.spec, drain: drain)
+        // Only the controller shows whether the user has exempted an application.
+        for (index, outage) in outages.enumerated() where outage.needsConsent && outage.cause != .limit && outage.application.path != nil {
+            let cluster = try await clusterAccess(state.refreshed(by: seen.cloud))
+            outages[index].needsConsent = try await ApplicationStatus.read(outage.application, from: cluster) != nil
+        }
+        let stranding = Set(outages.filter { $0.cause == .nowhereToGo }.flatMap(\.nodes))
+        plan.notes?.removeAll { note in stranding.contains(String(note.prefix { $0 != ":" })) }
+        plan.outages = outages.isEmpty ? nil : outages
+        plan.consents = plan.isEmpty || drain.consents.isEmpty ? nil : drain.consents
+        return plan
+    }
+
+    /// - Parameter accepting: the command that takes the flag, or nil for the running command.
+    /// - Throws: `.refused` if the plan takes an application down without the user's consent.
+    func refuseOutages(_ plan: Plan, accepting: String?) async throws {
+        let refused = (plan.outages ?? []).filter(\.needsConsent)
+        guard let first = refused.first else { return }
+        let state = try await session.known()
+        let named = refused.prefix(5).map { "\($0.application): \($0.explanation)" }
+        let remedy =
+            switch first.cause {
+            case .taint: "add a toleration or another pool, or remove the taint from the spec"
+            case .limit: "correct the spec with slipway edit cluster \(state.name)"
+            case .noOtherNode: "uncordon or repair another node"
+            case .nowhereToGo, .singleReplica: "add a node that can take the pods, or delete the application"
+            }
+        let flag = ([accepting].compactMap(\.self) + [Plan.Consent.skipPodWait.rawValue]).joined(separator: " ")
+        throw SlipwayError(
+            .refused, at: first.nodes.first.map { Address(.node, $0) }, doing: "checking that applications stay up",
+            cause: named.joined(separator: "; ") + (refused.count > named.count ? "; and \(refused.count - named.count) more" : ""),
+            hint: "\(remedy); to allow the downtime: \(flag)"
+                + (first.cause == .limit ? "" : "; to exempt only this one: \(first.application.exemption(using: state.kubectl))"))
+    }
+
+    /// Checks that the applications which ran before the command run again, and reports their number after a rolling update.
+    /// - Parameter plans: the plans that the command has applied.
+    /// - Throws: `.failed` if one is still down, unless the user knew that it would be.
+    func verifyApplications(after plans: [Plan]) async throws {
+        let before = await memory.runningApplications ?? []
+        guard !before.isEmpty, plans.contains(where: \.mayEndPods), !plans.contains(where: \.takesClusterDown) else { return }
+        let isWaived = await memory.drain.skipsPodWait == true
+        let given = plans.flatMap { $0.outages ?? [] }.filter { $0.cause == .nowhereToGo }.map(\.application)
+        let state = try await session.known()
+        let cluster = try await clusterAccess(state)
+        let down: [ApplicationStatus]
+        do {
+            down = try await Interrupt.$current.withValue(context.interrupt) {
+                try await waitUntilRunning(before, except: isWaived ? before : Set(given), cluster: cluster)
+            }
+        } catch is CancellationError {
+            throw SlipwayError(
+                .tryAgain, doing: "checking that applications run again", cause: "interrupted after the last step",
+                hint: "check the cluster: slipway validate cluster \(state.name)")
+        }
+        let summary = "\(TerminalText.counted(before.count, "application")) \(before.count == 1 ? "was" : "were") running before"
+        guard !down.isEmpty else {
+            guard plans.contains(where: { !$0.targets(of: .drainNode).isEmpty }) else { return }
+            return context.say("\(summary), and \(before.count == 1 ? "it is" : "all are") running now")
+        }
+        let problem = "\(summary), and \(down.count) \(down.count == 1 ? "is" : "are") not running now: "
+        let names = down.prefix(5).map(\.application.description).joined(separator: ", ") + (down.count > 5 ? " and others" : "")
+        guard !isWaived, let first = down.first(where: { !given.contains($0.application) }) else { return context.say(problem + names) }
+        var error = await first.refusal(
+            doing: "checking that applications run again", problem: problem + names, controller: nil, state: state, cluster: cluster)
+        error.code = .failed
+        error.hint = "all steps are done; see why: \(state.kubectl) get pods --namespace \(first.application.namespace)"
+        throw error
+    }
+
+    /// Returns the applications that are still down after the timeout, or as soon as only those in `except` are.
+    private func waitUntilRunning(
+        _ applications: Set<Application>, except: Set<Application>, cluster: any ClusterAccess
+    ) async throws -> [ApplicationStatus] {
+        @Sendable func down() async throws -> [ApplicationStatus] {
+            let running = try await cluster.pods(namespace: nil).filter(\.isServing).byApplication
+            return try await applications.filter { running[$0] == nil }.sorted()
+                .concurrentMap { try await ApplicationStatus.read($0, from: cluster) }
+                .compactMap(\.self).filter { $0.wanted > 0 && !$0.isRunning }
+        }
+        let found = try await context.run.poll(every: .seconds(5), for: Self.recoveryTimeout, onTransientError: { _ in }) {
+            let down = try await down()
+            return down.allSatisfy { except.contains($0.application) } ? down : nil
+        }
+        if let found { return found }
+        return try await down()
+    }
+}
+
+extension Observation {
+    /// The applications that have a ready pod on a running machine, or nil if the pods weren't read.
+    var runningApplications: Set<Application>? {
+        let running = Set(cloud.machines.filter { $0.status == .running }.map(\.name))
+        return cluster.workload.map { Set($0.pods.filter { running.contains($0.node ?? "") }.guarded.keys) }
+    }
+}

@@ -1,0 +1,282 @@
+import ClusterModel
+import Engine
+import Foundation
+import Planning
+import SimulatedCloud
+import Synchronization
+import TestSupport
+import Testing
+
+@testable import Operations
+
+/// How commands protect applications, and how an operator gets past that. The harness's monitor counts ready pods throughout.
+@Suite struct ApplicationGuardTests {
+    private static func spec(workers: Int = 2, _ change: (inout PoolSpec) -> Void = { _ in }) -> Cluster {
+        var cluster = Fixtures.cluster(workers: workers)
+        change(&cluster.spec.pools[0])
+        return cluster
+    }
+
+    private static func emptyCluster(_ spec: Cluster) -> CreatedCluster {
+        CreatedCluster(spec) { harness in harness.simulator.network(try await harness.uid) { $0.pods = [] } }
+    }
+
+    private static func twoPools(_ change: (inout PoolSpec) -> Void = { _ in }) -> Cluster {
+        var cluster = spec(workers: 1, change)
+        cluster.spec.pools.append(cluster.spec.pools[0])
+        cluster.spec.pools[1].name = "other"
+        return cluster
+    }
+
+    private static let one = emptyCluster(spec(workers: 1))
+    private static let two = emptyCluster(spec())
+    private static let three = emptyCluster(spec(workers: 3))
+    private static let pools = emptyCluster(twoPools())
+    private static let taint = Taint(key: "dedicated", value: "x", effect: .noExecute)
+
+    private static func resize(_ pool: inout PoolSpec) { pool.instanceType = "local.medium" }
+
+    private static func resizeInPlace(_ pool: inout PoolSpec) {
+        resize(&pool)
+        pool.update.strategy = .inPlace
+    }
+
+    private func deploy(
+        _ harness: Harness, _ name: String = "web", kind: Simulator.Workload.Kind = .deployment, replicas: Int = 2, on nodes: [String] = [],
+        minAvailable: Int? = nil, _ change: (inout Simulator.Workload) -> Void = { _ in }
+    ) async throws {
+        var workload = Simulator.Workload(name, kind: kind, replicas: replicas)
+        change(&workload)
+        harness.simulator.network(try await harness.uid) { [workload] in $0.deploy(workload, on: nodes, minAvailable: minAvailable) }
+    }
+
+    @discardableResult
+    private func roll(_ harness: Harness, _ spec: Cluster, drain: DrainOverrides = DrainOverrides(), yes: Bool = true) async throws -> Plan
+    {
+        harness.simulator.monitor?.beginCommand()
+        return try await RollCluster(harness.context)("demo", spec: spec, options: .init(drain: drain), yes: yes) { _ in }.plan
+    }
+
+    private func refusal(_ body: () async throws -> Void) async throws -> SlipwayError {
+        let failure = await #expect(throws: RunFailure.self) { try await body() }
+        let error = try #require(failure?.report.errors.first)
+        #expect(error.code == .refused, "\(error)")
+        return error
+    }
+
+    private func readyPods(_ harness: Harness) -> [PodObservation] {
+        harness.simulator.with { $0.networks.values.flatMap(\.pods) }.filter(\.isServing)
+    }
+
+    private var skipping: DrainOverrides {
+        var drain = DrainOverrides()
+        drain.skipsPodWait = true
+        return drain
+    }
+
+    // MARK: The last pod
+
+    @Test(arguments: [false, true]) func rerunsLoseNoFurtherPodWhileNewPodsCannotStart(isInPlace: Bool) async throws {
+        try await Self.three.copy { harness in
+            try await deploy(harness, replicas: 3) { $0.canStart = false }
+            let spec = Self.spec(workers: 3, isInPlace ? Self.resizeInPlace : Self.resize)
+            var counts: [Int] = []
+            for _ in 1...3 {
+                let error = try await refusal { try await roll(harness, spec) }
+                #expect(error.cause.contains("Deployment default/web") && error.cause.contains("CreateContainerConfigError"), "\(error)")
+                #expect(error.hint?.contains("annotate --namespace default deployment web slipway.dev/allow-downtime=true") == true)
+                counts.append(readyPods(harness).count)
+            }
+            // In place, the pod that can't start is on a node that is still to be drained, and that node may be the cause.
+            #expect(isInPlace ? counts.allSatisfy { $0 >= 1 } : counts == [2, 2, 2], "\(counts)")
+            harness.simulator.network(try await harness.uid) { $0.workloads["web"]?.canStart = true }
+            try await roll(harness, spec)
+            #expect(readyPods(harness).count == 3)
+        }
+    }
+
+    @Test(arguments: ["flag", "annotation"]) func operatorGetsPastTheGuard(way: String) async throws {
+        try await Self.two.copy { harness in
+            try await deploy(harness) { $0.canStart = false }
+            _ = try await refusal { try await roll(harness, Self.spec(Self.resize)) }
+            if way == "annotation" {
+                harness.simulator.network(try await harness.uid) {
+                    $0.workloads["web"]?.annotations[Application.exemptionAnnotation] = "true"
+                }
+            }
+            try await roll(harness, Self.spec(Self.resize), drain: way == "flag" ? skipping : DrainOverrides())
+            #expect(try await harness.state().machines.values.count { $0.instanceType == "local.medium" } == 2)
+            let warning = "1 application was running before, and 1 is not running now: Deployment default/web"
+            #expect(harness.events.all.contains { $0.message == warning } == (way == "flag"))
+        }
+    }
+
+    @Test func applicationThatIsAlreadyDownBlocksNothing() async throws {
+        try await Self.two.copy { harness in
+            try await deploy(harness, "broken") { $0.neverReady = 2 }
+            try await deploy(harness, "web")
+            try await deploy(harness, "db", kind: .statefulSet)
+            try await roll(harness, Self.spec(Self.resize))
+            #expect(harness.events.all.last?.message == "2 applications were running before, and all are running now")
+        }
+    }
+
+    @Test func deadMachineWithTheLastReadyPodIsReplaced() async throws {
+        try await Self.two.copy { harness in
+            try await deploy(harness, on: [Harness.worker])
+            try await harness.simulator.stopMachine(try await harness.state().identity, name: Harness.worker)
+            try await roll(harness, Self.spec(Self.resize))
+            #expect(try await harness.state().machines[Harness.worker] == nil)
+        }
+    }
+
+    /// A scheduled pod may be pulling its image over a slow link.
+    @Test func slowPodGetsMoreTimeThanTheDrain() async throws {
+        try await Self.two.copy { harness in
+            try await deploy(harness, on: [Harness.worker]) { $0.startSeconds = 700 }
+            try await roll(harness, Self.spec(Self.resize), drain: DrainOverrides(timeout: Seconds(30)))
+            #expect(readyPods(harness).count == 2)
+        }
+    }
+
+    @Test(arguments: [1, 16]) func poolsThatNeedEachOthersNodeTakeTurns(parallelism: Int) async throws {
+        try await Self.pools.copy { harness in
+            try await deploy(harness, "left", on: [Harness.worker])
+            try await deploy(harness, "right", on: ["demo-other-a-1"])
+            try await deploy(harness, "agent", kind: .daemonSet) { $0.startSeconds = 70 }
+            var context = harness.context
+            context.parallelism = parallelism
+            _ = try await RollCluster(context)("demo", spec: Self.twoPools(Self.resizeInPlace), yes: true) { _ in }
+            #expect(readyPods(harness).count == 6)
+        }
+    }
+
+    @Test func rollWithoutSurgeWaitsForPodsOnTheReplacement() async throws {
+        try await Self.two.copy { harness in
+            try await deploy(harness) { ($0.spreading, $0.startSeconds) = (.onePerNode, 60) }
+            try await deploy(harness, "agent", kind: .daemonSet) { $0.startSeconds = 70 }
+            let spec = Self.spec { pool in
+                Self.resize(&pool)
+                (pool.update.maxSurge, pool.update.maxUnavailable) = (.count(0), .count(1))
+            }
+            try await roll(harness, spec)
+            #expect(readyPods(harness).count == 4)
+        }
+    }
+
+    @Test func largeApplicationIsNotListedForEachNode() async throws {
+        try await Self.three.copy { harness in
+            try await deploy(harness, replicas: 150)
+            try await roll(harness, Self.spec(workers: 3, Self.resize))
+            #expect(readyPods(harness).count == 150)
+            #expect(harness.simulator.reads.all.count { $0 == "api pods" } <= 12)
+        }
+    }
+
+    // MARK: The preview
+
+    @Test func onlyWorkerIsChangedInPlaceAfterAWarning() async throws {
+        try await Self.one.copy { harness in
+            try await deploy(harness)
+            let plan = try await roll(harness, Self.spec(workers: 1, Self.resizeInPlace))
+            #expect(plan.outages?.map(\.cause) == [.noOtherNode] && plan.outages?.first?.needsConsent == false)
+            #expect(readyPods(harness).count == 2)
+        }
+    }
+
+    @Test func previewNamesSingleReplicasAndConsents() async throws {
+        try await Self.two.copy { harness in
+            try await deploy(harness, "blog", replicas: 1)
+            try await deploy(harness, "web")
+            var drain = DrainOverrides(deletesEmptyDirData: true)
+            drain.isForced = true
+            let plan = try await roll(harness, Self.spec(Self.resize), drain: drain, yes: false)
+            #expect(plan.outages?.map { "\($0.application): \($0.cause.rawValue)" } == ["Deployment default/blog: single-replica"])
+            #expect(plan.consents == [.forceDrain, .deleteEmptyDirData])
+        }
+    }
+
+    @Test(arguments: [Outage.Cause.taint, .limit, .nowhereToGo]) func foreseeableOutageIsRefusedBeforeAnyChange(cause: Outage.Cause)
+        async throws
+    {
+        try await Self.two.copy { harness in
+            try await deploy(harness, replicas: 4)
+            let spec = Self.spec { pool in
+                if cause == .taint { pool.taints = [Self.taint] }
+                if cause == .limit { pool.kubelet = ["maxPods": 1] }
+                if cause == .nowhereToGo { pool.count = 0 }
+            }
+            let outages = try await harness.update(spec, yes: false).plan.outages
+            #expect(outages?.map(\.cause) == [cause] && outages?.first?.needsConsent == true)
+            harness.simulator.changes.clear()
+            let error = try await expectError(.refused) { try await harness.update(spec) }
+            #expect(error.cause.contains("Deployment default/web") && error.hint?.contains("--skip-pod-wait") == true, "\(error)")
+            #expect(harness.simulator.changes.all.isEmpty)
+            #expect(try await harness.state().desired != spec)
+            _ = try await UpdateCluster(harness.context)("demo", spec: spec, yes: true, drain: skipping) { _ in }
+            #expect(try await harness.update(yes: false).plan.isEmpty)
+        }
+    }
+
+    @Test func savedPlanIsCheckedAgainstTodaysPods() async throws {
+        try await Self.two.copy { harness in
+            let file = try await ApplyPlan(harness.context).plan("demo", spec: Self.spec { $0.taints = [Self.taint] })
+            #expect(file.plan.outages == nil)
+            try await deploy(harness)
+            let error = try await expectError(.refused) { _ = try await ApplyPlan(harness.context)(file, yes: true) { _ in } }
+            #expect(error.hint?.contains("slipway plan cluster demo --out FILE --skip-pod-wait") == true, "\(error)")
+        }
+    }
+
+    // MARK: Taints and restarts
+
+    @Test func taintEvictsOnlyIntolerantPodsAndKeepsTheirBudget() async throws {
+        try await Self.pools.copy { harness in
+            try await deploy(harness, replicas: 3, on: [Harness.worker], minAvailable: 2)
+            try await deploy(harness, "tolerant", on: [Harness.worker]) { $0.placement.tolerations = [.init(operator: "Exists")] }
+            let least = Mutex(3)
+            harness.simulator.fail { [simulator = harness.simulator] _, isDone in
+                guard isDone else { return nil }
+                let ready = simulator.with { $0.networks.values.flatMap(\.pods) }.count { $0.isServing && $0.labels["app"] == "web" }
+                least.withLock { $0 = min($0, ready) }
+                return nil
+            }
+            var spec = Self.twoPools()
+            spec.spec.pools[0].taints = [Self.taint]
+            try await harness.update(spec)
+            #expect(least.withLock { $0 } == 2)
+            let nodes = Dictionary(grouping: readyPods(harness)) { $0.labels["app"] ?? "" }.mapValues { $0.compactMap(\.node) }
+            #expect(nodes == ["web": Array(repeating: "demo-other-a-1", count: 3), "tolerant": [Harness.worker, Harness.worker]])
+            #expect(try await harness.validate() == [:])
+        }
+    }
+
+    @Test func podsThatArriveAfterPlanningStopALowerLimit() async throws {
+        try await Self.two.copy { harness in
+            let uid = try await harness.uid
+            harness.events.watch { [simulator = harness.simulator] event in
+                if event.kind == .runStarted { simulator.network(uid) { $0.deploy("late", replicas: 4) } }
+            }
+            let error = try await refusal { try await harness.update(Self.spec { $0.kubelet = ["maxPods": 1] }) }
+            #expect(error.cause.contains("maxPods is 1 and the node runs 2 pods"), "\(error)")
+            #expect(readyPods(harness).count == 4)
+        }
+    }
+
+    // MARK: The outcome
+
+    @Test func applicationThatGoesDownAfterItsLastCheckFailsTheCommand() async throws {
+        try await Self.two.copy { harness in
+            try await deploy(harness)
+            let uid = try await harness.uid
+            harness.events.watch { [simulator = harness.simulator] event in
+                guard event.kind == .runFinished else { return }
+                simulator.network(uid) { network in
+                    for index in network.pods.indices { network.pods[index].isReady = false }
+                }
+            }
+            let error = try await expectError(.failed) { try await roll(harness, Self.spec(Self.resize)) }
+            #expect(error.cause.hasPrefix("1 application was running before, and 1 is not running now: Deployment default/web"), "\(error)")
+        }
+    }
+}
