@@ -48,7 +48,7 @@ struct PlanOutline {
         lines += after.filter(isWorthShowing).flatMap { [line($0)] + whole.deletions($0) }
         lines.append("")
         lines += notes
-        lines += whole.warnings(plan.warnings.map(names.shortened))
+        lines += whole.warnings(plan.warnings.map(names.shortened) + whole.outages(naming: 5))
         lines.append(whole.summary("; -v shows each"))
         lines += whole.forecast
         return lines.joined(separator: "\n") + "\n"

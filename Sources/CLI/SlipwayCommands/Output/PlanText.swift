@@ -7,7 +7,7 @@ struct PlanText {
 
     var text: String {
         guard !plan.isEmpty else {
-            return plan.forecast == nil ? nothing : (warnings(plan.warnings) + forecast).joined(separator: "\n") + "\n"
+            return plan.forecast == nil ? nothing : (warnings(plan.warnings + outages()) + forecast).joined(separator: "\n") + "\n"
         }
         var lines = [page.styled(title, .bold), ""]
         for section in PlanSection.allCases {
@@ -18,7 +18,7 @@ struct PlanText {
             lines.append("")
         }
         lines += (plan.notes ?? []).map { wrap($0, width: page.textWidth) }
-        lines += warnings(plan.warnings)
+        lines += warnings(plan.warnings + outages())
         lines.append(summary())
         lines += forecast
         return lines.joined(separator: "\n") + "\n"

@@ -25,7 +25,7 @@ struct DrainLimits: ParsableArguments {
 
     @Flag(name: .long, help: "Delete pods that still can't be evicted when the drain times out, even against a PodDisruptionBudget.")
     var forceDrain = false
-    @Flag(name: .long, help: "Move on after a drain without waiting for the evicted pods to run again.")
+    @Flag(name: .long, help: "Allow downtime: evict an application's last pod, and don't wait for pods to run again.")
     var skipPodWait = false
 
     var overrides: DrainOverrides {
