@@ -258,8 +258,30 @@ import Testing
                 if event.kind == .runStarted { simulator.network(uid) { $0.deploy("late", replicas: 4) } }
             }
             let error = try await refusal { try await harness.update(Self.spec { $0.kubelet = ["maxPods": 1] }) }
-            #expect(error.cause.contains("maxPods is 1 and the node runs 2 pods"), "\(error)")
+            #expect(error.cause.contains("maxPods allows 1 pod and the node runs 2"), "\(error)")
             #expect(readyPods(harness).count == 4)
+        }
+    }
+
+    @Test func lostLabelIsAnnouncedAndStopsTheNextRestart() async throws {
+        try await Self.two.copy { harness in
+            try await harness.update(Self.spec { $0.labels = ["disk": "ssd"] })
+            try await deploy(harness) { $0.placement.nodeSelector = ["disk": "ssd"] }
+            let outages = try await harness.update(Self.spec()).plan.outages
+            #expect(outages?.map(\.cause) == [.label] && outages?.first?.needsConsent == false)
+            let error = try await expectError(.refused) { try await harness.update(Self.spec { $0.kubelet = ["containerLogMaxFiles": 4] }) }
+            #expect(error.cause.contains("the node no longer has the labels that they select"), "\(error)")
+            #expect(readyPods(harness).count == 2)
+        }
+    }
+
+    @Test func labelThatAllPodsOfADaemonSetSelectIsKept() async throws {
+        try await Self.two.copy { harness in
+            try await harness.update(Self.spec { $0.labels = ["disk": "ssd"] })
+            try await deploy(harness, kind: .daemonSet) { $0.placement.nodeSelector = ["disk": "ssd"] }
+            let error = try await expectError(.refused) { try await harness.update(Self.spec()) }
+            #expect(error.cause == "DaemonSet default/web: the pods select a label that their nodes lose, and all of them end")
+            #expect(readyPods(harness).count == 2)
         }
     }
 

@@ -118,7 +118,7 @@ public struct ClusterDriver: Driver {
         }
         try await waitForStorage(name, cluster: cluster, context: context)
         await waitForKubelet(of: registered, state: state)
-        let daemonSets = try await evictPods(notTolerating: design, from: registered, context: context)
+        let daemonSets = try await prepare(registered, for: design, context: context)
         try await update(name, cluster: cluster, context: context) { node in
             NodePatch.design(design, on: node)
         }

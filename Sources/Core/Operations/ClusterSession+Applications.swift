@@ -34,10 +34,11 @@ extension ClusterSession {
         let named = refused.prefix(5).map { "\($0.application): \($0.explanation)" }
         let remedy =
             switch first.cause {
-            case .taint: "add a toleration or another pool, or remove the taint from the spec"
-            case .limit: "correct the spec with slipway edit cluster \(state.name)"
+            case .taint: "add a toleration to the pods, or a pool that can take them"
+            case .label: "keep the label, or change the pods' node selector first"
+            case .limit: "move the pods, or correct the spec with slipway edit cluster \(state.name)"
             case .noOtherNode: "uncordon or repair another node"
-            case .nowhereToGo, .singleReplica: "add a node that can take the pods, or delete the application"
+            case .nowhereToGo, .singleReplica: "add a node that can take the pods, or scale the application to zero"
             }
         let flag = ([accepting].compactMap(\.self) + [Plan.Consent.skipPodWait.rawValue]).joined(separator: " ")
         throw SlipwayError(

@@ -9,7 +9,9 @@ public struct Outage: Codable, Sendable, Equatable {
         case nowhereToGo = "nowhere-to-go"
         /// The pods don't tolerate a taint that their node gets.
         case taint
-        /// Kubelet's new settings leave no room for all pods of the node.
+        /// The pods select a label that their node loses.
+        case label
+        /// A restarted kubelet would reject the pods, usually because its new settings leave no room for them.
         case limit
     }
 

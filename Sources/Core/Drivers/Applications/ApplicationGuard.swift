@@ -15,8 +15,8 @@ package final class ApplicationGuard: Sendable {
     enum Action {
         /// The node is drained, and later steps stop it.
         case drain
-        /// The node gets a taint that the pods don't tolerate.
-        case taint
+        /// The node gets labels or taints that the pods can't run with.
+        case change
         /// The node's services restart. Pods should survive that, but may be unready for a moment.
         case restart
     }

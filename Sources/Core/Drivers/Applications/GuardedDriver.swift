@@ -14,7 +14,7 @@ private struct GuardedDriver: Driver {
         switch step.podEffect {
         case .announcesDrain:
             let wait = try await cluster.wait(on: node, context)
-            try await applications.reserve(try await wait.runningPods(), for: .drain, wait)
+            try await applications.reserve(try await wait.workingNode()?.pods ?? [], for: .drain, wait)
         case .terminates where points.drained.contains(node) && applications.isUp(node):
             try await applications.checkStop(cluster.wait(on: node, context))
         case .restarts where applications.servingNodes.contains(node) && !points.drained.contains(node):
@@ -40,9 +40,10 @@ private struct GuardedDriver: Driver {
         var wait = try await cluster.wait(on: node, context)
         wait.outageTimeout = 30
         do {
-            let pods = try await wait.runningPods()
-            try await refuseLimits(for: pods, wait)
-            try await applications.reserve(pods, for: .restart, wait)
+            if let (observed, pods) = try await wait.workingNode() {
+                try refuseRejection(of: pods, on: observed, state: wait.state)
+                try await applications.reserve(pods, for: .restart, wait)
+            }
         } catch let error as SlipwayError where ![.refused, .tryAgain].contains(error.code) {
             // The new files may be what brings the API back.
             context.progress("continuing without checking the node's pods: \(error.cause)")
@@ -65,27 +66,26 @@ private struct GuardedDriver: Driver {
         return outcome
     }
 
-    /// A kubelet that starts rejects the running pods that exceed its limits, whatever their disruption budgets.
-    private func refuseLimits(for pods: [PodObservation], _ wait: ApplicationWait) async throws {
-        guard let machine = wait.state.machines[wait.node], let limits = KubeletLimits(of: machine.design, in: wait.state.desired.spec),
-            let excess = limits.excess(among: pods, capacity: try await wait.cluster.node(wait.node)?.capacity)
+    private func refuseRejection(of pods: [PodObservation], on node: NodeObservation, state: ClusterState) throws {
+        guard let machine = state.machines[node.name],
+            let rejection = KubeletAdmission(of: machine.design, in: state.desired.spec).rejection(among: pods, on: node)
         else { return }
         throw SlipwayError(
-            .refused, doing: "checking kubelet's settings",
-            cause: "kubelet would reject \(excess.pods.map(\.title).joined(separator: ", ")), because \(excess.reason)",
-            hint: "correct the spec with slipway edit cluster \(wait.state.name), or allow it: --skip-pod-wait")
+            .refused, doing: "checking that kubelet can restart",
+            cause: "kubelet would reject \(rejection.pods.map(\.title).joined(separator: ", ")), because \(rejection.reason)",
+            hint: "move the pods, or correct the spec with slipway edit cluster \(state.name); to allow the downtime: --skip-pod-wait")
     }
 }
 
 extension ApplicationWait {
-    /// Returns the node's pods, or none if the node isn't ready, because then they serve nobody whatever their status.
-    fileprivate func runningPods() async throws -> [PodObservation] {
+    /// Returns the node and its pods, or nil if none of them serves. The pods of a node that isn't ready don't, whatever their status.
+    fileprivate func workingNode() async throws -> (node: NodeObservation, pods: [PodObservation])? {
         let found = try await context.run.poll(every: .seconds(1), for: .seconds(outageTimeout), onTransientError: { _ in }) {
             try await cluster.pods(onNode: node)
         }
         let pods = if let found { found } else { try await cluster.pods(onNode: node) }
-        guard pods.contains(where: \.isServing) else { return pods }
-        return try await cluster.node(node)?.isReady == true ? pods : []
+        guard pods.contains(where: \.isServing), let observed = try await cluster.node(node), observed.isReady else { return nil }
+        return (observed, pods)
     }
 }
 

@@ -43,7 +43,7 @@ struct Destinations {
         )
         for node in seen.cluster.nodes where !deleted.contains(node.name) {
             let design = designs[node.name]
-            let (staleLabels, staleTaints) = (design?.staleLabels(on: node) ?? [], design?.staleTaints(on: node) ?? [])
+            let staleTaints = design?.staleTaints(on: node) ?? []
             // Kubernetes derives its own taints from the node's condition.
             let taints = node.taints.filter {
                 !$0.key.hasPrefix("node.kubernetes.io/") && $0 != DesiredNode.startupTaint && !staleTaints.contains($0)
@@ -51,7 +51,7 @@ struct Destinations {
             let isCordonedByHand = node.unschedulable && node.annotations[DesiredNode.cordonAnnotation] == nil
             nodes.append(
                 Node(
-                    name: node.name, labels: node.labels.filter { !staleLabels.contains($0.key) }.merging(design?.labels ?? [:]) { $1 },
+                    name: node.name, labels: design.map { NodeChange(of: node, to: $0).labels } ?? node.labels,
                     taints: taints + (design?.taints ?? []),
                     isOpen: !isCordonedByHand && (design != nil || node.isServing && !stopped.contains(node.name))))
         }

@@ -11,8 +11,7 @@ public struct OutageForecast {
     private let pods: [PodObservation]
     /// The position of each node's drain in the plan.
     private let drains: [String: Int]
-    /// The `NoExecute` taints that each node gets.
-    private let newTaints: [String: [Taint]]
+    private let changes: [String: NodeChange]
     /// Whether the plan leaves no node for workloads, so that Kubernetes' own add-ons have nothing left to serve.
     private let leavesNoWorker: Bool
     private var destinations: Destinations
@@ -39,9 +38,8 @@ public struct OutageForecast {
         drains = Dictionary(
             plan.steps.enumerated().filter { $0.element.action.name == .drainNode }.map { ($0.element.address.name, $0.offset) },
             uniquingKeysWith: min)
-        newTaints = plan.admissions.reduce(into: [:]) { taints, admission in
-            guard let node = nodes[admission.key] else { return }
-            taints[node.name] = admission.value.taints.filter { $0.effect == .noExecute && !node.taints.contains($0) }
+        changes = plan.admissions.reduce(into: [:]) { changes, admission in
+            changes[admission.key] = nodes[admission.key].map { NodeChange(of: $0, to: admission.value) }
         }
         let deleted = plan.targets(of: .deleteMachine)
         leavesNoWorker =
@@ -50,7 +48,7 @@ public struct OutageForecast {
         destinations = Destinations(after: plan, seen: seen)
     }
 
-    private func evictingTaint(of pod: PodObservation) -> Taint? { newTaints[pod.node ?? ""]?.first(where: pod.placement.isEvicted) }
+    private func evictingTaint(of pod: PodObservation) -> Taint? { changes[pod.node ?? ""]?.evictingTaint(of: pod) }
 
     /// - Parameter all: the application's ready pods.
     private mutating func outage(of application: Application, pods all: [PodObservation]) -> Outage? {
@@ -60,13 +58,21 @@ public struct OutageForecast {
         }
         let tainted = all.filter { evictingTaint(of: $0) != nil }
         let intolerance = tainted.first.flatMap(evictingTaint).map { "the pods don't tolerate the taint \($0)" }
+        let deselected = all.filter { changes[$0.node ?? ""]?.deselects($0) == true }
+        let deselection = "the pods select a label that their nodes lose"
         if application.isDaemonSet {
-            guard let intolerance else { return nil }
-            let isEverywhere = tainted.count == all.count
-            return outage(.taint, tainted, "\(intolerance), and \(isEverywhere ? "all" : "some") of them end", needsConsent: isEverywhere)
+            let lost = all.filter { changes[$0.node ?? ""]?.ends($0) == true }
+            guard !lost.isEmpty else { return nil }
+            let isEverywhere = lost.count == all.count
+            return outage(
+                intolerance == nil ? .label : .taint, lost,
+                "\(intolerance ?? deselection), and \(isEverywhere ? "all" : "some") of them end",
+                needsConsent: isEverywhere)
         }
         let ended = all.filter { drains[$0.node ?? ""] != nil || evictingTaint(of: $0) != nil }
-        guard !ended.isEmpty else { return nil }
+        guard !ended.isEmpty else {
+            return deselected.isEmpty ? nil : outage(.label, deselected, "\(deselection), and run only until kubelet restarts")
+        }
         let choices = ended.map { destinations.choice(for: $0) }
         let stranded = zip(ended, choices).filter { $0.1 == .none }.map(\.0)
         if !stranded.isEmpty {
@@ -101,12 +107,12 @@ public struct OutageForecast {
         let podsByNode = Dictionary(grouping: pods) { $0.node ?? "" }
         var rejected: [Application: (pods: [PodObservation], explanation: String)] = [:]
         for name in plan.targets(of: .installContent).sorted() where drains[name] == nil {
-            guard let machine = state.machines[name], let limits = KubeletLimits(of: machine.design, in: spec),
-                let excess = limits.excess(among: podsByNode[name] ?? [], capacity: nodes[name]?.capacity)
+            guard let machine = state.machines[name], let node = nodes[name],
+                let rejection = KubeletAdmission(of: machine.design, in: spec).rejection(among: podsByNode[name] ?? [], on: node)
             else { continue }
-            for pod in excess.pods {
+            for pod in rejection.pods {
                 let owner = pod.application ?? Application(namespace: pod.namespace, kind: "Pod", name: pod.name, apiVersion: "v1")
-                rejected[owner, default: ([], "kubelet on \(name) would reject pods, because \(excess.reason)")].pods.append(pod)
+                rejected[owner, default: ([], "kubelet on \(name) would reject pods, because \(rejection.reason)")].pods.append(pod)
             }
         }
         return rejected.map { Outage($0.key, .limit, pods: $0.value.pods, $0.value.explanation, needsConsent: drain.skipsPodWait != true) }

@@ -4,14 +4,16 @@ import Planning
 extension ClusterDriver {
     /// Evicts the pods that a node's new `NoExecute` taints would end, and waits until they run elsewhere. Kubernetes would delete them
     /// all at once, past their disruption budgets. The node stays cordoned until it is admitted with the taints.
-    /// - Returns: the DaemonSets whose pods the taints will end.
-    func evictPods(notTolerating design: DesiredNode, from node: NodeObservation, context: StepContext) async throws -> Set<Application> {
-        let taints = design.taints.filter { $0.effect == .noExecute && !node.taints.contains($0) }
-        guard node.isAdmitted, !taints.isEmpty else { return [] }
+    /// - Returns: the DaemonSets whose pods the new taints or labels will end.
+    func prepare(_ node: NodeObservation, for design: DesiredNode, context: StepContext) async throws -> Set<Application> {
+        let change = NodeChange(of: node, to: design)
+        guard node.isAdmitted, !change.isHarmless else { return [] }
         let wait = try await wait(on: node.name, context)
-        let isEvicted: @Sendable (PodObservation) -> Bool = { pod in !pod.isMirror && taints.contains(where: pod.placement.isEvicted) }
+        let isEvicted: @Sendable (PodObservation) -> Bool = { change.ends($0) }
+        let ending = try await wait.cluster.pods(onNode: node.name).filter(isEvicted)
+        try await applications?.reserve(ending, for: .change, wait)
+        guard !change.taints.isEmpty else { return Set(ending.guarded.keys) }
         do {
-            try await applications?.reserve(try await wait.cluster.pods(onNode: node.name).filter(isEvicted), for: .taint, wait)
             // Otherwise the pods of another node in the pool could move here, just before the taint.
             try await update(node.name, cluster: wait.cluster, context: context) { [runID] in
                 NodePatch.cordoned($0, run: runID, isExcludedFromLoadBalancers: false)

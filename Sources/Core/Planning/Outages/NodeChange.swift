@@ -1,0 +1,31 @@
+public import ClusterModel
+
+/// What a node's new labels and taints do to the pods that run on it.
+public struct NodeChange: Sendable {
+    /// The `NoExecute` taints that the node gets.
+    public let taints: [Taint]
+    private let oldLabels: [String: String]
+    let labels: [String: String]
+
+    public init(of node: NodeObservation, to design: DesiredNode) {
+        let stale = design.staleLabels(on: node)
+        taints = design.taints.filter { $0.effect == .noExecute && !node.taints.contains($0) }
+        oldLabels = node.labels
+        labels = node.labels.filter { !stale.contains($0.key) }.merging(design.labels) { $1 }
+    }
+
+    /// Whether no pod can be affected.
+    public var isHarmless: Bool { taints.isEmpty && oldLabels.allSatisfy { labels[$0.key] == $0.value } }
+
+    /// Returns whether Kubernetes ends the pod. Only a DaemonSet ends pods because of their node's labels.
+    public func ends(_ pod: PodObservation) -> Bool {
+        evictingTaint(of: pod) != nil || pod.controller?.kind == "DaemonSet" && deselects(pod)
+    }
+
+    func evictingTaint(of pod: PodObservation) -> Taint? { pod.isMirror ? nil : taints.first(where: pod.placement.isEvicted) }
+
+    /// Returns whether the node loses a label that the pod selects.
+    func deselects(_ pod: PodObservation) -> Bool {
+        pod.placement.allows(labels: oldLabels, taints: []) && !pod.placement.allows(labels: labels, taints: [])
+    }
+}
