@@ -278,6 +278,8 @@ import Testing
             }
             harness.simulator.network(try await harness.uid) {
                 $0.pods += [pod(on: Harness.worker, isReady: true), pod(on: "demo-nodes-a-2", isReady: false)]
+                // Otherwise the guard for applications would stop the roll first.
+                $0.pods.append(pod(on: Harness.controlPlaneNode, isReady: true))
             }
             try await expectStop(harness, keeping: Harness.worker, because: "this DaemonSet pod isn't ready on demo-nodes-a-2")
         }

@@ -278,14 +278,17 @@ import Testing
             #"flag: "--delete-unmanaged-pods""#, "risk with --break-clients",
             "or allow its loss: --delete-volumes",
         ],
+        "it describes a flag that the user has passed": [
+            #"= "--delete-"#, #"case .forceDrain: "delete"#, #"Data: "delete the data"#, #"Pods: "delete pods"#, #"Volumes: "delete persistent"#,
+            #"Objects: "delete custom"#,
+        ],
         "no Slipway command does it, and less drastic remedies come first": [
             "or remove something", "or remove the record, if the name is no longer in use", "fix or remove the object named in the error",
             "remove what you no longer need", "save its data, delete it with kubectl", "delete unneeded objects",
             "if it never answers, delete it there", "remove it by hand", "if no command is running on the cluster, remove that object",
             "remove one of them", "remove the resources that Slipway did not create", "remove the foreign node", "delete them first",
             "remove it with its data, or use another host", "remove it from that cluster first", #"): remove it""#,
-            "remove some of your own", "remove the cluster's tags from it",
-
+            "remove some of your own", "remove the cluster's tags from it", "delete the machine with the cloud's own tools",
         ],
         "it needs real hosts, and HostsLongTests follows it": [
             "remove its line from the spec", "clean it with: slipway delete cluster",
@@ -302,7 +305,7 @@ import Testing
         "validation of the spec refuses the file first (UserSettingsTests)": ["remove it from the spec's files"],
         "it is printed when a step fails partway": [
             "delete its machines first: slipway delete cluster", "for good: slipway restore cluster",
-            "if it is right: slipway rotate cluster NAME",
+            "if it is right: slipway rotate cluster NAME", "delete the rest: ",
         ],
     ]
 

@@ -28,7 +28,9 @@ extension SafetyMonitor.Effect {
     }
 
     private func serves(_ pod: PodObservation, in contents: Simulator.Contents) -> Bool {
-        pod.isServing && contents.machines[pod.node ?? ""]?.runsPods(moment) == true
+        // A backup from another cluster has pods on that cluster's machines.
+        guard pod.isServing, let machine = contents.machines[pod.node ?? ""], machine.cluster == plan.cluster else { return false }
+        return machine.runsPods(moment)
     }
 
     /// Returns the nodes that could run the pod once they are admitted and uncordoned.

@@ -43,7 +43,7 @@ import Testing
             await expect(77, "update -f \(file) --yes", shell, says: "--skip-pod-wait")
             #expect(shell.machines(.worker).contains { $0.tags[Tag.pool] == "nodes" })
             shell.simulator.monitor?.allow(.podsRunAgain)
-            await expect(0, "update --yes --skip-pod-wait", shell)
+            await expect(0, "update -f \(file) --yes --skip-pod-wait", shell)
             #expect(shell.machines(.worker).allSatisfy { $0.tags[Tag.pool] == "workers" })
         }
     }
