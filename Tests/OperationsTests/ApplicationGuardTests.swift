@@ -251,6 +251,21 @@ import Testing
         }
     }
 
+    @Test func taintThatWouldLoseAPodIsRefusedBeforeAnyChange() async throws {
+        try await Self.pools.copy { harness in
+            let bare = PodObservation(
+                namespace: "default", name: "bare", uid: "bare", node: Harness.worker, phase: "Running", isReady: true, podIP: nil,
+                labels: [:])
+            harness.simulator.network(try await harness.uid) { $0.pods.append(bare) }
+            var spec = Self.twoPools()
+            spec.spec.pools[0].taints = [Self.taint]
+            #expect(try await harness.update(spec, yes: false).plan.warnings.contains { $0.hasPrefix("pod default/bare doesn't tolerate") })
+            harness.simulator.changes.clear()
+            let error = try await expectError(.refused) { try await harness.update(spec) }
+            #expect(error.hint?.hasSuffix("--delete-unmanaged-pods") == true && harness.simulator.changes.all.isEmpty, "\(error)")
+        }
+    }
+
     @Test func podsThatArriveAfterPlanningStopALowerLimit() async throws {
         try await Self.two.copy { harness in
             let uid = try await harness.uid

@@ -279,7 +279,8 @@ import Testing
             "or allow its loss: --delete-volumes",
         ],
         "it describes a flag that the user has passed": [
-            #"= "--delete-"#, #"case .forceDrain: "delete"#, #"Data: "delete the data"#, #"Pods: "delete pods"#, #"Volumes: "delete persistent"#,
+            #"= "--delete-"#, #"case .forceDrain: "delete"#, #"Data: "delete the data"#, #"Pods: "delete pods"#,
+            #"Volumes: "delete persistent"#,
             #"Objects: "delete custom"#,
         ],
         "no Slipway command does it, and less drastic remedies come first": [

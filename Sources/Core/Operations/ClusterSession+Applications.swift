@@ -20,6 +20,9 @@ extension ClusterSession {
         }
         let stranding = Set(outages.filter { $0.cause == .nowhereToGo }.flatMap(\.nodes))
         plan.notes?.removeAll { note in stranding.contains(String(note.prefix { $0 != ":" })) }
+        plan.warnings += Planner.refusedPods(taintedBy: plan, seen: seen, drain: drain).map {
+            "pod \($0.pod.title) doesn't tolerate its node's new taint: \($0.why); its eviction needs \($0.flag)"
+        }
         plan.outages = outages.isEmpty ? nil : outages
         plan.consents = plan.isEmpty || drain.consents.isEmpty ? nil : drain.consents
         return plan

@@ -12,7 +12,7 @@ extension ClusterSession {
     }
 
     private func refuseLostData(_ plan: Plan, accepting: String?) async throws {
-        guard plan.steps.contains(where: { [.drainNode, .deleteMachine].contains($0.action.name) }) else { return }
+        guard plan.mayEndPods else { return }
         let seen = try await lastObservation()
         let volumes = Planner.refusedVolumes(plan, seen: seen)
         if let first = volumes.first {
@@ -24,7 +24,9 @@ extension ClusterSession {
                 hint: "copy the data and delete the claim, or allow its loss: "
                     + ([accepting].compactMap(\.self) + ["--delete-volumes"]).joined(separator: " "))
         }
-        let refused = Planner.refusedPods(plan, workload: seen.cluster.workload)
+        let refused =
+            Planner.refusedPods(plan, workload: seen.cluster.workload)
+            + Planner.refusedPods(taintedBy: plan, seen: seen, drain: await memory.drain)
         guard let first = refused.first else { return }
         throw SlipwayError(
             .refused, at: first.pod.node.map { Address(.node, $0) }, doing: "planning its drain",

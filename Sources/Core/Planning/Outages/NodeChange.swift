@@ -29,3 +29,20 @@ public struct NodeChange: Sendable {
         pod.placement.allows(labels: oldLabels, taints: []) && !pod.placement.allows(labels: labels, taints: [])
     }
 }
+
+extension Planner {
+    /// Returns the pods that the plan's new taints would end, and that would be lost without the user's permission.
+    public static func refusedPods(taintedBy plan: Plan, seen: Observation, drain: DrainOverrides) -> [Drain.Refused] {
+        let designs = plan.admissions
+        let changes = Dictionary(
+            seen.cluster.nodes.compactMap { node in designs[node.name].map { (node.name, NodeChange(of: node, to: $0)) } },
+            uniquingKeysWith: { first, _ in first })
+        let drained = plan.targets(of: .drainNode)
+        return (seen.cluster.workload?.pods ?? []).compactMap { pod in
+            guard let node = pod.node, !drained.contains(node), changes[node]?.evictingTaint(of: pod) != nil,
+                case .refuse(let why, let flag) = DrainVerdict(pod, options: drain.options(nil))
+            else { return nil }
+            return Drain.Refused(pod: pod, why: why, flag: flag)
+        }
+    }
+}
