@@ -1,3 +1,4 @@
+import Bootstrap
 import ClusterModel
 
 /// What must be true of one machine after the steps that a command applied to it.
@@ -111,7 +112,11 @@ struct MachinePromise: Sendable {
             if !down.isEmpty { return gap("doesn't run \(down.joined(separator: ", "))") }
             if isRebooted, facts.needsReboot == true { return gap("still needs a reboot", .patch) }
         }
-        guard let node else { return nil }
+        guard var node else { return nil }
+        // The plan couldn't know which of a spot pool's types would have capacity.
+        if let record, seen?.labels[DesiredNodes.instanceTypeLabel] == record.instanceType {
+            node.labels[DesiredNodes.instanceTypeLabel] = record.instanceType
+        }
         guard let seen else { return gap(api.status == .ready ? "has no node" : "can't be checked, because the API isn't ready") }
         guard seen.isAdmitted, seen.isReady || !expectsReady else { return gap("has a node that isn't ready") }
         let hasLabels = node.labels.allSatisfy { seen.labels[$0.key] == $0.value } && node.staleLabels(on: seen).isEmpty
