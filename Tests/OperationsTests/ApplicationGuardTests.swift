@@ -302,6 +302,16 @@ import Testing
 
     // MARK: The outcome
 
+    @Test func rerunWithNothingLeftToDoNamesTheApplicationThatIsDown() async throws {
+        try await Self.one.copy { harness in
+            try await deploy(harness, replicas: 1) { $0.canStart = false }
+            let spec = Self.spec(workers: 1, Self.resizeInPlace)
+            _ = try await refusal { try await roll(harness, spec) }
+            #expect(try await roll(harness, spec).isEmpty)
+            #expect(harness.events.all.last?.message.hasSuffix("these applications have no ready pod: Deployment default/web") == true)
+        }
+    }
+
     @Test func applicationThatGoesDownAfterItsLastCheckFailsTheCommand() async throws {
         try await Self.two.copy { harness in
             try await deploy(harness)

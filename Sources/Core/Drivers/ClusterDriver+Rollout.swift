@@ -1,5 +1,5 @@
 import Addons
-import ClusterModel
+package import ClusterModel
 import Synchronization
 
 extension ClusterDriver {
@@ -96,5 +96,5 @@ extension ClusterDriver {
 
 extension PodObservation {
     /// Whether the pod is scheduled and reports no error.
-    var isStarting: Bool { node != nil && waiting == nil && crash == nil && !isEnding && !isFinished }
+    package var isStarting: Bool { node != nil && waiting == nil && crash == nil && !isEnding && !isFinished }
 }

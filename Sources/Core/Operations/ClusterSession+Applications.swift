@@ -2,11 +2,14 @@ import ClusterModel
 import Drivers
 import Foundation
 import Planning
+import StateStore
 
 /// What a command says about applications before it starts, and checks when it is done.
 extension ClusterSession {
     /// The time that applications get to run again after the last step.
     private static let recoveryTimeout: Duration = .seconds(300)
+    /// The seconds that the pods of an interrupted run get to start.
+    private static let startTimeout = 120
 
     /// Adds the applications that the plan takes down, and the consents that it carries.
     func addingOutages(to plan: Plan, towards desired: Cluster, seen: Observation, drain: DrainOverrides) async throws -> Plan {
@@ -77,13 +80,37 @@ extension ClusterSession {
             return context.say("\(summary), and \(before.count == 1 ? "it is" : "all are") running now")
         }
         let problem = "\(summary), and \(down.count) \(down.count == 1 ? "is" : "are") not running now: "
-        let names = down.prefix(5).map(\.application.description).joined(separator: ", ") + (down.count > 5 ? " and others" : "")
+        let names = Self.list(down.map(\.application))
         guard !isWaived, let first = down.first(where: { !given.contains($0.application) }) else { return context.say(problem + names) }
         var error = await first.refusal(
             doing: "checking that applications run again", problem: problem + names, controller: nil, state: state, cluster: cluster)
         error.code = .failed
         error.hint = "all steps are done; see why: \(state.kubectl) get pods --namespace \(first.application.namespace)"
         throw error
+    }
+
+    /// Finishes the wait of a run that stopped early: gives new pods time to start, and warns about applications that have no ready pod.
+    /// Nothing shows whether that run took them down, so they don't fail the command.
+    func reportApplicationsLeftDown() async {
+        guard await memory.observation?.cluster.api.status == .ready, let state = await session.state,
+            let cluster = try? await clusterAccess(state)
+        else { return }
+        let down = try? await Interrupt.$current.withValue(context.interrupt) {
+            _ = try await context.run.poll(every: .seconds(2), for: .seconds(Self.startTimeout)) {
+                let since = Int(context.run.now().timeIntervalSince1970) - Self.startTimeout
+                let pods = try await cluster.pods(namespace: nil)
+                return pods.contains { $0.application != nil && !$0.isReady && $0.isStarting && $0.traits?.created ?? 0 > since }
+                    ? nil : true
+            }
+            let all = try await cluster.pods(namespace: nil).filter { !$0.isFinished && !$0.isEnding }.byApplication
+            return all.filter { !$0.value.contains(where: \.isReady) }.keys.sorted()
+        }
+        guard let down, !down.isEmpty else { return }
+        context.say("warning: the last run stopped early, and these applications have no ready pod: \(Self.list(down))")
+    }
+
+    private static func list(_ applications: [Application]) -> String {
+        applications.prefix(5).map(\.description).joined(separator: ", ") + (applications.count > 5 ? " and others" : "")
     }
 
     /// Returns the applications that are still down after the timeout, or as soon as only those in `except` are.

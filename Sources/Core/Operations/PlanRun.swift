@@ -99,6 +99,7 @@ struct Phases {
     func apply(show: (Plan) -> Void) async throws -> [OperationResult] {
         try await Admission(open.context).takeOverIfRecovering(try await session.known(), in: open.cloud)
         if command == .upgrade { try await open.prepareUpgrade(to: desired, for: try await checkLaterRoll(), run: run) }
+        let isResumed = await !session.unfinishedSteps.isEmpty
         var results: [OperationResult] = []
         for (index, planner) in run.planners.enumerated() {
             guard var plan = try await firstPlan(ofPhase: index, isFirstShown: results.isEmpty) else { continue }
@@ -123,6 +124,7 @@ struct Phases {
         if command.appliesSpec { try await AppliedSpec.finish(on: try await session.known(), in: open.context.store) }
         if command.finishesRestore { try await open.finishRestore() }
         if command.permissions.contains(.introduceRelease) { try await open.finishUpgrade() }
+        if isResumed, !results.contains(where: \.plan.takesClusterDown) { await open.reportApplicationsLeftDown() }
         try await open.verifyApplications(after: results.map(\.plan))
         return results
     }
