@@ -57,7 +57,7 @@ package final class ApplicationGuard: Sendable {
                 .map { ($0.application, $0) },
             uniquingKeysWith: { first, _ in first })
         let known = Set((seen?.cloud.machines ?? []).map(\.name)).union(plan.targets(of: .deleteMachine))
-        state = Mutex(State(ledger: PodLedger(stoppedNodes: known.subtracting(running))))
+        state = Mutex(State(ledger: PodLedger(stoppedNodes: known.subtracting(running), pods: seen?.cluster.workload?.pods ?? [])))
     }
 
     /// Follows the engine's events, so that no step waits for a node whose remaining steps won't run.
@@ -216,20 +216,32 @@ package final class ApplicationGuard: Sendable {
     func settle(_ applications: Set<Application>, keepsExpectation: Bool = false, _ wait: ApplicationWait) async throws {
         let node = wait.node
         let left = Mutex(applications)
+        let start = wait.context.run.now()
         try await wait.until("waiting for the node's pods to be ready again") {
             let open = left.withLock { $0 }
             let statuses = try await read(Dictionary(uniqueKeysWithValues: open.map { ($0, 0) }), from: wait.cluster)
+            // In an application where only some pods are ever ready, a replacement may never be.
+            let awaitsReplacements = wait.context.run.now().timeIntervalSince(start) < NewestPod.startTimeout
             return change { state in
-                let lacking = statuses.compactMap { status in state.ledger.shortfall(status, on: node).map { (status, $0) } }
-                for application in open.subtracting(lacking.map(\.0.application)) {
+                var obstacles: [ApplicationWait.Obstacle] = []
+                var unsettled: Set<Application> = []
+                for status in statuses {
+                    let application = status.application
+                    if let count = state.ledger.shortfall(status, on: node) {
+                        let problem = "\(count.ready) of \(count.least) pods of \(application) are ready"
+                        obstacles.append(.pods(status, problem, isProgressing: false, controller: state.ledger.controller(of: application)))
+                    } else if awaitsReplacements, let pod = state.ledger.startingReplacement(status, on: node) {
+                        obstacles.append(.delay("\(pod.title) is starting"))
+                    } else {
+                        continue
+                    }
+                    unsettled.insert(application)
+                }
+                for application in open.subtracting(unsettled) {
                     state.ledger.release(application, on: node, keepsExpectation: keepsExpectation)
-                    left.withLock { _ = $0.remove(application) }
                 }
-                return lacking.first.map { status, count in
-                    .pods(
-                        status, "\(count.ready) of \(count.least) pods of \(status.application) are ready", isProgressing: false,
-                        controller: state.ledger.controller(of: status.application))
-                }
+                left.withLock { [unsettled] in $0 = unsettled }
+                return obstacles.first
             }
         }
         change { _ = $0.inStep.remove(node) }

@@ -5,7 +5,7 @@ import Foundation
 /// replacement for an evicted pod.
 struct NewestPod {
     /// The seconds that a pod gets to become ready before it counts as one that was down anyway.
-    private static let startTimeout = 120.0
+    static let startTimeout = 120.0
     /// The seconds that a pod gets to pull its images.
     private static let pullTimeout = 900.0
 

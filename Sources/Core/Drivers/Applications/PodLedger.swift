@@ -7,6 +7,8 @@ struct PodLedger: Sendable {
         var expected: Int
         /// The UIDs of the reserved pods, by node.
         var reserved: [String: Set<String>] = [:]
+        /// The UIDs of the pods that weren't ready then. They replace none of the reserved pods.
+        var unready: Set<String>
         var controller: PodObservation.Controller?
 
         func pods(besides node: String) -> Set<String> { Set(reserved.lazy.filter { $0.key != node }.flatMap(\.value)) }
@@ -18,10 +20,16 @@ struct PodLedger: Sendable {
     private var ended: Set<String> = []
     /// Nodes whose machines aren't running. Kubernetes shows their pods as ready for most of a minute.
     var stoppedNodes: Set<String>
+    /// The number of each application's pods that had no node when the plan was created. A surge machine gives them room only for a while.
+    private let unscheduled: [Application: Int]
     /// The number of times that a reservation has ended.
     private(set) var releases = 0
 
-    init(stoppedNodes: Set<String> = []) { self.stoppedNodes = stoppedNodes }
+    /// - Parameter pods: the cluster's pods when the plan was created.
+    init(stoppedNodes: Set<String>, pods: [PodObservation]) {
+        self.stoppedNodes = stoppedNodes
+        unscheduled = pods.filter(\.hasNoRoom).byApplication.mapValues(\.count)
+    }
 
     func applications(on node: String) -> Set<Application> { applicationsByNode[node] ?? [] }
 
@@ -45,14 +53,24 @@ struct PodLedger: Sendable {
     /// concern, so each pod that becomes ready lets exactly one node move on.
     func shortfall(_ status: ApplicationStatus, on node: String) -> (ready: Int, least: Int)? {
         guard let account = accounts[status.application] else { return nil }
-        let least = min(account.expected, wanted(status)) - account.pods(besides: node).count
+        let withoutRoom = min(unscheduled[status.application] ?? 0, status.pods?.count(where: \.hasNoRoom) ?? .max)
+        let least = min(account.expected, wanted(status) - withoutRoom) - account.pods(besides: node).count
         let ready = available(status, to: node)?.count ?? status.reportedReady
         return ready < least ? (ready, least) : nil
     }
 
+    /// Returns a replacement that is still starting. An older pod that became ready meanwhile can hide it from `shortfall`.
+    func startingReplacement(_ status: ApplicationStatus, on node: String) -> PodObservation? {
+        guard let account = accounts[status.application], let ready = available(status, to: node),
+            ready.contains(where: { account.unready.contains($0.uid) }), ready.count + account.pods(besides: node).count < wanted(status)
+        else { return nil }
+        return status.pods?.first { !$0.isReady && !$0.isEnding && !$0.hasNoRoom && !account.unready.contains($0.uid) }
+    }
+
     mutating func reserve(_ pods: [PodObservation], _ status: ApplicationStatus, on node: String) {
         let ready = status.pods?.count(where: isUp) ?? status.reportedReady
-        var account = accounts[status.application] ?? Account(expected: ready)
+        let unready = status.pods?.filter { !isUp($0) }.map(\.uid) ?? []
+        var account = accounts[status.application] ?? Account(expected: ready, unready: Set(unready))
         account.expected = max(account.expected, ready)
         account.controller = pods.first?.controller ?? account.controller
         account.reserved[node, default: []].formUnion(pods.map(\.uid))
@@ -96,4 +114,8 @@ struct PodLedger: Sendable {
     private func wanted(_ status: ApplicationStatus) -> Int {
         status.application.path == nil ? max(status.wanted, accounts[status.application]?.expected ?? 0) : status.wanted
     }
+}
+
+extension PodObservation {
+    fileprivate var hasNoRoom: Bool { node == nil && !isEnding && details?.unschedulable != nil }
 }
