@@ -40,7 +40,7 @@ extension ClusterSession {
         let named = refused.prefix(5).map { "\($0.application): \($0.explanation)" }
         let remedy =
             switch first.cause {
-            case .taint: "add a toleration to the pods, or a pool that can take them"
+            case .taint: "give the pods a toleration without tolerationSeconds, or add a pool that can take them"
             case .label: "keep the label, or change the pods' node selector first"
             case .limit: "move the pods, or correct the spec with slipway edit cluster \(state.name)"
             case .noOtherNode: "uncordon or repair another node"

@@ -117,7 +117,7 @@ struct PoolChanges: Equatable {
         members.removeAll { going.contains($0.entry.name) }
         let reason =
             spec == nil
-            ? Reason("spec.pools", old: "the pool is no longer in it")
+            ? Reason("spec.pools", old: pool, new: "removed")
             : Reason("spec.pools[\(pool)].count", old: "\(formerCount)", new: "\(count)")
         for victim in victims {
             leaving.append(victim.retirement(scope.reason(victim.entry, differs: victim.outdated) ?? reason, input))

@@ -190,10 +190,12 @@ struct RollForecast {
             case .refuse(let why, let flag): warnings.append("pod \(pod.title) on \(node): \(why); the drain needs \(flag)")
             }
         }
-        if !moving.isEmpty {
-            let names = moving.prefix(Self.namedPods).map(\.title).joined(separator: ", ")
-            let more = moving.count > Self.namedPods ? " and \(moving.count - Self.namedPods) more" : ""
-            notes.append("\(node): \(moving.count == 1 ? "1 pod moves" : "\(moving.count) pods move"): \(names)\(more)")
+        // The drain waits for a pod that is already terminating, but doesn't move it.
+        let titles = moving.filter { !$0.isEnding }.map(\.title)
+        if !titles.isEmpty {
+            let names = titles.prefix(Self.namedPods).joined(separator: ", ")
+            let more = titles.count > Self.namedPods ? " and \(titles.count - Self.namedPods) more" : ""
+            notes.append("\(node): \(titles.count == 1 ? "1 pod moves" : "\(titles.count) pods move"): \(names)\(more)")
         }
         if let slow = moving.max(by: { $0.gracePeriod.value < $1.gracePeriod.value }), slow.gracePeriod.value > options.timeout.value,
             options.isForced != true
