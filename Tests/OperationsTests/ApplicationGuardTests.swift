@@ -240,6 +240,30 @@ import Testing
         }
     }
 
+    @Test func savedConsentCoversOnlyTheOutagesThatWereShown() async throws {
+        try await Self.two.copy { harness in
+            let spec = Self.spec { $0.taints = [Self.taint] }
+            let early = try await ApplyPlan(harness.context).plan("demo", spec: spec, drain: skipping)
+            try await deploy(harness)
+            let error = try await expectError(.refused) { _ = try await ApplyPlan(harness.context)(early, yes: true) { _ in } }
+            #expect(error.cause.contains("losses that it didn't show: Deployment default/web"), "\(error)")
+            #expect(readyPods(harness).count == 2)
+            let late = try await ApplyPlan(harness.context).plan("demo", spec: spec, drain: skipping)
+            _ = try await ApplyPlan(harness.context)(late, yes: true) { _ in }
+            #expect(readyPods(harness).isEmpty)
+        }
+    }
+
+    @Test func previewWarnsThatAJobLosesItsPod() async throws {
+        try await Self.two.copy { harness in
+            try await deploy(harness, "import", replicas: 1)
+            harness.simulator.network(try await harness.uid) { $0.pods[0].controller = .init(kind: "Job", name: "import") }
+            let plan = try await roll(harness, Self.spec(Self.resize), yes: false)
+            #expect(plan.warnings.contains { $0.hasPrefix("Job default/import loses its pod") }, "\(plan.warnings)")
+            #expect(plan.notes?.contains { $0.contains("default/import") } != true)
+        }
+    }
+
     // MARK: Taints and restarts
 
     @Test func taintEvictsOnlyIntolerantPodsAndKeepsTheirBudget() async throws {
@@ -321,6 +345,34 @@ import Testing
             _ = try await refusal { try await roll(harness, spec) }
             #expect(try await roll(harness, spec).isEmpty)
             #expect(harness.events.all.last?.message.hasSuffix("these applications have no ready pod: Deployment default/web") == true)
+        }
+    }
+
+    @Test(arguments: [60, 600]) func startWaitsForApplications(startSeconds: Int) async throws {
+        try await Self.two.copy { harness in
+            try await deploy(harness) { $0.startSeconds = startSeconds }
+            _ = try await StopCluster(harness.context)("demo", yes: true) { _ in }
+            _ = try await StartCluster(harness.context)("demo", yes: true) { _ in }
+            let warning = "warning: the machines have started, but these applications have no ready pod: Deployment default/web"
+            #expect(readyPods(harness).count == (startSeconds == 60 ? 2 : 0))
+            #expect(harness.events.all.contains { $0.message == warning } == (startSeconds == 600))
+        }
+    }
+
+    @Test func applicationThatIsDeletedDuringTheRollIsNotCounted() async throws {
+        try await Self.two.copy { harness in
+            try await deploy(harness)
+            try await deploy(harness, "old")
+            let uid = try await harness.uid
+            harness.events.watch { [simulator = harness.simulator] event in
+                guard event.kind == .runFinished else { return }
+                simulator.network(uid) { network in
+                    network.workloads["old"] = nil
+                    network.pods.removeAll { $0.labels["app"] == "old" }
+                }
+            }
+            try await roll(harness, Self.spec(Self.resize))
+            #expect(harness.events.all.last?.message == "1 application was running before, and it is running now")
         }
     }
 

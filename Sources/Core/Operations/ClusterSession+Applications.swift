@@ -8,7 +8,7 @@ import StateStore
 extension ClusterSession {
     /// The time that applications get to run again after the last step.
     private static let recoveryTimeout: Duration = .seconds(300)
-    /// The seconds that the pods of an interrupted run get to start.
+    /// The seconds that unwatched pods get to start.
     private static let startTimeout = 120
 
     /// Adds the applications that the plan takes down, and the consents that it carries.
@@ -64,9 +64,10 @@ extension ClusterSession {
         let given = plans.flatMap { $0.outages ?? [] }.filter { $0.cause == .nowhereToGo }.map(\.application)
         let state = try await session.known()
         let cluster = try await clusterAccess(state)
+        let count: Int
         let down: [ApplicationStatus]
         do {
-            down = try await Interrupt.$current.withValue(context.interrupt) {
+            (count, down) = try await Interrupt.$current.withValue(context.interrupt) {
                 try await waitUntilRunning(before, except: isWaived ? before : Set(given), cluster: cluster)
             }
         } catch is CancellationError {
@@ -74,10 +75,10 @@ extension ClusterSession {
                 .tryAgain, doing: "checking that applications run again", cause: "interrupted after the last step",
                 hint: "check the cluster: slipway validate cluster \(state.name)")
         }
-        let summary = "\(TerminalText.counted(before.count, "application")) \(before.count == 1 ? "was" : "were") running before"
+        let summary = "\(TerminalText.counted(count, "application")) \(count == 1 ? "was" : "were") running before"
         guard !down.isEmpty else {
-            guard plans.contains(where: { !$0.targets(of: .drainNode).isEmpty }) else { return }
-            return context.say("\(summary), and \(before.count == 1 ? "it is" : "all are") running now")
+            guard count > 0, plans.contains(where: { !$0.targets(of: .drainNode).isEmpty }) else { return }
+            return context.say("\(summary), and \(count == 1 ? "it is" : "all are") running now")
         }
         let problem = "\(summary), and \(down.count) \(down.count == 1 ? "is" : "are") not running now: "
         let names = Self.list(down.map(\.application))
@@ -89,46 +90,61 @@ extension ClusterSession {
         throw error
     }
 
-    /// Finishes the wait of a run that stopped early: gives new pods time to start, and warns about applications that have no ready pod.
-    /// Nothing shows whether that run took them down, so they don't fail the command.
-    func reportApplicationsLeftDown() async {
-        guard await memory.observation?.cluster.api.status == .ready, let state = await session.state,
+    /// Waits for pods that no guard was watching: those of a run that stopped early, and those on machines that had been stopped. Warns
+    /// about applications that still have no ready pod. Nothing shows whether they ran before, so they don't fail the command.
+    func awaitUnwatchedApplications(after plans: [Plan], isResumed: Bool) async {
+        let started = Set(plans.flatMap { $0.targets(of: .startMachine).subtracting($0.targets(of: .stopMachine)) })
+        let hadAPI = await memory.observation?.cluster.api.status == .ready
+        guard isResumed && hadAPI || !started.isEmpty, !plans.contains(where: \.takesClusterDown), let state = await session.state,
             let cluster = try? await clusterAccess(state)
         else { return }
+        let watched = await memory.runningApplications ?? []
         let down = try? await Interrupt.$current.withValue(context.interrupt) {
+            // Until kubelet has reported on its pods, they show the status that they had before the stop.
+            if !started.isEmpty { try await context.run.pause(.seconds(3)) }
             _ = try await context.run.poll(every: .seconds(2), for: .seconds(Self.startTimeout)) {
                 let since = Int(context.run.now().timeIntervalSince1970) - Self.startTimeout
-                let pods = try await cluster.pods(namespace: nil)
-                return pods.contains { $0.application != nil && !$0.isReady && $0.isStarting && $0.traits?.created ?? 0 > since }
-                    ? nil : true
+                let unready = try await cluster.pods(namespace: nil).filter { $0.application != nil && !$0.isReady && !$0.isEnding }
+                let isPending = unready.contains { pod in
+                    started.contains(pod.node ?? "")
+                        ? !pod.isFinished && pod.waiting?.contains("BackOff") != true
+                        : isResumed && pod.isStarting && pod.traits?.created ?? 0 > since
+                }
+                return isPending ? nil : true
             }
             let all = try await cluster.pods(namespace: nil).filter { !$0.isFinished && !$0.isEnding }.byApplication
-            return all.filter { !$0.value.contains(where: \.isReady) }.keys.sorted()
+            return all.filter { application, pods in
+                let isOnStartedMachine = pods.contains { started.contains($0.node ?? "") }
+                return !pods.contains(where: \.isReady) && (isOnStartedMachine || isResumed && !watched.contains(application))
+            }.keys.sorted()
         }
         guard let down, !down.isEmpty else { return }
-        context.say("warning: the last run stopped early, and these applications have no ready pod: \(Self.list(down))")
+        let lead = started.isEmpty ? "the last run stopped early, and" : "the machines have started, but"
+        context.say("warning: \(lead) these applications have no ready pod: \(Self.list(down))")
     }
 
     private static func list(_ applications: [Application]) -> String {
         applications.prefix(5).map(\.description).joined(separator: ", ") + (applications.count > 5 ? " and others" : "")
     }
 
-    /// Returns the applications that are still down after the timeout, or as soon as only those in `except` are.
+    /// Waits until the applications run, apart from those in `except`.
+    /// - Returns: the number of applications that haven't been deleted or scaled to zero meanwhile, and those of them that are down.
     private func waitUntilRunning(
         _ applications: Set<Application>, except: Set<Application>, cluster: any ClusterAccess
-    ) async throws -> [ApplicationStatus] {
-        @Sendable func down() async throws -> [ApplicationStatus] {
+    ) async throws -> (count: Int, down: [ApplicationStatus]) {
+        @Sendable func check() async throws -> (count: Int, down: [ApplicationStatus]) {
             let running = try await cluster.pods(namespace: nil).filter(\.isServing).byApplication
-            return try await applications.filter { running[$0] == nil }.sorted()
-                .concurrentMap { try await ApplicationStatus.read($0, from: cluster) }
-                .compactMap(\.self).filter { $0.wanted > 0 && !$0.isRunning }
+            let missing = applications.filter { running[$0] == nil }.sorted()
+            let wanted = try await missing.concurrentMap { try await ApplicationStatus.read($0, from: cluster) }
+                .compactMap(\.self).filter { $0.wanted > 0 }
+            return (applications.count - missing.count + wanted.count, wanted.filter { !$0.isRunning })
         }
         let found = try await context.run.poll(every: .seconds(5), for: Self.recoveryTimeout, onTransientError: { _ in }) {
-            let down = try await down()
-            return down.allSatisfy { except.contains($0.application) } ? down : nil
+            let result = try await check()
+            return result.down.allSatisfy { except.contains($0.application) } ? result : nil
         }
         if let found { return found }
-        return try await down()
+        return try await check()
     }
 }
 

@@ -191,11 +191,16 @@ struct RollForecast {
             }
         }
         // The drain waits for a pod that is already terminating, but doesn't move it.
-        let titles = moving.filter { !$0.isEnding }.map(\.title)
+        let titles = moving.filter { !$0.isEnding && $0.controller?.kind != "Job" }.map(\.title)
         if !titles.isEmpty {
             let names = titles.prefix(Self.namedPods).joined(separator: ", ")
             let more = titles.count > Self.namedPods ? " and \(titles.count - Self.namedPods) more" : ""
             notes.append("\(node): \(titles.count == 1 ? "1 pod moves" : "\(titles.count) pods move"): \(names)\(more)")
+        }
+        let jobs = Set(
+            moving.filter { !$0.isEnding && $0.controller?.kind == "Job" }.map { "\($0.namespace)/\($0.controller?.name ?? "")" })
+        for job in jobs.sorted() {
+            warnings.append("Job \(job) loses its pod on \(node), and fails if that exceeds its backoffLimit")
         }
         if let slow = moving.max(by: { $0.gracePeriod.value < $1.gracePeriod.value }), slow.gracePeriod.value > options.timeout.value,
             options.isForced != true
