@@ -22,6 +22,7 @@ import Testing
         "«ASIAIOSFODNN7EXAMPLE» «wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY» used", "AWS_SESSION_TOKEN=«IQoJb3+/==» x",
         "pull https://bob:«hunter2»@mirror.example/v2 failed", "redis://:«p@ss»@cache:6379", "postgres://bob:«a/b»@db/shop",
         "https://«0123456789abcdef01234567»@git.example/x", "using «ghp_0123456789abcdefABCDEF» now", "Größe 🚀 token=«abc» ✓",
+        "&Container{Name:web,Command:«[run],Args:[-k abc]»,WorkingDir:,Env:[]EnvVar{EnvVar{Name:A,Value:«b, c»,ValueFrom:nil,},},}",
     ])
     func removesOnlyTheSecret(_ line: String) throws {
         let redactor = try Redactor()

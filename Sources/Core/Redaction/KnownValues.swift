@@ -8,7 +8,8 @@ struct KnownValues: Sendable {
     private static let minimumLength = 4
     private static let minimumLineLength = 16
 
-    private var needles: Set<Data> = []
+    /// The values by their first four bytes, so that a text is scanned once, however many values a manifest contributes.
+    private var needles: [UInt32: Set<[UInt8]>] = [:]
 
     mutating func insert(_ secret: Secret) {
         let bytes = secret.reveal()
@@ -18,7 +19,9 @@ struct KnownValues: Sendable {
         for bytes in [bytes, Array((text ?? "").utf8)] where bytes.count >= Self.distinctiveLength {
             forms += [Data(bytes).base64EncodedString().trimmingCharacters(in: ["="]), bytes.hexadecimal]
         }
-        needles.formUnion(forms.map { Data($0.utf8) }.filter { $0.count >= Self.minimumLength })
+        for needle in forms.map({ Array($0.utf8) }) where needle.count >= Self.minimumLength {
+            needles[needle.prefix(Self.minimumLength).reduce(0) { $0 << 8 | UInt32($1) }, default: []].insert(needle)
+        }
     }
 
     private static func forms(of text: String) -> [String] {
@@ -31,30 +34,35 @@ struct KnownValues: Sendable {
     }
 
     func redact(_ text: String) -> String {
-        let data = Data(text.utf8)
-        let size = data.count
-        let ranges = needles.flatMap { $0.count <= size ? Self.ranges(of: $0, in: data) : [] }
-        guard !ranges.isEmpty else { return text }
-        var result = Data()
+        guard !needles.isEmpty else { return text }
+        let bytes = Array(text.utf8)
+        var result: [UInt8] = []
         var position = 0
-        for range in ranges.sorted(by: { $0.lowerBound < $1.lowerBound }) {
+        for range in matches(in: bytes) {
             // Overlapping matches share one marker.
-            if range.lowerBound >= position { result += data[position..<range.lowerBound] + Data(Redactor.marker.utf8) }
+            if range.lowerBound >= position { result += bytes[position..<range.lowerBound] + Array(Redactor.marker.utf8) }
             position = max(position, range.upperBound)
         }
-        return String(decoding: result + data[position...], as: UTF8.self)
+        return position == 0 ? text : String(decoding: result + bytes[position...], as: UTF8.self)
     }
 
-    private static func ranges(of needle: Data, in data: Data) -> [Range<Int>] {
+    /// Returns the matches, ordered by their start.
+    private func matches(in bytes: [UInt8]) -> [Range<Int>] {
         func isAlphanumeric(at index: Int) -> Bool {
-            data.indices.contains(index) && CharacterSet.alphanumerics.contains(Unicode.Scalar(data[index]))
+            bytes.indices.contains(index) && CharacterSet.alphanumerics.contains(Unicode.Scalar(bytes[index]))
         }
         var ranges: [Range<Int>] = []
-        var start = 0
-        while start < data.count, let range = data.range(of: needle, in: start..<data.count) {
-            start = range.upperBound
-            if needle.count >= distinctiveLength || !isAlphanumeric(at: range.lowerBound - 1) && !isAlphanumeric(at: range.upperBound) {
-                ranges.append(range)
+        var window: UInt32 = 0
+        var start = -Self.minimumLength
+        for byte in bytes {
+            window = window << 8 | UInt32(byte)
+            start += 1
+            guard start >= 0, let candidates = needles[window] else { continue }
+            for needle in candidates where bytes[start...].starts(with: needle) {
+                let end = start + needle.count
+                if needle.count >= Self.distinctiveLength || !isAlphanumeric(at: start - 1) && !isAlphanumeric(at: end) {
+                    ranges.append(start..<end)
+                }
             }
         }
         return ranges

@@ -4,14 +4,20 @@ import Foundation
 import Yams
 
 extension Redactor {
-    /// Returns the manifests without the contents of their Secrets, and removes those contents from all text from now on.
+    /// Returns the manifests with only their `SafeFields`, and removes the other values from all text from now on.
     ///
     /// The YAML is written again from its parsed form, because comments and anchors can hold copies of a secret.
-    /// - Parameter publicNames: Names that are shared anyway. A Secret that holds one, as a user name perhaps, doesn't hide it elsewhere.
-    public mutating func removeSecrets(from manifests: [ManifestSpec], publicNames: [String]) throws -> [ManifestSpec] {
-        var filter = try ManifestFilter(patterns: patterns)
-        let filtered = manifests.map { manifest in (try? JSONValue.documents(yaml: manifest.content))?.map { filter.apply(to: $0) } }
-        for secret in filter.secrets where !publicNames.contains(where: { $0.contains(secret.revealText()) }) { add(secret) }
+    public mutating func keepSafeFields(of manifests: [ManifestSpec]) throws -> [ManifestSpec] {
+        var filter = ManifestFilter()
+        let filtered = manifests.map { manifest in (try? JSONValue.documents(yaml: manifest.content))?.map { filter.object($0) } }
+        for (name, forms) in filter.secrets {
+            let plain = forms.last?.revealText() ?? ""
+            // Secrets also hold short, ordinary values such as "admin" or "5432", which logs should keep.
+            guard plain.utf8.count >= KnownValues.distinctiveLength || patterns.isSecret(name: name, value: plain) else { continue }
+            for form in forms where !isPublic(form.revealText()) { add(form) }
+        }
+        addPublicNames(filter.kept)
+        for value in filter.omitted { leaveOut(value) }
 
         let encoder = YAMLEncoder()
         encoder.options.sortKeys = true
@@ -20,64 +26,67 @@ extension Redactor {
         return try zip(manifests, filtered).map { manifest, documents in
             var manifest = manifest
             let texts = try documents?.filter { $0 != .null }.map { try encoder.encode(redact(value: $0)) }
-            manifest.content = texts?.joined(separator: "---\n") ?? "# Left out: not valid YAML, so its Secrets can't be found.\n"
+            manifest.content = texts?.joined(separator: "---\n") ?? "# Left out: not valid YAML.\n"
             return manifest
         }
     }
 }
 
-/// Replaces the secrets in Kubernetes objects, and collects their values.
+/// Reduces Kubernetes objects to their safe fields, and collects what it keeps and what it leaves out.
 private struct ManifestFilter {
-    private let patterns: SecretPatterns
-    private let secretKind: TextPattern
-    private let secretData: TextPattern
-    private(set) var secrets: [Secret] = []
+    private(set) var kept: Set<String> = []
+    private(set) var omitted: [JSONValue] = []
+    /// Each value of a Secret, as it is written and then decoded.
+    private(set) var secrets: [(name: String, forms: [Secret])] = []
 
-    init(patterns: SecretPatterns) throws {
-        self.patterns = patterns
-        secretKind = try TextPattern(#"kind["']?\s*+:\s*+["']?Secret\b"#)
-        secretData = try TextPattern(#"\b(?:data|stringData)["']?\s*+:"#)
+    /// - Parameter listedKind: The kind of the items of a list such as `SecretList`, which need none of their own.
+    mutating func object(_ value: JSONValue, listedKind: String? = nil) -> JSONValue {
+        guard case .object(var members) = value else { return omit(value) }
+        let kind = members["kind"]?.text ?? listedKind
+        if kind == "Secret" { collectSecrets(of: value) }
+        var items: JSONValue?
+        if let kind, kind.hasSuffix("List"), case .array(let elements)? = members["items"] {
+            items = .array(elements.map { object($0, listedKind: String(kind.dropLast("List".count))) })
+            members["items"] = nil
+        }
+        var result = keep(.members(SafeFields.of(apiVersion: members["apiVersion"]?.text, kind: kind)), of: .object(members)).members
+        if let items { result["items"] = items }
+        return .object(result)
     }
 
-    /// - Parameter isSecret: True for the items of a `SecretList`, which need no `kind`.
-    mutating func apply(to value: JSONValue, isSecret: Bool = false) -> JSONValue {
-        switch value {
-        case .array(let elements):
-            return .array(elements.map { apply(to: $0, isSecret: isSecret) })
-        case .object(let members):
-            let kind = isSecret ? "Secret" : members["kind"]?.text
-            return .object(members.reduce(into: [:]) { $0[$1.key] = apply(to: $1.value, named: $1.key, in: value, kind: kind) })
-        case .string(let text) where secretKind.isFound(in: text) && secretData.isFound(in: text):
-            // A whole Secret inside a string, as in kubectl's last-applied-configuration annotation.
-            for document in (try? JSONValue.documents(yaml: text)) ?? [] where document.text == nil { _ = apply(to: document) }
-            return .string(Redactor.marker)
-        default:
+    private mutating func keep(_ safe: SafeFields?, of value: JSONValue) -> JSONValue {
+        switch (safe, value) {
+        case (.some, .array(let elements)):
+            return .array(elements.map { keep(safe, of: $0) })
+        case (.members(let fields)?, .object(let members)):
+            return .object(members.reduce(into: [:]) { $0[$1.key] = keep(fields[$1.key], of: $1.value) })
+        case (.value?, .string(let text)):
+            kept.insert(text)
             return value
+        case (.value?, .int), (.value?, .double):
+            return value
+        default:
+            return omit(value)
         }
     }
 
-    private mutating func apply(to value: JSONValue, named key: String, in object: JSONValue, kind: String?) -> JSONValue {
-        if kind == "Secret", key == "data" || key == "stringData" {
-            guard case .object(let members) = value else { return remove(value, named: key, isBase64: key == "data") }
-            return .object(members.reduce(into: [:]) { $0[$1.key] = remove($1.value, named: $1.key, isBase64: key == "data") })
-        }
-        // An environment variable has its name beside its value.
-        let name = key == "value" ? object["name"]?.text ?? key : key
-        // These values aren't collected: they are often names of Secrets, which logs should keep.
-        if let text = value.text ?? value.number.map(String.init), patterns.isSecret(name: name, value: text) {
-            return .string(Redactor.marker)
-        }
-        return apply(to: value, isSecret: kind == "SecretList" && key == "items")
-    }
-
-    private mutating func remove(_ value: JSONValue, named name: String, isBase64: Bool) -> JSONValue {
-        let text = value.text ?? value.number.map(String.init) ?? ""
-        let decoded = isBase64 ? Data(base64Encoded: text, options: .ignoreUnknownCharacters) : nil
-        let plain = decoded.map { Array($0) } ?? Array(text.utf8)
-        // Secrets also hold short, ordinary values such as "admin" or "5432", which logs should keep.
-        if plain.count >= KnownValues.distinctiveLength || patterns.isSecret(name: name, value: String(decoding: plain, as: UTF8.self)) {
-            secrets += [Secret(text), Secret(plain)]
+    private mutating func omit(_ value: JSONValue) -> JSONValue {
+        if value == .null || value.flag != nil { return value }
+        omitted.append(value)
+        // A string can hold a whole Secret, as kubectl's last-applied-configuration annotation does.
+        if let text = value.text, text.contains("Secret"), let documents = try? JSONValue.documents(yaml: text) {
+            for document in documents where document["kind"]?.text == "Secret" { collectSecrets(of: document) }
         }
         return .string(Redactor.marker)
+    }
+
+    private mutating func collectSecrets(of secret: JSONValue) {
+        for field in ["data", "stringData"] {
+            for (name, value) in secret[field]?.members ?? [:] {
+                let text = value.text ?? value.number.map(String.init) ?? ""
+                let decoded = field == "data" ? Data(base64Encoded: text, options: .ignoreUnknownCharacters) : nil
+                secrets.append((name, [Secret(text)] + (decoded.map { [Secret(Array($0))] } ?? [])))
+            }
+        }
     }
 }

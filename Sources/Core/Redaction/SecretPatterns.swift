@@ -73,6 +73,9 @@ struct SecretPatterns: Sendable {
             try Rule(#"(?i:authorization)[\\"':=\[\h]++(?i:basic|token)\h++([\w.~+/=-]++)"#),
             // A registry login in a Docker or containerd configuration.
             try Rule(#"(?<![\w-])auth\\*+"?\h*+[:=]\h*+\\*+["']([A-Za-z0-9+/]{8,}+=*+)"#),
+            // Kubelet logs the whole spec of a container that fails to start.
+            try Rule(#"EnvVar\{Name:[^,\n]*+,Value:(?!,ValueFrom:)(.+?),ValueFrom:"#),
+            try Rule(#",Command:(\[.*?\]),WorkingDir:"#),
             // A password in a URL. The second form allows a slash, but excludes `host:443/image@digest`.
             try Rule(#"://[^\s/:"\[]*+:(?:([^\s/"]+)|(?!\d++[/,])([^\s"@]{1,256}+))@"#),
             try Rule(#"://([\w-]{20,}+)@"#),

@@ -7,6 +7,11 @@ import StateStore
 
 /// Lays out a report as the files of a compressed tar archive.
 struct ReportArchive {
+    static let privacyNote = """
+        The cluster's keys are left out, as is any value in manifests and settings that isn't known to be safe.
+        Names, labels and IP addresses remain, and logs may hold other secrets. Review the archive before you publish it.
+        """
+
     /// Paths are relative to the archive's only top-level folder.
     private(set) var files: [(path: String, content: [UInt8])] = []
 
@@ -55,7 +60,9 @@ struct ReportArchive {
             Collected: \(report.time.formatted(.iso8601))
             Slipway:   \(SlipwayVersion.text)
 
-            Open report.html for an overview. Secrets are replaced with [redacted].
+            Open report.html for an overview.
+
+            \(privacyNote)
 
             """ + (omissions.isEmpty ? "" : "\nNot collected:\n\(omissions)")
     }

@@ -8,7 +8,8 @@ struct ReportCommand: AsyncParsableCommand {
         usage: "slipway report <name> [--out <file>] [options]",
         discussion: """
             The archive contains the spec, the state, a validation, recent run logs, the machines' journals, and an overview in \
-            report.html. Secrets are removed. Names and IP addresses are not, so review the archive before you publish it.
+            report.html. It leaves out the cluster's keys, and any value in manifests and settings that isn't known to be safe. Names, \
+            labels and IP addresses remain, and logs may hold other secrets, so review the archive before you publish it.
 
             The command takes no lock and changes nothing. It also works on a broken cluster, and lists what it couldn't collect.
 
@@ -63,7 +64,7 @@ struct ReportCommand: AsyncParsableCommand {
                     cause: "interrupted; \(file.path) has what was collected so far",
                     hint: "for a complete report, run the command again" + (out == nil ? "" : " with another --out"))
             }
-            console.say("Secrets are removed, but names and IP addresses are not. Review the archive before you publish it.")
+            console.say(ReportArchive.privacyNote)
         }
     }
 }

@@ -46,9 +46,9 @@ public struct CollectReport: Sendable {
         if let secrets { redactor.add(secrets) }
 
         if let state {
-            // This comes first, because the redactor learns the values of the user's Secrets here.
+            // This comes first, because the redactor learns the values of the user's manifests and settings here.
             try addSpec(of: state, to: &report, redactor: &redactor)
-            let observation = try await addHealth(of: state, hasSecrets: secrets != nil, to: &report, redactor: redactor)
+            let observation = try await addHealth(of: state, hasSecrets: secrets != nil, to: &report, redactor: &redactor)
             if let secrets { await addJournals(of: state, observation: observation, secrets: secrets, to: &report, redactor: redactor) }
         }
         await addRuns(to: &report, redactor: redactor)
@@ -69,11 +69,8 @@ public struct CollectReport: Sendable {
 
     private func addSpec(of state: ClusterState, to report: inout ClusterReport, redactor: inout Redactor) throws {
         var state = state
-        if let manifests = state.desired.spec.manifests {
-            state.desired.spec.manifests = try redactor.removeSecrets(from: manifests, publicNames: [state.name] + state.machines.keys)
-        }
-        state.desired.spec.controlPlane.omitUserText()
-        for index in state.desired.spec.pools.indices { state.desired.spec.pools[index].omitUserText() }
+        redactor.addPublicNames([state.name, "kube-system"] + state.machines.keys)
+        state.desired.spec = try redactor.keepSafeValues(of: state.desired.spec)
         report.state = try redactor.redact(json: Self.json(state))
         do {
             report.spec = SpecEncoder.yaml(try redactor.redact(value: state.desired))
@@ -85,7 +82,7 @@ public struct CollectReport: Sendable {
 
     /// Returns the observation, or nil if the cloud didn't answer.
     private func addHealth(
-        of state: ClusterState, hasSecrets: Bool, to report: inout ClusterReport, redactor: Redactor
+        of state: ClusterState, hasSecrets: Bool, to report: inout ClusterReport, redactor: inout Redactor
     ) async throws -> Observation? {
         var observation: Observation?
         var validation: ValidationReport?
@@ -104,6 +101,7 @@ public struct CollectReport: Sendable {
         } catch {
             report.omissions.append(.init(hasSecrets ? "validation" : "status of the machines", error: error))
         }
+        observation = observation.map { redactor.keepSafeValues(of: $0) }
         report.observation = try observation.map { try redactor.redact(json: Self.json($0)) }
         report.validation = try validation.map { try redactor.redact(value: $0) }
         report.machines = ReportedMachine.all(in: state, observation: observation, validation: report.validation)
@@ -153,7 +151,7 @@ public struct CollectReport: Sendable {
         for id in ids.suffix(limits.runs).reversed() {
             do {
                 var events = try await context.store.runEvents(report.cluster, run: id)
-                let messages = Dictionary(uniqueKeysWithValues: Set(events.map(\.message)).map { ($0, redactor.redact($0)) })
+                let messages = Dictionary(uniqueKeysWithValues: Set(events.map(\.message)).map { ($0, redactor.redact(runMessage: $0)) })
                 for index in events.indices { events[index].message = messages[events[index].message] ?? "" }
                 report.runs.append(.init(id: id, events: events))
             } catch {

@@ -17,12 +17,3 @@ extension Redactor {
         }
     }
 }
-
-extension MachineGroupSpec {
-    /// Removes the text of files and scripts. They can hold a password in any form, which no pattern would find.
-    mutating func omitUserText() {
-        let omitted = "(left out of the report)"
-        files = files?.map { FileSpec(path: $0.path, content: omitted, mode: $0.mode) }
-        if setupScript != nil { setupScript = omitted }
-    }
-}

@@ -1,4 +1,4 @@
-import ClusterModel
+public import ClusterModel
 
 /// The type of a field of `KubeletConfiguration`. Kubelet doesn't start with a value of another type.
 enum KubeletFieldType: String {
@@ -55,4 +55,9 @@ enum KubeletFieldType: String {
     private static func isSignal(_ name: String) -> Bool {
         name.wholeMatch(of: /(memory|allocatableMemory|pid)\.available|(nodefs|imagefs|containerfs)\.(available|inodesFree)/) != nil
     }
+}
+
+extension JSONValue {
+    /// Returns whether Slipway knows the type of this field of `KubeletConfiguration`, and the value has it. No such field is a credential.
+    public func hasKnownType(asKubeletField field: String) -> Bool { KubeletFieldType(field: field)?.accepts(self) == true }
 }
