@@ -81,6 +81,22 @@ import Testing
         }
     }
 
+    @Test(arguments: [true, false]) func lostEtcdMemberRaisesTheAlert(repairsControlPlane: Bool) async throws {
+        try await Self.created.copy { harness in
+            if !repairsControlPlane { try await harness.update(Self.spec { $0.controlPlane = false }) }
+            let server = harness.server()
+            let keeper = KeptCluster("demo", by: server)
+            #expect(try await harness.runRound(keeper, after: 3600) == .watching, "\(keeper.status.detail)")
+            harness.simulator.machine(Self.second) { $0.services[.etcd] = "failed" }
+            #expect(try await harness.runRound(keeper, times: 4) == .needsPerson)
+            #expect(keeper.status.detail.hasPrefix("etcd is down on \(Self.second)"), "\(keeper.status.detail)")
+            #expect(server.board.metrics.contains("slipway_keeper_needs_attention{cluster=\"demo\"} 1\n"))
+            try await harness.update()
+            #expect(try await harness.runRound(keeper) == .watching, "\(keeper.status.detail)")
+            #expect(server.board.metrics.contains("slipway_keeper_needs_attention{cluster=\"demo\"} 0\n"))
+        }
+    }
+
     @Test func secondLossWithinAnHourIsHeld() async throws {
         try await withKeeper { harness, keeper async throws in
             harness.remove(Self.second)

@@ -25,8 +25,11 @@ final class KeptCluster: Sendable {
         var autoscalerMachines: Set<String> = []
     }
 
-    /// The seconds after which the keeper logs in to a healthy cluster's control plane again, to check that it could make a repair.
-    private static let verificationInterval: TimeInterval = 600
+    /// Returns the seconds after which the keeper logs in to a healthy cluster's control plane again, to check that it could make a
+    /// repair. With several etcd members, only a login shows that one has failed, because the API and its node stay ready.
+    private static func verificationInterval(of state: ClusterState) -> TimeInterval {
+        state.desired.spec.controlPlane.count > 1 ? 60 : 600
+    }
 
     let scaler: PoolScaler
     private let name: String
@@ -190,7 +193,7 @@ final class KeptCluster: Sendable {
         scaler.track(state, history: stored)
         memory.withLock { $0.status.isBlind = true }
         let verified = memory.withLock { $0.verified }
-        let isRecent: Bool = verified.map { abs(now.timeIntervalSince($0.time)) < Self.verificationInterval } ?? false
+        let isRecent: Bool = verified.map { abs(now.timeIntervalSince($0.time)) < Self.verificationInterval(of: state) } ?? false
         let (observation, compared) = try await context.observation(
             at: state, scaleRequests: scaler.scaleRequests, verified: isRecent ? verified?.digest : nil)
         let time = now

@@ -23,6 +23,8 @@ public struct KeeperObservation: Sendable, Equatable {
         var zone = ""
         /// Whether the node was opened to pods before, and has the startup taint again.
         var needsAdmission = false
+        /// Whether a control plane machine accepts logins, but doesn't take part in etcd. Its node may still be ready.
+        var lacksEtcd = false
         /// Whether the user has exempted the node from repair.
         var isExempt = false
         /// When cluster-autoscaler tainted the node for removal.
@@ -32,7 +34,12 @@ public struct KeeperObservation: Sendable, Equatable {
 
         /// Whether the machine was in service and no longer is.
         var isFaulty: Bool { !isNew && (condition != .healthy || needsAdmission) }
-        var fault: String { condition == .healthy && needsAdmission ? "not admitted" : condition.rawValue }
+
+        /// What is wrong, as a clause.
+        var fault: String {
+            guard condition == .healthy else { return "\(name) is \(condition.rawValue)" }
+            return lacksEtcd ? "etcd is down on \(name)" : "\(name) is \(needsAdmission ? "not admitted" : condition.rawValue)"
+        }
     }
 
     public struct PoolSize: Sendable, Equatable {
@@ -124,13 +131,19 @@ extension KeeperObservation {
         let records = Dictionary(seen.cloud.machines.map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
         let nodes = Dictionary(seen.cluster.nodes.map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
         let entries = state.machines.values.sorted { $0.name < $1.name }
+        let members: [EtcdFacts.Member]? = ControlPlaneMembers.known(seen)
+        func lacksEtcd(_ entry: MachineEntry) -> Bool {
+            guard entry.role == .controlPlane, let facts = seen.hosts[entry.name]?.facts else { return false }
+            let votes: Bool = members?.contains { $0.name == entry.name && !$0.isLearner } ?? true
+            return facts.services[.etcd] != "active" || facts.etcd == nil || !votes
+        }
         let machines = entries.map { entry -> Machine in
             let node = nodes[entry.name]
             return Machine(
                 name: entry.name, pool: entry.pool, role: entry.role,
                 condition: Self.condition(of: entry, record: records[entry.name], node: node, host: seen.hosts[entry.name]),
                 isNew: entry.hasNeverServed, isSpot: entry.design.market == .spot, zone: entry.zone,
-                needsAdmission: !entry.hasNeverServed && node?.isAdmitted == false,
+                needsAdmission: !entry.hasNeverServed && node?.isAdmitted == false, lacksEtcd: lacksEtcd(entry),
                 isExempt: node?.annotations[Self.exemptionAnnotation] == "true",
                 removalTaintTime: node.flatMap { AutoscalerMarks.taintTime(of: $0) },
                 protectionEnd: node.flatMap { AutoscalerMarks.protectionEnd(of: $0) })

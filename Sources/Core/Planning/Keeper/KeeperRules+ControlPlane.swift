@@ -10,7 +10,9 @@ extension KeeperRules {
         let unfinished: KeeperRepair? = history.unfinished.first { $0.pool == pool }
         let own = Set((unfinished?.machines ?? []) + (unfinished?.made ?? []))
         let others = observation.members(of: pool).filter { !own.contains($0.name) }
-        let failed = others.filter { $0.isNew || $0.condition != .healthy || observation.unreachableControlPlane.contains($0.name) }
+        let failed = others.filter {
+            $0.isNew || $0.condition != .healthy || $0.lacksEtcd || observation.unreachableControlPlane.contains($0.name)
+        }
         let healthy: Int = others.count - failed.count
         let hasQuorum = EtcdQuorum(voters: observation.controlPlaneCount).isMet(by: healthy)
         guard hasQuorum, healthy == observation.controlPlaneCount - 1, observation.outdated[pool] == nil else { return nil }

@@ -26,10 +26,13 @@ public struct KeeperRules: Sendable {
         let rules = KeeperRules(observation: observation, watch: watch, history: history.settled(by: observation), now: now)
         var verdicts: [KeeperVerdict] = []
         var obstacles: [String: PoolObstacles] = [:]
+        var isDegraded = false
         if let verdict = rules.clusterVerdict {
             verdicts = [verdict]
             for pool in observation.pools { obstacles[pool] = PoolObstacles(growth: verdict.problem, removal: verdict.problem) }
         } else {
+            // One more failure may cost the quorum, so this needs attention even while a repair is pending.
+            isDegraded = rules.controlPlaneVerdict != nil
             let outage: KeeperVerdict? = rules.controlPlaneVerdict ?? rules.massFailureVerdict
             if let verdict = rules.controlPlaneRepairVerdict ?? outage { verdicts.append(verdict) }
             for pool in observation.pools {
@@ -41,7 +44,8 @@ public struct KeeperRules: Sendable {
         let needsAttention: Bool = verdicts.contains { verdict in
             verdict.problem != nil || verdict.repair.map { history.needsPerson(for: $0) } == true
         }
-        var assessment = KeeperAssessment(verdict: rules.first(of: verdicts), needsAttention: needsAttention, obstacles: obstacles)
+        var assessment = KeeperAssessment(
+            verdict: rules.first(of: verdicts), needsAttention: needsAttention || isDegraded, obstacles: obstacles)
         if observation.observationProblem == nil {
             assessment.released = rules.abandonedRemovals(obstacles)
             assessment.unprotected = observation.machines.filter { $0.protectionEnd.map { $0 <= now } == true }.map(\.name)
@@ -69,21 +73,33 @@ public struct KeeperRules: Sendable {
             let known = observation.machines.filter { $0.role != .worker && ($0.condition == .gone || $0.condition == .stopped) }
             // The API is briefly away when a control plane machine fails, which may yet be repaired.
             let isRepairable: Bool = observation.policy.controlPlane && known.map(\.role) == [.controlPlane]
-            return known.isEmpty || isRepairable ? .held(problem) : onlyWorkers(known)
+            return known.isEmpty || isRepairable ? .held(problem) : notRepaired(known)
         }
         return observation.isSpecApplied ? nil : .needsPerson("the stored spec was not applied; see: \(update)")
     }
 
     /// The verdict while a part of the control plane is down or out of reach. Workers may then look worse than they are.
     private var controlPlaneVerdict: KeeperVerdict? {
-        let failed = observation.machines.filter { $0.role != .worker && $0.condition != .healthy }
-        if !failed.isEmpty { return onlyWorkers(failed) }
+        let failed = observation.machines.filter { $0.role != .worker && ($0.condition != .healthy || $0.lacksEtcd) }
+        if !failed.isEmpty { return notRepaired(failed) }
         return observation.unreachableControlPlane.first.map { .held(KeeperObservation.cutOff(from: $0)) }
     }
 
-    private func onlyWorkers(_ machines: [KeeperObservation.Machine]) -> KeeperVerdict {
-        let limit = observation.policy.controlPlane ? "only workers and one lost control plane machine" : "only workers"
-        return .needsPerson("\(text(machines)), and the keeper repairs \(limit); see: \(validate)")
+    /// Returns the verdict for failed machines other than workers, with the reason that the keeper leaves them alone.
+    private func notRepaired(_ machines: [KeeperObservation.Machine]) -> KeeperVerdict {
+        let obstacle: String =
+            if !observation.policy.controlPlane {
+                "repairs only workers"
+            } else if !observation.createsMachines {
+                "does not repair hosts"
+            } else if machines.allSatisfy({ $0.role != .controlPlane }) {
+                "does not repair bastions"
+            } else if machines.count == 1, machines.contains(where: { !$0.isNew && [.healthy, .notReady].contains($0.condition) }) {
+                "does not replace a control plane machine that accepts logins"
+            } else {
+                "repairs a control plane machine only while all the others are in service"
+            }
+        return .needsPerson("\(text(machines)), and the keeper \(obstacle); see: \(validate)")
     }
 
     /// The workers that count toward a mass failure.
@@ -127,7 +143,7 @@ public struct KeeperRules: Sendable {
     }
 
     func text(_ machines: [KeeperObservation.Machine]) -> String {
-        let named = machines.prefix(5).map { "\($0.name) is \($0.fault)" }.joined(separator: ", ")
+        let named = machines.prefix(5).map(\.fault).joined(separator: ", ")
         return machines.count > 5 ? "\(named), and \(machines.count - 5) more" : named
     }
 }
