@@ -97,6 +97,25 @@ import Testing
         }
     }
 
+    @Test func pendingRollIsReportedAndHoldsOnlyReplacements() async throws {
+        try await withKeeper { harness, keeper async throws in
+            var spec = Self.spec()
+            spec.spec.controlPlane.instanceType = "local.medium"
+            try await harness.update(spec)
+            #expect(try await harness.runRound(keeper) == .needsPerson)
+            #expect(keeper.status.detail.hasSuffix("see: slipway rolling-update cluster demo"), "\(keeper.status.detail)")
+
+            try await harness.halt(Self.second)
+            try await harness.runRound(keeper, times: 2)
+            #expect(keeper.status.detail == "done: start \(Self.second) (stopped)")
+
+            harness.remove(Self.second)
+            #expect(try await harness.watch(keeper, for: 120) == .needsPerson)
+            #expect(keeper.status.detail.hasPrefix("\(Self.second) is gone, but control plane machines differ"), "\(keeper.status.detail)")
+            #expect(try await controlPlane(harness) == ["a-1", "b-2", "c-3"])
+        }
+    }
+
     @Test func secondLossWithinAnHourIsHeld() async throws {
         try await withKeeper { harness, keeper async throws in
             harness.remove(Self.second)

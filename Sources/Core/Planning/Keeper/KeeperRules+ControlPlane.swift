@@ -3,6 +3,16 @@ import Foundation
 
 /// The rules for repairing the control plane, which the spec has to ask for.
 extension KeeperRules {
+    /// The verdict while the control plane awaits a rolling update. A new machine would roll out a change that the operator has put off.
+    var outdatedControlPlaneVerdict: KeeperVerdict? {
+        guard observation.policy.controlPlane, observation.createsMachines else { return nil }
+        return observation.outdated[MachineRole.controlPlanePool].map { difference in
+            .needsPerson(
+                "control plane machines differ from the spec (\(difference)), so none is replaced; "
+                    + "see: slipway rolling-update cluster \(observation.cluster)")
+        }
+    }
+
     /// The verdict if exactly one control plane machine has failed and the others form a healthy quorum. Nil if an operator is needed.
     var controlPlaneRepairVerdict: KeeperVerdict? {
         guard observation.policy.controlPlane, observation.createsMachines else { return nil }
@@ -15,12 +25,13 @@ extension KeeperRules {
         }
         let healthy: Int = others.count - failed.count
         let hasQuorum = EtcdQuorum(voters: observation.controlPlaneCount).isMet(by: healthy)
-        guard hasQuorum, healthy == observation.controlPlaneCount - 1, observation.outdated[pool] == nil else { return nil }
-        if let unfinished { return failed.isEmpty ? resumed(unfinished) : nil }
+        guard hasQuorum, healthy == observation.controlPlaneCount - 1 else { return nil }
+        if let unfinished { return failed.isEmpty ? outdatedControlPlaneVerdict ?? resumed(unfinished) : nil }
         guard failed.count == 1, let machine = failed.first, !machine.isNew else { return nil }
         if machine.condition == .stopped { return stoppedVerdict(machine) }
         // A machine that accepts logins may still be a working etcd member, whatever its node reports.
         guard machine.condition == .gone || machine.condition == .hung else { return nil }
+        if let problem = outdatedControlPlaneVerdict?.problem { return .needsPerson("\(text([machine])), but \(problem)") }
         if let verdict = exemption(of: machine) ?? massFailureVerdict { return verdict }
         let repair = KeeperRepair(kind: machine.condition == .gone ? .gone : .hung, pool: pool, machines: [machine.name])
         // The replacement needs the same zone, or another zone's failure would cost the quorum.

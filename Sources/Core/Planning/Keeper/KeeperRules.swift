@@ -35,6 +35,7 @@ public struct KeeperRules: Sendable {
             isDegraded = rules.controlPlaneVerdict != nil
             let outage: KeeperVerdict? = rules.controlPlaneVerdict ?? rules.massFailureVerdict
             if let verdict = rules.controlPlaneRepairVerdict ?? outage { verdicts.append(verdict) }
+            if let verdict = rules.outdatedControlPlaneVerdict { verdicts.append(verdict) }
             for pool in observation.pools {
                 let own = rules.assess(pool, during: outage)
                 verdicts += own.verdicts.filter { $0 != outage }
