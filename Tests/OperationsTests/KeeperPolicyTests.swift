@@ -116,6 +116,22 @@ import Testing
         }
     }
 
+    @Test func replacementThatNeverBootsIsReportedAndReplaced() async throws {
+        try await withKeeper { harness, keeper async throws in
+            let successor = "demo-control-plane-b-4"
+            harness.simulator.fail { [simulator = harness.simulator] what, isAfter in
+                if isAfter, what == "createMachine \(successor)" { simulator.machine(successor) { $0.hangs = true } }
+                return nil
+            }
+            harness.remove(Self.second)
+            #expect(try await harness.watch(keeper, for: 15) == .needsPerson && keeper.status.detail.hasPrefix("could not replace"))
+            #expect(try await harness.watch(keeper, for: 450) == .watching, "\(keeper.status.detail)")
+            #expect(try await controlPlane(harness) == ["a-1", "b-5", "c-3"])
+            #expect(harness.simulator.with { $0.machines[successor] } == nil)
+            #expect(try await harness.validate() == [:])
+        }
+    }
+
     @Test func secondLossWithinAnHourIsHeld() async throws {
         try await withKeeper { harness, keeper async throws in
             harness.remove(Self.second)

@@ -111,9 +111,11 @@ public struct KeeperHistory: Codable, Sendable, Equatable {
         tries.removeAll { $0.count == 0 }
     }
 
-    /// Returns whether the repair was refused or has failed too often.
+    /// Returns whether the repair was refused or has failed too often. On the control plane once is enough, because etcd lacks a member.
     public func needsPerson(for repair: KeeperRepair) -> Bool {
-        index(of: repair).map { tries[$0].wasRefused || tries[$0].count >= KeeperRules.maxAttempts } ?? false
+        guard let attempts = index(of: repair).map({ tries[$0] }) else { return false }
+        if repair.pool == MachineRole.controlPlanePool, attempts.failure != nil { return true }
+        return attempts.wasRefused || attempts.count >= KeeperRules.maxAttempts
     }
 
     /// Returns whether the repair has failed often enough with the same new machines to try others. A refusal isn't their fault.

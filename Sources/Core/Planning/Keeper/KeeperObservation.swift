@@ -71,6 +71,8 @@ public struct KeeperObservation: Sendable, Equatable {
     public var refusal: String?
     /// The running control plane machines whose logins fail.
     var unreachableControlPlane: [String] = []
+    /// The names of etcd's members, or nil if none could be asked. A member that was added but never started has an empty name.
+    var etcdMembers: [String]?
     /// For each pool that awaits a rolling update, how its first such machine differs from the spec.
     var outdated: [String: String] = [:]
     public var createsMachines = true
@@ -153,6 +155,7 @@ extension KeeperObservation {
             counts: Dictionary(state.desired.spec.pools.map { ($0.name, state.size(of: $0)) }, uniquingKeysWith: { first, _ in first }))
         for pool in state.desired.spec.pools { maxima[pool.name] = pool.maximum }
         self.scaleRequests = scaleRequests
+        etcdMembers = members?.map(\.name)
         policy = state.desired.spec.repair ?? RepairSpec()
         exemptPools = Set(state.desired.spec.pools.filter { $0.repair == false }.map(\.name))
         controlPlaneCount = state.desired.spec.controlPlane.count

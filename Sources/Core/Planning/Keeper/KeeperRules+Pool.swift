@@ -157,9 +157,11 @@ extension KeeperRules {
         var repair = unfinished
         let old: [Machine] = observation.machines.filter { repair.machines.contains($0.name) }
         if let exemption = old.compactMap({ self.exemption(of: $0) }).first { return exemption }
-        // A new control plane machine may be an etcd member already, so only an operator gives up on it.
-        if history.hasExhaustedNewMachines(of: repair), repair.pool != MachineRole.controlPlanePool {
+        if history.hasExhaustedNewMachines(of: repair) {
             for machine in observation.machines where machine.isNew && unfinished.made.contains(machine.name) {
+                // Only an operator gives up on a machine that may have joined etcd.
+                let mayBeMember: Bool = observation.etcdMembers?.contains { $0.isEmpty || $0 == machine.name } ?? true
+                if machine.role == .controlPlane, mayBeMember { continue }
                 var discarded: [String: String] = repair.discarded ?? [:]
                 discarded[machine.name] = machine.zone
                 repair.discarded = discarded
