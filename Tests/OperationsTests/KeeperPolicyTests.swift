@@ -191,6 +191,17 @@ import Testing
         }
     }
 
+    @Test func waitEndsAtAFixedTimeOfDay() async throws {
+        try await withKeeper { harness, keeper async throws in
+            harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = "failed" }
+            try await harness.runRound(keeper)
+            let first = keeper.status.detail
+            #expect(first.contains(/; its kubelet is restarted at \d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/), "\(first)")
+            try await harness.runRound(keeper, times: 3)
+            #expect(keeper.status.detail == first)
+        }
+    }
+
     @Test func exemptPoolOnlyGetsItsDeletedMachinesReplaced() async throws {
         var spec = Self.spec()
         spec.spec.pools[0].repair = false

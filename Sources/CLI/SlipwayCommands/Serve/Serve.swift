@@ -62,7 +62,8 @@ struct ServeRun: AsyncParsableCommand {
         let show: @Sendable (RunEvent) -> Void = { event in
             // The keeper's own messages aren't part of a run, so they have no elapsed time.
             guard !lines.json, event.kind == .message else { return lines.show(event) }
-            if lines.level >= .info { console.say((event.address.map { "\($0): " } ?? "") + event.message) }
+            guard lines.level >= .info else { return }
+            console.say("\(event.time.formatted(.iso8601)) " + (event.address.map { "\($0): " } ?? "") + event.message)
         }
         let stop = Interrupt()
         let signals = commandEnvironment.handlesSignals ? Signals(stop, outlivesTerminal: yes, say: { console.say($0) }) : nil

@@ -65,7 +65,12 @@ extension ValidationReport {
         } else if let cause = status.listenerProblem {
             problem = ("its keeper cannot scale pools: \(cause)", "fix that, and the keeper continues by itself")
         } else if !isHealthy, status.phase == .held || status.phase == .needsPerson {
-            problem = ("its keeper is not making repairs: \(status.detail)", "fix that, and the keeper continues by itself")
+            // The reader is already looking at what the keeper refers to.
+            let cause = status.detail.replacing("; see: slipway validate cluster \(cluster)", with: "")
+            problem = (
+                "its keeper is not making repairs: \(cause)",
+                "fix the other problems in this report yourself; the keeper resumes afterwards"
+            )
         }
         return with(condition: "keeper", summary: "\(status.keeper.who): \(status.phase.rawValue)", problem: problem)
     }

@@ -42,7 +42,8 @@ extension KeeperRules {
             return .held("\(text([machine])), and another control plane machine was replaced within an hour")
         }
         guard watch.age(of: machine) >= (machine.condition == .gone ? Self.interval : gracePeriod) else {
-            return .waiting(text([machine]) + (machine.condition == .gone ? "" : "; it is replaced after \(observation.policy.wait)"))
+            let due: String = time(in: gracePeriod - watch.age(of: machine))
+            return .waiting(text([machine]) + (machine.condition == .gone ? "" : "; it is replaced at \(due)"))
         }
         return afterBackOff(repair)
     }

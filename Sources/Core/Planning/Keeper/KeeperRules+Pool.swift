@@ -118,13 +118,13 @@ extension KeeperRules {
         let (age, sinceRestart) = (watch.age(of: machine), watch.timeSinceRestart(of: machine))
         if machine.condition == .notReady, sinceRestart == nil, count(.unready, of: machine) < hourlyLimit {
             guard age >= restartDelay else {
-                return .waiting("\(text([machine])); its kubelet is restarted after \(Seconds(Int(restartDelay)))")
+                return .waiting("\(text([machine])); its kubelet is restarted at \(time(in: restartDelay - age))")
             }
             return afterBackOff(KeeperRepair(kind: .unready, pool: machine.pool, machines: [machine.name]))
         }
-        guard age >= gracePeriod, sinceRestart ?? .infinity >= restartDelay, !waits else {
-            return .waiting("\(text([machine])); it is replaced after \(observation.policy.wait), one at a time")
-        }
+        let remaining: TimeInterval = max(gracePeriod - age, restartDelay - (sinceRestart ?? .infinity))
+        guard remaining <= 0 else { return .waiting("\(text([machine])); it is replaced at \(time(in: remaining)) at the earliest") }
+        guard !waits else { return .waiting("\(text([machine])); it is replaced after the pool's current replacement") }
         let begun: [String] = history.unfinished.filter { $0.kind == .hung }.flatMap(\.machines)
         guard replaced(.hung, in: nil).union(begun).count < hourlyLimit else {
             return .held("\(text([machine])), and \(hourlyLimit) running machines were replaced within an hour")
@@ -201,7 +201,7 @@ extension KeeperRules {
         let tries = history.tries[index]
         let pause = min(KeeperHistory.window, TimeInterval(60 << min(tries.count - 1, 6)))
         guard abs(now.timeIntervalSince(tries.time)) < pause else { return .repair(repair) }
-        let text = "could not \(repair.title), will retry later: \(tries.cause)"
+        let text = "could not \(repair.title), will retry at \(time(in: pause - now.timeIntervalSince(tries.time))): \(tries.cause)"
         return history.needsPerson(for: repair) ? .needsPerson(text) : .waiting(text)
     }
 }

@@ -54,6 +54,11 @@ public struct KeeperRules: Sendable {
         return assessment
     }
 
+    /// Returns a time for a verdict. Unlike a countdown, it stays the same from one round to the next.
+    func time(in seconds: TimeInterval) -> String {
+        Date(timeIntervalSince1970: (now.timeIntervalSince1970 + seconds).rounded()).formatted(.iso8601)
+    }
+
     var update: String { "slipway update cluster \(observation.cluster)" }
     var validate: String { "slipway validate cluster \(observation.cluster)" }
 

@@ -25,7 +25,7 @@ extension Planner {
             let needed = plan.steps[index].after.compactMap { others[$0] }.first { step in
                 step.action.name != .admitNode && step.action.name != .waitForAPI
             }
-            if let needed { throw refusal("\(needed.action.name.rawValue) \(needed.address) has to be done first", input) }
+            if let needed { throw refusal(obstacle(needed), input) }
             plan.steps[index].after.removeAll { others[$0] != nil }
         }
         // New machines don't wait for these deletions, which may hang in a zone that is down.
@@ -34,6 +34,12 @@ extension Planner {
         plan.warnings = []
         plan.notes = nil
         return plan
+    }
+
+    /// Describes the problem behind another machine's step that the repair would have to wait for.
+    private static func obstacle(_ step: Step) -> String {
+        if step.action.name == .startServices, step.address.name.hasSuffix("/etcd") { return "etcd is down on \(step.machineName), too" }
+        return "it depends on \(step.address), which needs an update that the keeper doesn't make (\(step.action.name.rawValue))"
     }
 
     private static func refusal(_ cause: String, _ input: PlanningInput, see verb: String = "update") -> SlipwayError {
