@@ -29,8 +29,8 @@ extension MachineDriver {
         throw SlipwayError(
             .failed, at: Address(.host, machine), doing: "running setupScript",
             cause: isLate
-                ? "it was killed, or didn't finish within \(SetupScript.timeoutSeconds / 60) minutes"
-                : "it ended with status \(result.exitStatus)",
+                ? "setupScript was killed, or didn't finish within \(SetupScript.timeoutSeconds / 60) minutes"
+                : "setupScript ended with status \(result.exitStatus)",
             hint: (isSharedKernel ? "local machines can't change the kernel that they share with this host; " : "")
                 + Self.correction(state),
             log: (result.text + result.errorText).split(separator: "\n").map { TerminalText.clean(String($0)) })
