@@ -100,7 +100,9 @@ public struct KeeperRules: Sendable {
                 "does not repair hosts"
             } else if machines.allSatisfy({ $0.role != .controlPlane }) {
                 "does not repair bastions"
-            } else if machines.count == 1, machines.contains(where: { !$0.isNew && [.healthy, .notReady].contains($0.condition) }) {
+            } else if machines.allSatisfy(\.isNew) {
+                "does not finish the work of a command"
+            } else if machines.count == 1, machines.contains(where: { [.healthy, .notReady].contains($0.condition) }) {
                 "does not replace a control plane machine that accepts logins"
             } else {
                 "repairs a control plane machine only while all the others are in service"
