@@ -60,7 +60,7 @@ public struct PatchCluster: Sendable {
         let all = skipped.sorted { ($0.value.isBroken ? 0 : 1, $0.key) < ($1.value.isBroken ? 0 : 1, $1.key) }
         guard let first = all.first else { return nil }
         var hint = "run \(first.value.command(on: state.name)), then patch again"
-        if first.value.isBroken, let machine = state.machines[first.key], let advice = RunFailure.replacement(of: machine, in: state) {
+        if first.value.isBroken, let machine = state.machines[first.key], let advice = state.replacementAdvice(for: machine) {
             hint += "; if \(first.key) stays broken, \(advice)"
         }
         return SlipwayError(

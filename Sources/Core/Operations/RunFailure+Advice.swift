@@ -28,25 +28,10 @@ extension RunFailure {
             guard error.code != .refused, let address = error.address, [.host, .service, .node].contains(address.kind),
                 let machine = state.machines[String(address.name.prefix { $0 != "/" })], machine.isNode, state.etcd.isInitialised,
                 broken.contains(machine.name) || error.code == .unreachable && address.kind == .host,
-                let advice = Self.replacement(of: machine, in: state), error.hint?.contains(advice) != true
+                let advice = state.replacementAdvice(for: machine), error.hint?.contains(advice) != true
             else { continue }
             failure.report.errors[index].hint = (error.hint.map { "\($0); " } ?? "") + "if the machine stays broken, \(advice)"
         }
         return failure
-    }
-
-    /// Returns advice on replacing a machine, or nil for the only control plane machine, which holds the cluster's data.
-    static func replacement(of machine: MachineEntry, in state: ClusterState) -> String? {
-        let (name, spec) = (state.name, state.desired.spec)
-        let isControlPlane = machine.role == .controlPlane
-        guard !isControlPlane || state.machines.controlPlane.count > 1 else { return nil }
-        guard spec.cloud.provider.traits.createsMachines else {
-            return "remove its line from the spec"
-        }
-        let roll = "slipway rolling-update cluster \(name) --machine \(machine.name) --yes"
-        let strategy = isControlPlane ? spec.controlPlane.strategy : spec.pools.first { $0.name == machine.pool }?.update.strategy
-        guard strategy == .inPlace else { return "replace it: \(roll)" }
-        let group = isControlPlane ? "controlPlane" : "pools.\(machine.pool)"
-        return "allow replacements until it is gone: slipway set cluster \(name) \(group).update.strategy=replace; then: \(roll)"
     }
 }

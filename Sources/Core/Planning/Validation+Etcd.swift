@@ -16,19 +16,19 @@ extension Validation.View {
     func etcd() -> ValidationReport.Condition {
         var problems: [ValidationReport.Problem] = []
         let initialised = state.etcd.isInitialised
-        if !initialised { problems.append(problem(Address(.etcd, state.name), "etcd isn't formed yet")) }
+        if !initialised { problems.append(problem(Address(.etcd, state.name), "etcd isn't formed yet", update)) }
         for controlPlaneNode in controlPlane {
             let address = Address(.etcd, controlPlaneNode.name)
             guard let facts = observation.hosts[controlPlaneNode.name]?.facts else {
-                problems.append(unseen(address))
+                problems.append(unseen(address, of: controlPlaneNode))
                 continue
             }
             if initialised, !facts.hasEtcdData {
                 // The machine can rejoin as long as the others can form a quorum.
-                problems.append(problem(address, "the machine has no etcd data (/var/lib/etcd/member)"))
+                problems.append(problem(address, "the machine has no etcd data (/var/lib/etcd/member)", update))
             } else if facts.services[.etcd] != "active" {
                 problems.append(
-                    problem(address, "the member is \(facts.services[.etcd] ?? "not installed")", log(controlPlaneNode.name, .etcd)))
+                    problem(address, "the member is \(facts.services[.etcd] ?? "not installed")", repair(.etcd, on: controlPlaneNode.name)))
             }
         }
         // One unreachable member must not hide what the others report.
@@ -36,7 +36,7 @@ extension Validation.View {
             let known = problems.first?.address
             problems += membership().filter { $0.address != known }
         } else if let leaderless {
-            problems.insert(problem(Address(.etcd, state.name), leaderless.cause), at: 0)
+            problems.insert(problem(Address(.etcd, state.name), leaderless.cause, leaderless.hint ?? checkAgain), at: 0)
         }
         if problems.isEmpty { problems = backups() }
         return condition(
@@ -67,6 +67,12 @@ extension Validation.View {
         }
     }
 
+    /// An update finishes or withdraws a join that it began, but never touches a member that someone else added.
+    private func foreignRemedy(_ member: String) -> String {
+        member.isEmpty || member.hasPrefix("\(state.name)-\(MachineRole.controlPlanePool)-")
+            ? update : "Slipway didn't add it; if it isn't needed, take it out with etcdctl on a control plane machine"
+    }
+
     /// Checks the membership that the running members report.
     private func membership() -> [ValidationReport.Problem] {
         var problems: [ValidationReport.Problem] = []
@@ -76,29 +82,30 @@ extension Validation.View {
         }
         for controlPlaneNode in controlPlane where observation.hosts[controlPlaneNode.name]?.facts?.etcd == nil {
             problems.append(
-                problem(Address(.etcd, controlPlaneNode.name), "the member does not answer", log(controlPlaneNode.name, .etcd)))
+                problem(Address(.etcd, controlPlaneNode.name), "the member does not answer", repair(.etcd, on: controlPlaneNode.name)))
         }
         for (name, view) in views {
             let address = Address(.etcd, name)
-            if view.leader == nil { problems.append(problem(address, "the member knows no leader", log(name, .etcd))) }
+            if view.leader == nil { problems.append(problem(address, "the member knows no leader", repair(.etcd, on: name))) }
             for error in view.errors {
                 let leader = views.first { $0.1.id == view.leader }?.0 ?? name
-                problems.append(problem(address, "etcd says: \(error)", EtcdSpace.remedy(error, state, leader) ?? log(name, .etcd)))
+                problems.append(problem(address, "etcd says: \(error)", EtcdSpace.remedy(error, state, leader) ?? repair(.etcd, on: name)))
             }
             for learner in view.members where learner.isLearner {
-                problems.append(problem(address, "the member \(learner.name) is still a learner and cannot vote"))
+                problems.append(problem(address, "the member \(learner.name) is still a learner and cannot vote", update))
             }
             let listed = Set(view.members.map(\.name))
             for missing in names.subtracting(listed).sorted() where !view.members.isEmpty {
-                problems.append(problem(address, "its list of members lacks \(missing)"))
+                problems.append(problem(address, "its list of members lacks \(missing)", update))
             }
             for foreign in listed.subtracting(names).sorted() {
                 let known = foreign.isEmpty ? "a member that never started" : "the member \(foreign)"
-                problems.append(problem(address, "its list has \(known), which is not a machine of this cluster"))
+                problems.append(problem(address, "its list has \(known), which is not a machine of this cluster", foreignRemedy(foreign)))
             }
         }
         if Set(views.compactMap(\.1.leader)).count > 1 {
-            problems.append(problem(Address(.etcd, state.name), "its members follow different leaders"))
+            problems.append(
+                problem(Address(.etcd, state.name), "its members follow different leaders", "an election may be under way; \(checkAgain)"))
         }
         return problems
     }

@@ -8,20 +8,37 @@ extension Validation.View {
         var problems: [ValidationReport.Problem] = []
         let health = observation.cluster.api
         if health.status != .ready {
-            let controlPlaneNode = controlPlane.first?.name ?? "MACHINE"
-            problems.append(problem(Address(.cluster, state.name), describe(health, of: "the API"), log(controlPlaneNode, .apiserver)))
+            problems.append(problem(Address(.cluster, state.name), describe(health, of: "the API"), apiRemedy))
         }
         for controlPlaneNode in controlPlane {
             let address = Address(.service, "\(controlPlaneNode.name)/\(NodeService.apiserver.rawValue)")
             // If the cluster's API address is already reported as down, don't repeat that for each node.
             guard let own = observation.cluster.controlPlane[controlPlaneNode.name] else {
-                if health.status == .ready { problems.append(unseen(address)) }
+                if health.status == .ready { problems.append(unseen(address, of: controlPlaneNode)) }
                 continue
             }
             guard own.status != .ready else { continue }
-            problems.append(problem(address, describe(own, of: "its own API server"), log(controlPlaneNode.name, .apiserver)))
+            problems.append(problem(address, describe(own, of: "its own API server"), repair(.apiserver, on: controlPlaneNode.name)))
         }
         return condition("api", "the API is ready, also on every control plane node", problems)
+    }
+
+    /// The remedy for an API that isn't ready at the cluster's address. It starts from the lowest layer that is known to be broken.
+    private var apiRemedy: String {
+        guard state.etcd.isInitialised, network().passed, let first = controlPlane.first else { return update }
+        for service in [NodeService.etcd, .apiserver, .apiAddress] {
+            guard let broken = controlPlane.first(where: { observation.hosts[$0.name]?.facts?.services[service] != "active" }) else {
+                continue
+            }
+            let isEndpoint = service == .apiAddress && observation.cloud.endpointMachines != nil
+            return isEndpoint ? update : repair(service, on: broken.name)
+        }
+        let own = controlPlane.map { (name: $0.name, status: observation.cluster.controlPlane[$0.name]?.status) }
+        if let unready = own.first(where: { $0.status == .notReady }) { return repair(.apiserver, on: unready.name) }
+        guard observation.cluster.api.status == .unreachable else { return repair(.apiserver, on: first.name) }
+        if observation.cloud.endpointMachines != nil { return "every API server runs, so check that spec.access.api includes your address" }
+        let hasAddressFault = own.contains { $0.status == .ready } && state.desired.spec.cloud.provider.traits.sharesAPIAddress
+        return repair(hasAddressFault ? .apiAddress : .apiserver, on: first.name)
     }
 
     private func describe(_ health: APIHealth, of what: String) -> String {
@@ -46,7 +63,7 @@ extension Validation.View {
         for entry in nodeEntries {
             let address = Address(.node, entry.name)
             guard let node = entry.providerID.flatMap({ nodes[$0] }) else {
-                problems.append(problem(address, "the machine has not joined", log(entry.name, .kubelet)))
+                problems.append(problem(address, "the machine has not joined", joinRemedy(entry)))
                 continue
             }
             problems += health(node, of: entry)
@@ -66,32 +83,42 @@ extension Validation.View {
         return condition("nodes", "\(nodeEntries.count) of \(nodeEntries.count) nodes are ready and admitted", problems)
     }
 
+    /// Kubelet registers only when it starts. An update restarts it if its Node is missing, and admits the node again.
+    private func joinRemedy(_ entry: MachineEntry) -> String {
+        let isRunning = observation.hosts[entry.name]?.facts?.services[.kubelet] == "active"
+        return isRunning && !entry.hasNeverServed ? update : repair(.kubelet, on: entry.name)
+    }
+
     private func health(_ node: NodeObservation, of entry: MachineEntry) -> [ValidationReport.Problem] {
         let address = Address(.node, node.name)
         var problems: [ValidationReport.Problem] = []
         if !node.isReady {
             let ready = node.conditions.first { $0.type == "Ready" }
             problems.append(
-                problem(address, "the node is not ready: \(ready?.message ?? "no condition was reported")", log(entry.name, .kubelet)))
+                problem(
+                    address, "the node is not ready: \(ready?.message ?? "no condition was reported")", repair(.kubelet, on: entry.name)))
         }
         // Other conditions are informational, and newer releases add more of them.
         let faults: Set = ["MemoryPressure", "DiskPressure", "PIDPressure", "NetworkUnavailable"]
         for condition in node.conditions where faults.contains(condition.type) && condition.status == "True" {
-            problems.append(problem(address, "\(condition.type): \(condition.message)", "free up the exhausted resource"))
+            let remedy = "see what runs there, and its events: \(state.kubectl) describe node \(node.name)"
+            problems.append(problem(address, "\(condition.type): \(condition.message)", remedy))
         }
         if let difference = NodeDifference.first(content.node(entry.design), node, providerID: entry.providerID),
             node.isReady
         {
             // A new node lacks its pod range and labels too, but the startup taint explains all of them.
             let waiting = "the node has joined, but accepts no pods yet (taint \(DesiredNode.startupTaint.key))"
-            problems.append(problem(address, node.isAdmitted ? "\(difference)" : waiting))
+            problems.append(problem(address, node.isAdmitted ? "\(difference)" : waiting, update))
         }
         if node.unschedulable {
             problems.append(
                 problem(address, "the node is cordoned", "when maintenance is finished: \(state.kubectl) uncordon \(node.name)"))
         }
         if let version = entry.version ?? desired.spec.kubernetesVersion, node.kubeletVersion != version.tag {
-            problems.append(problem(address, "its kubelet is \(node.kubeletVersion) and should be \(version.tag)"))
+            let isInstalled = observation.hosts[entry.name]?.facts?.binaries == version
+            let remedy = isInstalled ? "restart it: \(ssh(entry.name, "systemctl restart kubelet"))" : update
+            problems.append(problem(address, "its kubelet is \(node.kubeletVersion) and should be \(version.tag)", remedy))
         }
         return problems
     }
@@ -127,18 +154,18 @@ extension Validation.View {
             let state = there[addon.name].map {
                 $0.isEmpty ? "its installation was not finished" : "the add-on does not match the spec"
             }
-            return problem(Address(.addon, addon.name), state ?? "the add-on is not installed")
+            return problem(Address(.addon, addon.name), state ?? "the add-on is not installed", update)
         }
         for (name, objects) in (observation.cluster.lostObjects ?? [:]).sorted(by: { $0.key < $1.key }) {
             problems.append(
                 problem(
-                    Address(.addon, name), "objects were deleted: \(objects.joined(separator: ", "))"))
+                    Address(.addon, name), "objects were deleted: \(objects.joined(separator: ", "))", update))
         }
         for (name, objects) in (observation.cluster.idleObjects ?? [:]).sorted(by: { $0.key < $1.key }) {
             problems += objects.map { problem(Address(.addon, name), $0.cause, "\(state.kubectl) \($0.command)") }
         }
         for name in there.keys.sorted() where desired.spec.refuses(addon: name) {
-            problems.append(problem(Address(.addon, name), "the add-on is installed, and the spec does not want it"))
+            problems.append(problem(Address(.addon, name), "the add-on is installed, and the spec does not want it", update))
         }
         let isExplained = problems.contains { $0.address == "\(Address(.addon, AddonSpec.dns))" }
         if let names = observation.cluster.names, names.status != .ready, !isExplained {

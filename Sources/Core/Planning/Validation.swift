@@ -15,7 +15,9 @@ public enum Validation {
         let isLost = (try? ControlPlaneRules.check(input, mark: ControlPlaneRules.mark(input))) == nil
         let view = View(
             desired: desired, state: input.state, observation: observation, content: content, now: now,
-            statuses: input.seen.machines.mapValues(\.status))
+            statuses: input.seen.machines.mapValues(\.status),
+            acceptsNoLogin: state.etcd.isInitialised && state.machines.bastions.isEmpty && observation.hosts.count > 1
+                && observation.hosts.values.allSatisfy { $0.facts == nil })
         var conditions = [
             view.network(), view.machines(), view.logins(), view.services(), view.etcd(), view.files(), view.certificates(), view.api(),
             view.nodes(), view.systemPods(), view.routes(),
@@ -37,8 +39,9 @@ public enum Validation {
         let now: Date
         /// The status of each machine that the cloud has, by name.
         let statuses: [String: MachineRecord.Status]
+        /// Whether several machines run and all refuse logins, which points to the path to them and not to each machine.
+        let acceptsNoLogin: Bool
 
-        var update: String { "run: slipway update cluster \(state.name) --yes" }
         var entries: [MachineEntry] { state.machines.values.sorted { $0.name < $1.name } }
         var controlPlane: [MachineEntry] { entries.filter { $0.role == .controlPlane } }
         var nodeEntries: [MachineEntry] { entries.filter(\.isNode) }
@@ -47,13 +50,8 @@ public enum Validation {
             ValidationReport.Condition(name: name, summary: summary, problems: problems)
         }
 
-        func problem(_ address: Address, _ cause: String, _ remedy: String? = nil) -> ValidationReport.Problem {
-            ValidationReport.Problem(address: "\(address)", cause: cause, remedy: remedy ?? update)
-        }
-
-        func log(_ machine: String, _ service: NodeService) -> String {
-            guard statuses[machine] == .running else { return update }
-            return "check the log: slipway ssh \(state.name) \(machine) -- journalctl -u \(service.rawValue) -n 50; then \(update)"
+        func problem(_ address: Address, _ cause: String, _ remedy: String) -> ValidationReport.Problem {
+            ValidationReport.Problem(address: "\(address)", cause: cause, remedy: remedy)
         }
 
         /// Whether every created machine is stopped, as after `slipway stop` or a host reboot.
@@ -84,10 +82,10 @@ public enum Validation {
             let address = Address(.network, state.name)
             let problems: [ValidationReport.Problem]
             switch observation.cloud.network {
-            case nil: problems = [problem(address, "the cloud has no network of this cluster")]
+            case nil: problems = [problem(address, "the cloud has no network of this cluster", update)]
             case let network? where !network.isUp:
-                problems = [problem(address, "the network is down, for example after a reboot of the host")]
-            case let network?: problems = differences(network).map { problem(address, $0) }
+                problems = [problem(address, "the network is down, for example after a reboot of the host", update)]
+            case let network?: problems = differences(network).map { problem(address, $0, update) }
             }
             return condition("network", "the machines' network is up", problems)
         }
@@ -110,8 +108,8 @@ public enum Validation {
                 problems.append(
                     problem(
                         Address(.cluster, state.name),
-                        "the control plane has \(TerminalText.counted(control, "machine")) and should have \(desired.spec.controlPlane.count)"
-                    ))
+                        "the control plane has \(TerminalText.counted(control, "machine")) and should have \(desired.spec.controlPlane.count)",
+                        update))
             }
             for pool in desired.spec.pools {
                 let members = entries.filter { $0.pool == pool.name }
@@ -123,66 +121,66 @@ public enum Validation {
                         problem(
                             Address(.cluster, state.name),
                             "pool \(pool.name) has \(TerminalText.counted(members.count, "machine")) and should have \(size)",
-                            isRolled ? "run: slipway rolling-update cluster \(state.name) --yes" : nil))
+                            isRolled ? "run: slipway rolling-update cluster \(state.name) --yes" : update))
                 }
             }
             let bastions = (entries.count { $0.role == .bastion }, desired.spec.hasBastion ? 1 : 0)
             if bastions.0 != bastions.1 {
                 problems.append(
-                    problem(Address(.cluster, state.name), "the cluster has \(bastions.0) bastions and should have \(bastions.1)"))
+                    problem(Address(.cluster, state.name), "the cluster has \(bastions.0) bastions and should have \(bastions.1)", update))
             }
             for entry in entries {
                 let address = Address(.machine, entry.name)
                 switch statuses[entry.name] {
                 case .running?: break
-                case let status?: problems.append(problem(address, "the machine is \(status.rawValue)"))
-                case nil: problems.append(problem(address, "the cloud does not have it"))
+                case let status?: problems.append(problem(address, "the machine is \(status.rawValue)", revive(entry)))
+                case nil: problems.append(problem(address, "the cloud does not have it", update))
                 }
             }
             for machine in observation.cloud.machines where state.machines[machine.name] == nil && machine.status != .terminated {
                 problems.append(
-                    problem(Address(.machine, machine.name), "the cloud has it under this cluster's tags, but it is not in the state"))
+                    problem(
+                        Address(.machine, machine.name), "the cloud has it under this cluster's tags, but it is not in the state",
+                        "see what an update would do with it: slipway update cluster \(state.name)"))
             }
             return condition("machines", "\(entries.count) of \(entries.count) machines run", problems)
         }
 
         func logins() -> ValidationReport.Condition {
-            let problems = entries.compactMap { entry -> ValidationReport.Problem? in
+            var problems = entries.compactMap { entry -> ValidationReport.Problem? in
                 let address = Address(.host, entry.name)
                 return switch observation.hosts[entry.name] {
                 case .reached: nil
-                case .unreachable(let reason):
-                    problem(
-                        address, reason,
-                        "is it up? slipway get machines \(state.name); if it is, check its firewall and its sshd, or reboot it")
-                case nil: unseen(address)
+                case .unreachable(let reason): problem(address, reason, revive(entry))
+                case nil: unseen(address, of: entry)
                 }
             }
+            if acceptsNoLogin { problems.insert(problem(Address(.cluster, state.name), "no machine accepts a login", checkPath), at: 0) }
             return condition("logins", "every machine answers with its own host key", problems)
         }
 
         /// Returns the problem for a machine that couldn't be inspected, which is never reported as healthy.
-        func unseen(_ address: Address) -> ValidationReport.Problem {
-            problem(address, "not known: the machine does not run or does not answer")
+        func unseen(_ address: Address, of entry: MachineEntry) -> ValidationReport.Problem {
+            problem(address, "not known: the machine does not run or does not answer", revive(entry))
         }
 
         func services() -> ValidationReport.Condition {
             var problems: [ValidationReport.Problem] = []
             for entry in nodeEntries {
                 guard let facts = observation.hosts[entry.name]?.facts else {
-                    problems.append(unseen(Address(.service, entry.name)))
+                    problems.append(unseen(Address(.service, entry.name), of: entry))
                     continue
                 }
                 let wanted = (entry.role == .controlPlane ? NodeService.controlPlane.filter { $0 != .etcd } : []) + NodeService.node
                 for service in wanted where facts.services[service] != "active" {
                     let address = Address(.service, "\(entry.name)/\(service.rawValue)")
                     if service == .apiAddress, observation.cloud.endpointMachines != nil {
-                        problems.append(problem(address, "the API endpoint does not route to it"))
+                        problems.append(problem(address, "the API endpoint does not route to it", update))
                         continue
                     }
                     problems.append(
                         problem(
-                            address, "the service is \(facts.services[service] ?? "not installed")", log(entry.name, service)))
+                            address, "the service is \(facts.services[service] ?? "not installed")", repair(service, on: entry.name)))
                 }
             }
             return condition("services", "all required units are running", problems)
@@ -193,24 +191,27 @@ public enum Validation {
             for entry in nodeEntries {
                 let address = Address(.host, entry.name)
                 guard let facts = observation.hosts[entry.name]?.facts else {
-                    problems.append(unseen(address))
+                    problems.append(unseen(address, of: entry))
                     continue
                 }
                 if !facts.damagedFiles.isEmpty {
-                    problems.append(problem(address, "changed since they were delivered: \(facts.damagedFiles.joined(separator: ", "))"))
+                    problems.append(
+                        problem(address, "changed since they were delivered: \(facts.damagedFiles.joined(separator: ", "))", update))
                 }
                 if let digest = try? content.specDigest(entry.design), facts.specDigest != digest {
                     problems.append(
                         problem(
                             address,
-                            facts.specDigest == nil ? "its content was not delivered yet" : "its content is not what the spec asks for"))
+                            facts.specDigest == nil ? "its content was not delivered yet" : "its content is not what the spec asks for",
+                            update))
                 }
                 guard let version = entry.version ?? desired.spec.kubernetesVersion else { continue }
                 if facts.binaries != version {
                     problems.append(
                         problem(
                             address,
-                            "the machine has \(facts.binaries.map { "Kubernetes \($0)" } ?? "no Kubernetes binaries") and should have \(version)"
+                            "the machine has \(facts.binaries.map { "Kubernetes \($0)" } ?? "no Kubernetes binaries") and should have \(version)",
+                            update
                         ))
                 } else if let companions = try? NodeBinaries(for: entry.role, version, of: desired.spec).companions,
                     facts.companions ?? [] != companions
@@ -219,7 +220,7 @@ public enum Validation {
                         problem(
                             address,
                             "the machine has \(facts.companions?.joined(separator: ", ") ?? "no binaries") "
-                                + "and should have \(companions.joined(separator: ", "))"
+                                + "and should have \(companions.joined(separator: ", "))", update
                         ))
                 }
             }
@@ -236,7 +237,7 @@ public enum Validation {
                 guard let reason = CertificateRenewal.reason(for: observation.hosts[entry.name]?.facts, now: now) else {
                     return nil
                 }
-                return problem(Address(.host, entry.name), "\(reason)")
+                return problem(Address(.host, entry.name), "\(reason)", update)
             }
             return condition("certificates", "all have more than 90 days left", problems)
         }
@@ -247,7 +248,7 @@ public enum Validation {
                 guard let network = observation.cloud.network, network.isUp, statuses[entry.name] != nil,
                     observation.cloud.routes["\(entry.podCIDR)"] != entry.name
                 else { return nil }
-                return problem(Address(.route, entry.name), "no route sends \(entry.podCIDR) to it")
+                return problem(Address(.route, entry.name), "no route sends \(entry.podCIDR) to it", update)
             }
             return condition("routes", "every pod range is routed to its machine", problems)
         }
