@@ -1,3 +1,4 @@
+import Bootstrap
 import ClusterModel
 import Engine
 import Foundation
@@ -47,7 +48,8 @@ import Testing
             }
         },
         Damage(
-            testDescription: "a node missing", wanted: ["nodes": "node/demo-nodes-a-1: the machine has not joined", "services": "kubelet"]
+            testDescription: "a node missing",
+            wanted: ["nodes": "node/demo-nodes-a-1: its Node was deleted from Kubernetes", "services": "kubelet"]
         ) { harness, uid in
             harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = "inactive" }
             harness.simulator.network(uid) { network in network.nodes.removeAll { $0.name == Harness.worker } }
@@ -104,7 +106,10 @@ import Testing
             harness, _ in
             harness.simulator.machine(Harness.worker) { $0.damagedFiles = ["/etc/hosts.allow"] }
         },
-        Damage(testDescription: "content of another spec", wanted: ["content": "its content is not what the spec asks for"]) { harness, _ in
+        Damage(
+            testDescription: "content of another spec",
+            wanted: ["content": "its content is not what the spec asks for: it missed an earlier change"]
+        ) { harness, _ in
             harness.simulator.machine(Harness.worker) { $0.specDigest = "0000" }
         },
         Damage(testDescription: "certificates about to expire", wanted: ["certificates": "host/demo-nodes-a-1: certificates: 88 days left"])
@@ -208,6 +213,16 @@ import Testing
             let report = try await ValidateCluster(harness.context)("demo", spec: Fixtures.cluster(workers: 2))
             #expect(!report.isHealthy)
             #expect(report.conditions.flatMap(\.problems).map(\.cause) == ["pool nodes has 1 machine and should have 2"])
+        }
+    }
+
+    @Test func outdatedContentNamesTheSettingWithoutItsValue() async throws {
+        try await Harness.withCluster { harness in
+            let summary = NodeSettings.encoded(summary: ["kubelet.maxPods": "50"])
+            harness.simulator.machine(Harness.worker) { ($0.specDigest, $0.settingsSummary) = ("0000", summary) }
+            let cause = "its content is not what the spec asks for: it differs in kubelet.maxPods"
+            let failed = try await harness.validate()
+            #expect(failed == ["content": ["host/\(Harness.worker): \(cause)"]])
         }
     }
 

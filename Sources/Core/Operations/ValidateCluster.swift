@@ -3,6 +3,7 @@ import Drivers
 import Foundation
 import PKI
 public import Planning
+import SpecFormat
 import StateStore
 
 /// Reports, condition by condition, whether a cluster is healthy. It takes no lock, and only a deep check changes anything.
@@ -52,8 +53,11 @@ public struct ValidateCluster: Sendable {
             let known = try await clients.secretsCache.existing()
             let content = try DesiredContent(
                 desired: desired, state: state, secretsVersion: known?.versionID, digests: context.digests)
+            let metadata = try await ClusterMetadata.read(for: state, in: context.store)
+            let changes = SpecDiff.differences(old: metadata.appliedSpec ?? state.desired, new: desired)
             var report = Validation.report(
-                desired: desired, state: state, observation: observation, content: content, now: context.run.now()
+                desired: desired, state: state, observation: observation, content: content, changedFields: changes.map(\.field),
+                now: context.run.now()
             ).with(
                 endOfCAs: CertificateRenewal.start(ofCAs: known?.latestCAStart, of: state, now: context.run.now())
                     ?? CertificateRenewal.end(ofCAs: known?.caExpiry, of: name, now: context.run.now()))
@@ -61,7 +65,7 @@ public struct ValidateCluster: Sendable {
             report.warnings =
                 HealthWarnings(
                     desired: desired, state: state, observation: observation, probes: probes,
-                    history: try await history(of: state, secrets: known), now: context.run.now()
+                    history: try await history(of: state, metadata: metadata, secrets: known), now: context.run.now()
                 ).all
             if state.hasLostSecrets(secrets) {
                 // Only the cloud can be queried without secrets. The other conditions would report outages that don't exist.
@@ -88,10 +92,11 @@ public struct ValidateCluster: Sendable {
         }
     }
 
-    private func history(of state: ClusterState, secrets: ClusterSecrets?) async throws -> HealthWarnings.History {
+    private func history(of state: ClusterState, metadata: ClusterMetadata, secrets: ClusterSecrets?) async throws -> HealthWarnings.History
+    {
         var history = HealthWarnings.History()
         history.isRotating = secrets?.rotation != nil
-        history.upgradeTarget = try await ClusterMetadata.read(for: state, in: context.store).upgradeTarget
+        history.upgradeTarget = metadata.upgradeTarget
         let backups = try await BackupStore(state.name, in: context.store).records(uid: state.uid)
         history.lastBackup = backups.compactMap { BackupID.date($0.id) }.max()
         return history

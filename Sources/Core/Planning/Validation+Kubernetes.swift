@@ -63,7 +63,8 @@ extension Validation.View {
         for entry in nodeEntries {
             let address = Address(.node, entry.name)
             guard let node = entry.providerID.flatMap({ nodes[$0] }) else {
-                problems.append(problem(address, "the machine has not joined", joinRemedy(entry)))
+                let cause = entry.hasNeverServed ? "the machine has not joined" : "its Node was deleted from Kubernetes"
+                problems.append(problem(address, cause, joinRemedy(entry)))
                 continue
             }
             problems += health(node, of: entry)

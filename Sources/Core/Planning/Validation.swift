@@ -8,13 +8,16 @@ public enum Validation {
     /// The namespace of system pods such as DNS and network policy, regardless of who installed them.
     public static let systemNamespace = "kube-system"
 
+    static let outdatedContent = "its content is not what the spec asks for"
+
+    /// - Parameter changedFields: the spec's fields that have changed since it was last applied.
     public static func report(
-        desired: Cluster, state: ClusterState, observation: Observation, content: DesiredContent, now: Date
+        desired: Cluster, state: ClusterState, observation: Observation, content: DesiredContent, changedFields: [String] = [], now: Date
     ) -> ValidationReport {
         let input = PlanningInput(desired: desired, state: state, observation: observation, hasSecrets: true, content: content, now: now)
         let isLost = (try? ControlPlaneRules.check(input, mark: ControlPlaneRules.mark(input))) == nil
         let view = View(
-            desired: desired, state: input.state, observation: observation, content: content, now: now,
+            desired: desired, state: input.state, observation: observation, content: content, changedFields: changedFields, now: now,
             statuses: input.seen.machines.mapValues(\.status),
             acceptsNoLogin: state.etcd.isInitialised && state.machines.bastions.isEmpty && observation.hosts.count > 1
                 && observation.hosts.values.allSatisfy { $0.facts == nil })
@@ -36,6 +39,7 @@ public enum Validation {
         let state: ClusterState
         let observation: Observation
         let content: DesiredContent
+        let changedFields: [String]
         let now: Date
         /// The status of each machine that the cloud has, by name.
         let statuses: [String: MachineRecord.Status]
@@ -202,7 +206,8 @@ public enum Validation {
                     problems.append(
                         problem(
                             address,
-                            facts.specDigest == nil ? "its content was not delivered yet" : "its content is not what the spec asks for",
+                            facts.specDigest == nil
+                                ? "its content was not delivered yet" : "\(Validation.outdatedContent): \(difference(facts, of: entry))",
                             update))
                 }
                 guard let version = entry.version ?? desired.spec.kubernetesVersion else { continue }
@@ -230,6 +235,19 @@ public enum Validation {
                 ? ""
                 : "; \(behind.count) of \(nodeEntries.count) machines wait for Kubernetes \(desired.spec.kubernetesVersion.map { "\($0)" } ?? "")"
             return condition("content", "files, units and binaries are as delivered\(mixture)", problems)
+        }
+
+        /// Returns why a machine's content has another digest. It names settings without their values, which may be secret.
+        private func difference(_ facts: HostFacts, of entry: MachineEntry) -> String {
+            func list(_ names: [String]) -> String {
+                names.prefix(3).joined(separator: ", ") + (names.count > 3 ? " and \(names.count - 3) more" : "")
+            }
+            let (old, new) = (facts.settings ?? [:], NodeSettings(of: entry.design, in: desired.spec).summary)
+            let settings = Set(old.keys).union(new.keys).filter { old[$0] != new[$0] }.sorted()
+            if !settings.isEmpty { return "it differs in \(list(settings))" }
+            if !changedFields.isEmpty { return "the spec has changed in \(list(changedFields))" }
+            if let release = facts.release, release != SlipwayVersion.text { return "it was installed by Slipway \(release)" }
+            return "it missed an earlier change of the spec or the keys"
         }
 
         func certificates() -> ValidationReport.Condition {
