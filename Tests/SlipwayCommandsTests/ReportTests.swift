@@ -54,7 +54,7 @@ import Testing
             let run = await shell.run("validate", "cluster", "demo", "--wait", "30s")
             #expect(run.code == 2)
             #expect(
-                run.messages == "not healthy yet: service/demo-nodes-a-1/kubelet: the service is inactive (and 1 more)\n",
+                run.messages == "not healthy yet: service/demo-nodes-a-1/kubelet: the service is inactive\n",
                 "once, not every second")
             #expect((30...40).contains(shell.clock.now.timeIntervalSince(start)))
         }

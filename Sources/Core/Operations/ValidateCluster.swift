@@ -88,7 +88,8 @@ public struct ValidateCluster: Sendable {
                 let check = DeepCheck(clients: clients, access: try await clients.api.access(state), state: state, run: context.run)
                 report = report.adding(try await check.conditions())
             }
-            return Inspection(report: isStrict ? report.strict : report, state: state, observation: observation)
+            report = (isStrict ? report.strict : report).grouped(state: state, observation: observation)
+            return Inspection(report: report, state: state, observation: observation)
         }
     }
 

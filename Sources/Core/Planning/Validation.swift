@@ -8,6 +8,10 @@ public enum Validation {
     /// The namespace of system pods such as DNS and network policy, regardless of who installed them.
     public static let systemNamespace = "kube-system"
 
+    // `RootCauses` recognizes these causes.
+    static let stoppedCluster = "the cluster is stopped"
+    static let unseenMachine = "not known: the machine does not run or does not answer"
+    static let cordonedNode = "the node is cordoned"
     static let outdatedContent = "its content is not what the spec asks for"
 
     /// - Parameter changedFields: the spec's fields that have changed since it was last applied.
@@ -75,7 +79,8 @@ public enum Validation {
                 ? condition.problems.map { problem(Address(.network, state.name), $0.cause, remedy) }
                 : [
                     problem(
-                        Address(.cluster, state.name), "the cluster is stopped: none of its \(entries.count) machines is running", remedy)
+                        Address(.cluster, state.name), "\(Validation.stoppedCluster): none of its \(entries.count) machines is running",
+                        remedy)
                 ]
             return condition
         }
@@ -165,7 +170,7 @@ public enum Validation {
 
         /// Returns the problem for a machine that couldn't be inspected, which is never reported as healthy.
         func unseen(_ address: Address, of entry: MachineEntry) -> ValidationReport.Problem {
-            problem(address, "not known: the machine does not run or does not answer", revive(entry))
+            problem(address, Validation.unseenMachine, revive(entry))
         }
 
         func services() -> ValidationReport.Condition {

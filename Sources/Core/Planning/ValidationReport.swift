@@ -34,10 +34,39 @@ public struct ValidationReport: Codable, Sendable, Equatable {
         public var remedy: String
     }
 
+    /// A problem that no other problem explains.
+    public struct RootProblem: Codable, Sendable, Equatable {
+        public var condition: String
+        public var address: String
+        public var cause: String
+        public var remedy: String
+        /// The problems that will probably end with this one.
+        public var consequences: [Consequence] = []
+    }
+
+    public struct Consequence: Codable, Sendable, Equatable {
+        public var condition: String
+        public var address: String
+        public var cause: String
+    }
+
     public var cluster: String
     public var isHealthy: Bool
     public var conditions: [Condition]
     public var warnings: [Warning] = []
+    /// The problems of all conditions, grouped by cause, with the likeliest root cause first. `grouped(state:observation:)` sets it.
+    public var rootProblems: [RootProblem] = []
+}
+
+extension ValidationReport.RootProblem {
+    public var problem: ValidationReport.Problem { ValidationReport.Problem(address: address, cause: cause, remedy: remedy) }
+
+    /// The consequences for a reader: each once, and without those that only say that a machine couldn't be inspected.
+    public var effects: [String] {
+        var seen: Set = ["\(address): \(cause)"]
+        return consequences.filter { $0.cause != Validation.unseenMachine }.map { "\($0.address): \($0.cause)" }
+            .filter { seen.insert($0).inserted }
+    }
 }
 
 extension ValidationReport.Problem {

@@ -1,0 +1,244 @@
+public import ClusterModel
+
+extension ValidationReport {
+    /// Returns the report with its `rootProblems`, and without advice to log in to a machine that refuses logins. Call it last.
+    public func grouped(state: ClusterState, observation: Observation) -> ValidationReport {
+        let causes = RootCauses(conditions, state: state, observation: observation)
+        var report = self
+        for (index, condition) in conditions.enumerated() { report.conditions[index].problems = condition.problems.map(causes.usable) }
+        report.rootProblems = causes.roots
+        return report
+    }
+}
+
+/// Decides which problem explains which. It works from addresses and the observation, so a new check needs no rule of its own. A problem
+/// that no rule explains stays a root. Problems are identified by their position in the report.
+struct RootCauses {
+    private struct Finding {
+        let condition: String
+        let problem: ValidationReport.Problem
+        let address: Address?
+    }
+
+    /// Conditions that mostly fail because of something else, even if no rule can tell what.
+    private static let symptoms: Set = ["system-pods", "addons", "autoscaler", "keeper", "warnings"]
+
+    private let state: ClusterState
+    private let observation: Observation
+    private let findings: [Finding]
+    private let readyNodes: Set<String>
+    private let pods: [String: PodObservation]
+    /// The first problem at each address, the first for each pair of condition and address, and the first for each address and cause.
+    private var byAddress: [String: Int] = [:]
+    private var byCondition: [[String]: Int] = [:]
+    private var byCause: [[String]: Int] = [:]
+    /// The fault that best explains an API that isn't ready.
+    private var apiFault: Int?
+    /// The fault of a node that is down, for each namespace with pods on it.
+    private var namespaceFaults: [String: Int] = [:]
+    private var workerFault: Int?
+
+    init(_ conditions: [ValidationReport.Condition], state: ClusterState, observation: Observation) {
+        self.state = state
+        self.observation = observation
+        findings = conditions.flatMap { condition in
+            condition.problems.map { Finding(condition: condition.name, problem: $0, address: Address(text: $0.address)) }
+        }
+        readyNodes = Set(observation.cluster.nodes.filter(\.isReady).map(\.name))
+        let allPods = findings.isEmpty ? [] : observation.cluster.workload?.pods ?? []
+        pods = Dictionary(allPods.map { ($0.title, $0) }, uniquingKeysWith: { first, _ in first })
+        for (index, finding) in findings.enumerated().reversed() {
+            byAddress[finding.problem.address] = index
+            byCondition[[finding.condition, finding.problem.address]] = index
+            byCause[[finding.problem.address, finding.problem.cause]] = index
+        }
+        apiFault = controlPlaneFault
+        var outages: [String: Int] = [:]
+        for machine in state.machines.values where machine.isNode { outages[machine.name] = outage(of: machine.name) }
+        workerFault = outages.filter { state.machines[$0.key]?.role == .worker }.values.min()
+        for pod in allPods {
+            guard let fault = outages[pod.node ?? ""] else { continue }
+            namespaceFaults[pod.namespace] = min(fault, namespaceFaults[pod.namespace] ?? fault)
+        }
+    }
+
+    /// The root problems: the store's, then those that explain others, and symptoms last. Ties keep the order of the conditions, which
+    /// runs from the cloud up to the pods.
+    var roots: [ValidationReport.RootProblem] {
+        var members = Dictionary(grouping: findings.indices, by: root)
+        let apiRoot = apiFault.map(root)
+        let ranks = members.map { index, group -> (rank: Int, index: Int) in
+            let condition = findings[index].condition
+            if condition == "store" { return (0, index) }
+            if index == apiRoot { return (1, index) }
+            return (Self.symptoms.contains(condition) ? 4 : group.count > 1 ? 2 : 3, index)
+        }
+        var order = ranks.sorted { $0 < $1 }.map(\.index)
+        // A keeper reports that it holds back only while something else is wrong.
+        if let first = order.first, let held = order.dropFirst().firstIndex(where: isHeldKeeper) {
+            let keeper = order.remove(at: held)
+            members[first, default: []].append(keeper)
+        }
+        return order.map { index in
+            let problem = usable(findings[index].problem)
+            let consequences = members[index, default: []].filter { $0 != index }.map { findings[$0] }.map {
+                ValidationReport.Consequence(condition: $0.condition, address: $0.problem.address, cause: $0.problem.cause)
+            }
+            return ValidationReport.RootProblem(
+                condition: findings[index].condition, address: problem.address, cause: problem.cause, remedy: problem.remedy,
+                consequences: consequences)
+        }
+    }
+
+    /// Returns the problem with the machine's own remedy, if its remedy would log in to a machine that is dead.
+    func usable(_ problem: ValidationReport.Problem) -> ValidationReport.Problem {
+        let words = problem.remedy.split(separator: " ")
+        let targets = zip(words, words.dropFirst(2)).filter { $0.0 == "ssh" }.map { String($0.1) }
+        guard let fault = targets.lazy.compactMap(death).first else { return problem }
+        var problem = problem
+        problem.remedy = "first repair \(findings[fault].problem.address): \(findings[fault].problem.remedy)"
+        return problem
+    }
+
+    // MARK: Rules
+
+    private func root(of index: Int) -> Int {
+        var path = [index]
+        while let next = parent(of: path[path.count - 1]) {
+            // Problems that explain each other all get the same root.
+            if let start = path.firstIndex(of: next) { return path[start...].min() ?? next }
+            path.append(next)
+        }
+        return path[path.count - 1]
+    }
+
+    /// Returns the problem that explains this one. That is the problem itself, or nil, for a root.
+    private func parent(of index: Int) -> Int? {
+        let finding = findings[index]
+        if let first = byCause[[finding.problem.address, finding.problem.cause]], first != index { return first }
+        guard let address = finding.address, address.kind != .secrets, !["store", "warnings"].contains(finding.condition) else {
+            return nil
+        }
+        if ["keeper", "autoscaler"].contains(finding.condition) {
+            return state.desired.spec.keeper == nil ? nil : totalOutage ?? apiFault
+        }
+        if let totalOutage { return totalOutage }
+        switch address.kind {
+        case .pod: return cause(ofPod: address.name)
+        case .host, .service, .etcd, .node, .route:
+            guard let machine = state.machines[String(address.name.prefix { $0 != "/" })] else { break }
+            return cause(of: index, at: address, on: machine)
+        default: break
+        }
+        return cause(ofClusterWide: finding)
+    }
+
+    private func cause(of index: Int, at address: Address, on machine: MachineEntry) -> Int? {
+        let (name, finding) = (machine.name, findings[index])
+        guard finding.problem.cause != Validation.cordonedNode else { return nil }
+        if let death = death(of: name) {
+            if death == index { return state.bastion(to: machine).flatMap { self.death(of: $0.name) } ?? find("logins", cluster) }
+            // A machine that only refuses logins still has a working node and route.
+            return [.node, .route].contains(address.kind) && readyNodes.contains(name) ? nil : death
+        }
+        switch address.kind {
+        case .service:
+            if let first = byAddress[finding.problem.address], first != index { return first }
+            let unit = address.name.split(separator: "/").last.flatMap { NodeService(rawValue: String($0)) }
+            return unit.flatMap { dependencyFault(of: $0, on: name) } ?? damage(on: name) ?? (finding.condition == "api" ? apiFault : nil)
+        case .etcd: return stoppedEtcd(on: name) ?? apiFault
+        // The first problem of a node that is down says so. Later ones, such as a full disk, may be the reason.
+        case .node where finding.condition == "nodes": return find("nodes", address) == index ? outage(of: name) : nil
+        case .node: return outage(of: name) ?? damage(on: name)
+        default: return nil
+        }
+    }
+
+    private func cause(ofPod title: String) -> Int? {
+        guard let pod = pods[title] else { return nil }
+        guard let node = pod.node else { return workerFault }
+        return outage(of: node) ?? (pod.phase == "Pending" ? damage(on: node) : nil)
+    }
+
+    private func cause(ofClusterWide finding: Finding) -> Int? {
+        switch finding.condition {
+        case "network", "machines", "certificates": return nil
+        case "logins": return find("network", Address(.network, state.name))
+        default: break
+        }
+        // A foreign node is no effect of the API.
+        if let apiFault, finding.address?.kind != .node { return apiFault }
+        let (cause, words) = (finding.problem.cause, finding.problem.remedy.split(separator: " "))
+        if let unit = ProbeRules.components.first(where: { cause.hasPrefix($0.rawValue) }) {
+            return state.machines.controlPlane.compactMap { fault(of: unit, on: $0.name) }.min()
+        }
+        // The cluster's DNS is queried through a login.
+        let refusing = observation.hosts.filter { if case .unreachable(let reason) = $0.value { cause.hasSuffix(reason) } else { false } }
+        // An add-on or webhook whose remedy is to look at a namespace may have had its pods on a node that is down.
+        let namespace = zip(words, words.dropFirst()).first { $0.0 == "--namespace" }.map { String($0.1) }
+        return refusing.keys.compactMap(death).min() ?? namespace.flatMap { namespaceFaults[$0] }
+    }
+
+    // MARK: Faults
+
+    private var cluster: Address { Address(.cluster, state.name) }
+
+    private func find(_ condition: String, _ address: Address) -> Int? { byCondition[[condition, "\(address)"]] }
+
+    private func fault(of unit: NodeService, on machine: String) -> Int? {
+        byAddress["\(Address(.service, "\(machine)/\(unit.rawValue)"))"]
+    }
+
+    private func isHeldKeeper(_ index: Int) -> Bool { findings[index].problem.cause.hasPrefix("its keeper is not making repairs") }
+
+    /// The network being down, or all machines being stopped.
+    private var totalOutage: Int? {
+        guard observation.cloud.network?.isUp == true else { return find("network", Address(.network, state.name)) }
+        return find("machines", cluster).flatMap { findings[$0].problem.cause.hasPrefix(Validation.stoppedCluster) ? $0 : nil }
+    }
+
+    /// Returns the problem that says that a machine is gone, stopped or unreachable.
+    private func death(of machine: String) -> Int? {
+        find("machines", Address(.machine, machine)) ?? find("logins", Address(.host, machine))
+    }
+
+    /// Returns the problem that says that something installed on a machine is broken. A pending change of the spec breaks nothing.
+    private func damage(on machine: String) -> Int? {
+        find("content", Address(.host, machine)).flatMap { findings[$0].problem.cause.hasPrefix(Validation.outdatedContent) ? nil : $0 }
+    }
+
+    private func stoppedEtcd(on machine: String) -> Int? {
+        guard let facts = observation.hosts[machine]?.facts, facts.services[.etcd] != "active" || !facts.hasEtcdData else { return nil }
+        return find("etcd", Address(.etcd, machine))
+    }
+
+    private func dependencyFault(of unit: NodeService, on machine: String) -> Int? {
+        switch unit {
+        case .kubelet: fault(of: .podBridge, on: machine) ?? fault(of: .containerd, on: machine)
+        case .apiserver: stoppedEtcd(on: machine)
+        case .apiAddress, .controllerManager, .scheduler: fault(of: .apiserver, on: machine)
+        case .podBridge, .containerd, .proxy, .etcd, .etcdBackup: nil
+        }
+    }
+
+    /// Returns the fault of a machine whose node isn't ready.
+    private func outage(of machine: String) -> Int? {
+        guard !readyNodes.contains(machine) else { return nil }
+        return death(of: machine) ?? fault(of: .kubelet, on: machine) ?? dependencyFault(of: .kubelet, on: machine) ?? damage(on: machine)
+            ?? find("nodes", Address(.node, machine))
+    }
+
+    private var controlPlaneFault: Int? {
+        guard observation.cluster.api.status != .ready else { return nil }
+        let machines = state.machines.controlPlane.map(\.name)
+        func first(_ fault: (String) -> Int?) -> Int? { machines.compactMap(fault).min() }
+        let hasLeader = machines.contains { observation.hosts[$0]?.facts?.etcd?.leader != nil }
+        let quorum: Int? = hasLeader ? nil : find("etcd", Address(.etcd, state.name)) ?? first { find("etcd", Address(.etcd, $0)) }
+        let candidates: [Int?] = [
+            first(death), first(stoppedEtcd), quorum,
+            first { find("services", Address(.service, "\($0)/\(NodeService.apiserver.rawValue)")) },
+            first { fault(of: .apiAddress, on: $0) }, find("network", Address(.network, state.name)), find("api", cluster),
+        ]
+        return candidates.lazy.compactMap(\.self).first
+    }
+}
