@@ -13,7 +13,8 @@ import Testing
         let problem = ValidationReport.Problem(address: text, cause: text, remedy: text)
         report.validation = ValidationReport(
             cluster: text, isHealthy: false, conditions: [.init(name: text, summary: text, problems: [problem, problem])],
-            warnings: [.init(name: text, address: text, cause: "warning \(text)", remedy: text)])
+            warnings: [.init(name: text, address: text, cause: "warning \(text)", remedy: text)],
+            rootProblems: [.init(condition: text, address: text, cause: text, remedy: text)])
         report.machines = [
             ReportedMachine(
                 name: text, pool: text, zone: text, role: .worker, instanceType: text, address: text, release: text, health: .unhealthy,

@@ -49,7 +49,11 @@ struct ReportPage {
     }
 
     private var problems: HTML? {
-        findings("Problems", (report.validation?.distinctProblems ?? []).map { [$0.address, $0.cause, $0.remedy] })
+        let rows = (report.validation?.rootProblems ?? []).map { root -> [String] in
+            let effects = ReportText.effects(of: root).joined(separator: "; ")
+            return [root.address, effects.isEmpty ? root.cause : "\(root.cause). Consequences: \(effects)", root.remedy]
+        }
+        return findings("Problems", rows)
     }
 
     private var warnings: HTML? { findings("Warnings", (report.validation?.warnings ?? []).map { [$0.address, $0.cause, $0.remedy] }) }

@@ -56,10 +56,10 @@ struct StatusText {
         // Before the cluster is built everything is missing, which the pending changes describe better.
         guard status.health != .notBuilt else { return [] }
         // The headline already states the cause.
-        if status.health == .stopped, let remedy = status.problems.first?.remedy { return paragraph(remedy, indent: 2) }
+        if status.health == .stopped, let remedy = status.rootProblems.first?.remedy { return paragraph(remedy, indent: 2) }
         // Pending rolls have their own section.
         let warnings = status.warnings.filter { $0.name != "pending-roll" }
-        let shownProblems = status.problems.prefix(listLimit)
+        let shownProblems = status.rootProblems.prefix(listLimit)
         // In the smallest layout, a problem takes the warning's place.
         let shownWarnings = warnings.prefix(max(listLimit > 1 ? 1 : 0, listLimit - shownProblems.count))
         var lines: [String] = []
@@ -71,7 +71,7 @@ struct StatusText {
             }
         }
         for warning in shownWarnings { lines += labelled("warning", .yellow, warning.cause) + paragraph(warning.remedy, indent: 2) }
-        let hidden = status.problems.count - shownProblems.count + warnings.count - shownWarnings.count
+        let hidden = status.rootProblems.count - shownProblems.count + warnings.count - shownWarnings.count
         return lines + more(hidden, "validate cluster")
     }
 

@@ -17,6 +17,7 @@ public struct ClusterStatus: Encodable, Sendable {
     public var health: Health
     /// Each problem once, even if several conditions fail because of it.
     public var problems: [ValidationReport.Problem] = []
+    public var rootProblems: [ValidationReport.RootProblem] = []
     public var warnings: [ValidationReport.Warning] = []
     public var pools: [Inspect.PoolSummary]
     public var machines: [Inspect.MachineSummary]
@@ -30,6 +31,6 @@ public struct ClusterStatus: Encodable, Sendable {
 
     /// Omits `failure`, which commands report like any other error.
     private enum CodingKeys: String, CodingKey {
-        case time, cluster, health, problems, warnings, pools, machines, pending, planningError, runs
+        case time, cluster, health, problems, rootProblems, warnings, pools, machines, pending, planningError, runs
     }
 }

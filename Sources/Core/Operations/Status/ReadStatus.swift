@@ -59,6 +59,7 @@ public struct ReadStatus: Sendable {
         var status = await stored(state)
         status.health = Self.health(of: inspection)
         status.warnings = inspection.report.warnings
+        status.rootProblems = inspection.report.rootProblems
         var known: Set<[String]> = []
         status.problems = inspection.report.conditions.flatMap(\.problems).filter { known.insert([$0.address, $0.cause]).inserted }
         var nodes: Inspect.NodeList?
