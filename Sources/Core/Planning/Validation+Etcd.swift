@@ -69,8 +69,7 @@ extension Validation.View {
 
     /// An update finishes or withdraws a join that it began, but never touches a member that someone else added.
     private func foreignRemedy(_ member: String) -> String {
-        member.isEmpty || member.hasPrefix("\(state.name)-\(MachineRole.controlPlanePool)-")
-            ? update : "Slipway didn't add it; if it isn't needed, take it out with etcdctl on a control plane machine"
+        member.isEmpty ? update : "if it isn't needed, take it out with etcdctl on a control plane machine"
     }
 
     /// Checks the membership that the running members report.

@@ -70,7 +70,8 @@ struct RootCauses {
         let ranks = members.map { index, group -> (rank: Int, index: Int) in
             let condition = findings[index].condition
             if condition == "store" { return (0, index) }
-            if index == apiRoot { return (1, index) }
+            // Expired authorities must be replaced before any certificate can be renewed.
+            if index == apiRoot || apiRoot != nil && findings[index].address?.kind == .secrets { return (1, index) }
             return (Self.symptoms.contains(condition) ? 4 : group.count > 1 ? 2 : 3, index)
         }
         var order = ranks.sorted { $0 < $1 }.map(\.index)
@@ -139,7 +140,7 @@ struct RootCauses {
         if let death = death(of: name) {
             if death == index { return state.bastion(to: machine).flatMap { self.death(of: $0.name) } ?? find("logins", cluster) }
             // A machine that only refuses logins still has a working node and route.
-            return [.node, .route].contains(address.kind) && readyNodes.contains(name) ? nil : death
+            return [.node, .route].contains(address.kind) && isUp(name) ? nil : death
         }
         switch address.kind {
         case .service:
@@ -166,11 +167,12 @@ struct RootCauses {
         case "logins": return find("network", Address(.network, state.name))
         default: break
         }
-        // A foreign node is no effect of the API.
-        if let apiFault, finding.address?.kind != .node { return apiFault }
+        // Nothing explains a node that belongs to no machine.
+        guard finding.address?.kind != .node else { return nil }
+        if let apiFault { return apiFault }
         let (cause, words) = (finding.problem.cause, finding.problem.remedy.split(separator: " "))
         if let unit = ProbeRules.components.first(where: { cause.hasPrefix($0.rawValue) }) {
-            return state.machines.controlPlane.compactMap { fault(of: unit, on: $0.name) }.min()
+            return state.machines.controlPlane.compactMap { death(of: $0.name) ?? fault(of: unit, on: $0.name) }.min()
         }
         // The cluster's DNS is queried through a login.
         let refusing = observation.hosts.filter { if case .unreachable(let reason) = $0.value { cause.hasSuffix(reason) } else { false } }
@@ -202,9 +204,20 @@ struct RootCauses {
         find("machines", Address(.machine, machine)) ?? find("logins", Address(.host, machine))
     }
 
+    /// Kubernetes calls a node ready for a while after its machine has stopped.
+    private func isUp(_ machine: String) -> Bool { readyNodes.contains(machine) && find("machines", Address(.machine, machine)) == nil }
+
+    private func expiry(on machine: String) -> Int? {
+        guard let facts = observation.hosts[machine]?.facts, let end = facts.certificatesUntil, let now = facts.time, end <= now else {
+            return nil
+        }
+        return find("certificates", Address(.host, machine))
+    }
+
     /// Returns the problem that says that something installed on a machine is broken. A pending change of the spec breaks nothing.
     private func damage(on machine: String) -> Int? {
         find("content", Address(.host, machine)).flatMap { findings[$0].problem.cause.hasPrefix(Validation.outdatedContent) ? nil : $0 }
+            ?? expiry(on: machine)
     }
 
     private func stoppedEtcd(on machine: String) -> Int? {
@@ -223,7 +236,7 @@ struct RootCauses {
 
     /// Returns the fault of a machine whose node isn't ready.
     private func outage(of machine: String) -> Int? {
-        guard !readyNodes.contains(machine) else { return nil }
+        guard !isUp(machine) else { return nil }
         return death(of: machine) ?? fault(of: .kubelet, on: machine) ?? dependencyFault(of: .kubelet, on: machine) ?? damage(on: machine)
             ?? find("nodes", Address(.node, machine))
     }
@@ -235,7 +248,7 @@ struct RootCauses {
         let hasLeader = machines.contains { observation.hosts[$0]?.facts?.etcd?.leader != nil }
         let quorum: Int? = hasLeader ? nil : find("etcd", Address(.etcd, state.name)) ?? first { find("etcd", Address(.etcd, $0)) }
         let candidates: [Int?] = [
-            first(death), first(stoppedEtcd), quorum,
+            first(death), first(expiry), first(stoppedEtcd), quorum,
             first { find("services", Address(.service, "\($0)/\(NodeService.apiserver.rawValue)")) },
             first { fault(of: .apiAddress, on: $0) }, find("network", Address(.network, state.name)), find("api", cluster),
         ]
