@@ -149,8 +149,11 @@ struct RootCauses {
             return unit.flatMap { dependencyFault(of: $0, on: name) } ?? damage(on: name) ?? (finding.condition == "api" ? apiFault : nil)
         case .etcd: return stoppedEtcd(on: name) ?? apiFault
         // The first problem of a node that is down says so. Later ones, such as a full disk, may be the reason.
-        case .node where finding.condition == "nodes": return find("nodes", address) == index ? outage(of: name) : nil
-        case .node: return outage(of: name) ?? damage(on: name)
+        case .node where finding.condition == "nodes" && !finding.problem.cause.hasPrefix("it keeps failing to"):
+            return find("nodes", address) == index ? outage(of: name) : nil
+        case .node:
+            let service = fault(of: .kubelet, on: name) ?? dependencyFault(of: .kubelet, on: name)
+            return outage(of: name) ?? service ?? damage(on: name) ?? (finding.condition == "traffic" ? networkFault : nil)
         default: return nil
         }
     }
@@ -164,12 +167,13 @@ struct RootCauses {
     private func cause(ofClusterWide finding: Finding) -> Int? {
         switch finding.condition {
         case "network", "machines", "certificates": return nil
-        case "logins": return find("network", Address(.network, state.name))
+        case "logins": return networkFault
         default: break
         }
         // Nothing explains a node that belongs to no machine.
         guard finding.address?.kind != .node else { return nil }
         if let apiFault { return apiFault }
+        if finding.condition == "api" { return networkFault }
         let (cause, words) = (finding.problem.cause, finding.problem.remedy.split(separator: " "))
         if let unit = ProbeRules.components.first(where: { cause.hasPrefix($0.rawValue) }) {
             return state.machines.controlPlane.compactMap { death(of: $0.name) ?? fault(of: unit, on: $0.name) }.min()
@@ -185,6 +189,8 @@ struct RootCauses {
 
     private var cluster: Address { Address(.cluster, state.name) }
 
+    private var networkFault: Int? { find("network", Address(.network, state.name)) }
+
     private func find(_ condition: String, _ address: Address) -> Int? { byCondition[[condition, "\(address)"]] }
 
     private func fault(of unit: NodeService, on machine: String) -> Int? {
@@ -195,7 +201,7 @@ struct RootCauses {
 
     /// The network being down, or all machines being stopped.
     private var totalOutage: Int? {
-        guard observation.cloud.network?.isUp == true else { return find("network", Address(.network, state.name)) }
+        guard observation.cloud.network?.isUp == true else { return networkFault }
         return find("machines", cluster).flatMap { findings[$0].problem.cause.hasPrefix(Validation.stoppedCluster) ? $0 : nil }
     }
 
@@ -250,7 +256,7 @@ struct RootCauses {
         let candidates: [Int?] = [
             first(death), first(expiry), first(stoppedEtcd), quorum,
             first { find("services", Address(.service, "\($0)/\(NodeService.apiserver.rawValue)")) },
-            first { fault(of: .apiAddress, on: $0) }, find("network", Address(.network, state.name)), find("api", cluster),
+            first { fault(of: .apiAddress, on: $0) }, networkFault, find("api", cluster),
         ]
         return candidates.lazy.compactMap(\.self).first
     }
