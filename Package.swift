@@ -148,7 +148,7 @@ let package = Package(
         tests("Addons", [], exclude: ["Golden"]),
         tests("SpecFormat", [yams], exclude: ["Golden"]),
         tests("KopsImport", ["Addons", "SpecFormat"]),
-        tests("Bootstrap", ["Addons", "SpecFormat", yams, crypto, subprocess], exclude: ["Facts", "Golden"]),
+        tests("Bootstrap", ["Addons", "SpecFormat", "Templates", yams, crypto, subprocess], exclude: ["Facts", "Golden"]),
         tests("PKI", [x509, crypto, yams]),
         tests(
             "StateStore", ["AWSAPI", "AWSRequests", "HostFiles", "SpecFormat", crypto, subprocess, systemPackage], exclude: ["Fixtures"]),

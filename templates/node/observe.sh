@@ -1,7 +1,8 @@
 #!/bin/sh
 # Prints what this machine is, as one JSON document on one line. Needs nothing but a shell, find, grep, sed, sha256sum and
 # systemctl, changes nothing, and works on a machine that has nothing installed yet. Arguments: the units to ask for. Environment:
-# ETCDCTL, the command that reaches this machine's own etcd member.
+# ETCDCTL, the command that reaches this machine's own etcd member; WORKER_BINARIES and CONTROL_PLANE_BINARIES, as UPSTREAM/NAME;
+# KERNEL_SETTINGS, as PATH,OPERATOR,VALUE with an operator of test(1).
 set -u
 LC_ALL=C
 export LC_ALL
@@ -32,6 +33,7 @@ now=$(date +%s)
 # The end of kubelet's certificate is its last date.
 end=$(certificates_as_der /var/lib/kubelet/pki/kubelet-client-current.pem | grep -aoE "Z$(printf '\027\015')[0-9]{12}Z" |
     sed -n '1s/^...\(..\)\(..\)\(..\)\(..\)\(..\)\(..\).*/20\1-\2-\3 \4:\5:\6/p')
+kubelet_certificate_end=$end
 if [ -n "$end" ] && end=$(date -u -d "$end" +%s 2>/dev/null) && [ "$end" -le "$now" ]; then until=$end; fi
 # shellcheck disable=SC2046 # a list
 start=$(latest_start /var/lib/kubelet/pki/kubelet-client-current.pem \
@@ -116,20 +118,143 @@ add() {
         # The name of one of our units, and one of systemd's words.
         services="$services\"$id\":\"$active\","
     fi
-    id= load= active=
+    if [ "$active" = active ]; then running="$running$id " wanted="$wanted $wants"; fi
+    id= load= active= wants=
 }
-id= load= active=
-states=$(systemctl show --property=Id,LoadState,ActiveState -- "$@" 2>/dev/null)
+id= load= active= wants= running=' ' wanted=
+states=$(systemctl show --property=Id,LoadState,ActiveState,Wants -- "$@" 2>/dev/null)
 while read -r line; do
     case $line in
     Id=*) id=${line#Id=} ;;
     LoadState=*) load=${line#LoadState=} ;;
     ActiveState=*) active=${line#ActiveState=} ;;
+    Wants=*) wants=${line#Wants=} ;;
     '') add ;;
     esac
 done <<END
 $states
 
 END
+
+# The checks below print a line for each damaged item, in the format of DamagedItem.
+checksums=$(cat /etc/slipway/content.sha256 2>/dev/null)
+is_delivered() {
+    case "$checksums
+" in *"  $1
+"*) return 0 ;; esac
+    return 1
+}
+is_running() {
+    case $running in *" $1 "*) return 0 ;; esac
+    return 1
+}
+
+# Checksums don't cover modes.
+check_scripts() {
+    for path in /opt/slipway/libexec/*; do
+        if [ ! -x "$path" ] && is_delivered "$path"; then echo "$path"; fi
+    done
+}
+
+# Digests would take seconds. The version file is written last, so a binary that is newer than it was changed afterwards.
+check_binaries() {
+    binaries=$WORKER_BINARIES
+    if is_delivered /etc/systemd/system/kube-apiserver.service; then binaries=$CONTROL_PLANE_BINARIES; fi
+    [ -e /opt/slipway/bin/.version ] || return
+    while read -r upstream number; do
+        folder=/opt/slipway/$upstream/$number
+        if [ -z "$number" ]; then upstream=kubernetes folder=/opt/slipway/bin; fi
+        for binary in $binaries; do
+            [ "${binary%/*}" = "$upstream" ] || continue
+            path=$folder/${binary#*/}
+            if [ ! -s "$path" ] || [ ! -x "$path" ] || [ "$path" -nt /opt/slipway/bin/.version ]; then echo "binary $path"; fi
+        done
+    done </opt/slipway/bin/.version
+}
+
+check_kubelet_certificate() {
+    path=/var/lib/kubelet/pki/kubelet-client-current.pem
+    # It appears when kubelet first starts.
+    [ -L "$path" ] || [ -e "$path" ] || is_running kubelet.service || return
+    if [ -z "$kubelet_certificate_end" ] || ! grep -qs '^-----END .*PRIVATE KEY-----$' "$path"; then echo "certificate $path"; fi
+}
+
+# A plugin such as Multus goes in front of Slipway's network on purpose. Its binary was then added to Slipway's plugins.
+uses_added_plugin() {
+    folder=$(sed -n 's/^ *bin_dirs* = [^"]*"\([^"]*\)".*/\1/p' /etc/containerd/config.toml 2>/dev/null)
+    for plugin in $(grep -os '"type" *: *"[A-Za-z0-9_-]*"' "$1" | cut -d '"' -f 4); do
+        case " $WORKER_BINARIES " in *" cni-plugins/$plugin "*) continue ;; esac
+        [ ! -f "$folder/$plugin" ] || return 0
+    done
+    return 1
+}
+
+# containerd uses only the first configuration in the folder.
+check_networks() {
+    own=/etc/cni/net.d/10-slipway.conflist
+    is_delivered "$own" || return
+    for path in /etc/cni/net.d/*.conf /etc/cni/net.d/*.conflist /etc/cni/net.d/*.json; do
+        if [ -f "$path" ] && [ "$path" \< "$own" ] && ! is_delivered "$path" && ! uses_added_plugin "$path"; then echo "stray $path"; fi
+    done
+}
+
+# The name is the one that this machine was installed with.
+check_pause_image() {
+    is_running containerd.service || return
+    image=$(sed -n 's/^ *sandbox_image = "\(.*\)"$/\1/p' /etc/containerd/config.toml 2>/dev/null)
+    [ -n "$image" ] || return
+    # Other checks report a containerd that doesn't respond.
+    found=$(timeout 2 ctr --namespace k8s.io images list --quiet "name==\"$image\"" 2>/dev/null) || return
+    [ -n "$found" ] || echo "image $image"
+}
+
+check_kernel() {
+    paths=
+    for setting in $KERNEL_SETTINGS; do paths="$paths ${setting%%,*}"; done
+    grep -sH . $paths | while IFS=: read -r path actual; do
+        rule=${KERNEL_SETTINGS#*"$path,"}
+        rule=${rule%% *}
+        [ -w "$path" ] && ! test "$actual" "${rule%,*}" "${rule#*,}" || continue
+        # Limits aren't raised on a shared kernel, and older releases set fewer values.
+        [ "${rule%,*}" = -eq ] || grep -qs OWN_KERNEL=yes /etc/systemd/system/kubelet.service || continue
+        if grep -qsF "${path#/proc/sys/}" /opt/slipway/libexec/slipway-kubelet-prepare /opt/slipway/libexec/slipway-pod-bridge; then
+            echo "sysctl ${path#/proc/sys/}" | tr / .
+        fi
+    done
+}
+
+check_units() {
+    for unit in $running; do
+        is_delivered "/etc/systemd/system/$unit" || continue
+        for link in /etc/systemd/system/*.wants/"$unit"; do
+            [ -L "$link" ] || ! grep -qs '^WantedBy=' "/etc/systemd/system/$unit" || echo "disabled $unit"
+        done
+    done
+    for unit in $wanted; do
+        case " $* " in *" $unit "*) continue ;; esac
+        is_delivered "/etc/systemd/system/$unit" || continue
+        # A unit that has a job is about to start.
+        case $(systemctl show --property=ActiveState,Job "$unit" 2>/dev/null) in
+        *Job=[0-9]*) ;;
+        *=inactive* | *=failed*) echo "stopped $unit" ;;
+        esac
+    done
+}
+
+if [ -e /etc/slipway/content.json ] && is_delivered /etc/systemd/system/kubelet.service; then
+    damaged=$damaged$({
+        check_scripts
+        check_binaries
+        check_kubelet_certificate
+        check_networks
+        # Starting a node puts these in place.
+        if is_running kubelet.service; then
+            check_pause_image
+            check_kernel
+            check_units "$@"
+        fi
+    } | while read -r item; do printf '"%s",' "$(json "$item")"; done)
+fi
+
 printf '{"specDigest":"%s","damagedFiles":[%s],"binaries":"%s","companions":[%s],"services":{%s},"hasEtcdData":%s,"isFormingEtcd":%s,"bootID":"%s","certificatesUntil":%s,"certificatesFrom":%s,"time":%s,"secrets":"%s","release":"%s","settings":"%s","recoveryKit":"%s","backupAge":%s,"unsentBackupAge":%s,"diskUsed":%s,"needsReboot":%s,"issuers":[%s],"etcd":%s}\n' \
     "$spec" "${damaged%,}" "$version" "${companions%,}" "${services%,}" "$data" "$forming" "$(json "$boot")" "${until:-null}" "$from" "${now:-null}" "$secrets" "$release" "$settings" "$kit" "$backup" "$unsent" "$disk" "$reboot" "${issuers%,}" "$etcd"

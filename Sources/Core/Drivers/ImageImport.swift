@@ -12,14 +12,18 @@ public struct ImageImport: Sendable {
 
     /// Imports the images that the cluster's system pods need on this machine.
     func importAll(to machine: String, state: ClusterState, progress: (String) -> Void) async throws {
+        try await importPauseImage(to: machine, state: state)
+        guard let role = state.machines[machine]?.role else { return }
+        try await bring(try await addonImages(on: role, machine: machine, state: state), to: machine, state: state, progress: progress)
+    }
+
+    func importPauseImage(to machine: String, state: ClusterState) async throws {
         try await bring(NodeImages.pause, as: "pause", to: machine, state: state) { source in
             guard let version = state.machines[machine]?.version ?? state.desired.spec.kubernetesVersion else {
                 throw SlipwayError(.bug, doing: "choosing the pod sandbox image", cause: "the Kubernetes version was not resolved")
             }
             return try await source.pauseImage(named: NodeImages.pause, for: version)
         }
-        guard let role = state.machines[machine]?.role else { return }
-        try await bring(try await addonImages(on: role, machine: machine, state: state), to: machine, state: state, progress: progress)
     }
 
     /// Returns the add-on images for a role. During a control plane upgrade, pods still run the old images, which the new release's asset

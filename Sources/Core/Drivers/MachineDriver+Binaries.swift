@@ -48,6 +48,14 @@ extension MachineDriver {
         return .changed
     }
 
+    /// Transfers the binaries again that were deleted or changed on the machine. Running services keep the old files until they restart.
+    func restoreBinaries(_ paths: [String], of input: NodeContentInput, state: ClusterState, context: StepContext) async throws {
+        guard !paths.isEmpty else { return }
+        try await login.run(RepairScript.beforeTransfer(of: paths), on: input.machine, state: state, doing: "repairing its binaries")
+        let binaries = try NodeBinaries(for: input.role, input.version, of: state.desired.spec)
+        _ = try await bring(binaries, staging: false, to: input.machine, state: state, context: context)
+    }
+
     /// Returns the lines of the machine's version file, and refuses a change that its data wouldn't survive. The planner runs the same
     /// checks, but the machine may have been stopped or unreachable then.
     private func checkedVersionFile(before binaries: NodeBinaries, on machine: String, state: ClusterState) async throws -> [Substring] {

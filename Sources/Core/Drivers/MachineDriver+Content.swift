@@ -31,6 +31,8 @@ extension MachineDriver {
         try RollbackGuard.check(secrets.mark, on: machine, facts, cluster: state.name)
         try RollbackGuard.checkRelease(of: facts, on: machine)
         try RollbackGuard.checkIssuers(of: machine, facts, state: state)
+        // The checks below run these binaries.
+        try await restoreBinaries(facts.damaged(.binary), of: input, state: state, context: context)
         let change = SettingsChange(on: facts, to: input.settings, role: input.role)
         if change?.changesFlags == true { try await checkFlags(of: input, on: machine, state: state) }
         try await copyKeeperProgram(for: input, state: state, context: context)
@@ -95,7 +97,11 @@ extension MachineDriver {
         let delivered = try await login.run(
             NodeDelivery.script(), on: machine, state: state, doing: "delivering its content", input: archive, timeout: .seconds(120))
         let changed = NodeDelivery.changedFiles(in: delivered.text)
-        var effects = content.effects(ofChanged: changed)
+        var effects = content.effects(ofChanged: changed, repairing: facts)
+        if let script = RepairScript.commands(for: facts.damagedItems) {
+            try await login.run(script, on: machine, state: state, doing: "repairing its settings")
+        }
+        if !facts.damaged(.image).isEmpty { try await images.importPauseImage(to: machine, state: state) }
         // Nothing is running on a new machine, and querying systemd for each unit would delay its start by seconds.
         if facts.specDigest == nil, facts.services.values.allSatisfy({ $0 == "inactive" }) { (effects.restart, effects.reload) = ([], []) }
         if change?.runsSetupScript == true || input.settings.rerunsSetupScript(after: changed) {
@@ -112,6 +118,11 @@ extension MachineDriver {
             let lacksEtcd: Bool = ["inactive", "failed"].contains(facts.services[.etcd] ?? "")
             let hasAPIServer: Bool = ["active", "activating"].contains(facts.services[.apiserver] ?? "")
             try await execute(effects, waits: !(lacksEtcd && hasAPIServer), isRisky: change != nil, delivery, context: context)
+        }
+        // Until now the binaries counted as damaged, so that an interrupted repair still restarts their services.
+        let binaries = facts.damaged(.binary)
+        if !binaries.isEmpty {
+            try await login.run(RepairScript.afterTransfer(of: binaries), on: machine, state: state, doing: "recording its binaries")
         }
         var manifest = ContentManifest(
             content, delivered: files, keeping: kept, certificatesUntil: expiries.min().map { Int($0.timeIntervalSince1970) },
@@ -159,12 +170,12 @@ extension MachineDriver {
         _ content: NodeContent, facts: HostFacts, secrets: ClusterSecrets, on machine: String, state: ClusterState, context: StepContext
     ) async throws -> [PresentCertificate] {
         guard !content.certificates.isEmpty else { return [] }
-        let damaged = Set(facts.damagedFiles)
+        let damaged = Set(facts.damagedItems.map(\.name))
         let machineTime = facts.time.map { Date(timeIntervalSince1970: Double($0)) }
         let script = PresentCertificates.script(for: content)
         let result = try await login.run(script, on: machine, state: state, doing: "reading its certificates")
         return PresentCertificates.parse(result.text, for: content).filter { present in
-            guard let wanted = content.certificate(named: present.name), damaged.isDisjoint(with: wanted.paths) else { return false }
+            guard let wanted = content.certificate(named: present.name), damaged.isDisjoint(with: wanted.paths + [wanted.inUse]) else { return false }
             if let start = try? CertificateDates.notBefore(pem: present.certificate), start > machineTime ?? .distantFuture { return false }
             return CertificateReuse.serves(present.certificate, for: wanted.request, secrets: secrets, now: context.run.now())
         }

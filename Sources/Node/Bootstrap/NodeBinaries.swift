@@ -18,21 +18,30 @@ public struct NodeBinaries: Sendable {
             all = []
             return
         }
-        let isControlPlane = role == .controlPlane
-        let kinds: [KubernetesBinary] = isControlPlane ? KubernetesBinary.allCases : [.kubelet, .proxy]
-        let own: [NodeBinary] = kinds.map { NodeBinary($0, version) }.sorted { $0.name < $1.name }
-        let others: [(upstream: Upstream, version: ComponentVersion?, names: [String])] = [
-            (.cniPlugins, companions?.cniPlugins, ["bridge", "host-local", "loopback", "portmap"]),
-            (.containerd, companions?.containerd, ["containerd", "containerd-shim-runc-v2", "ctr"]),
-            (.crictl, companions?.crictl, ["crictl"]),
-            (.etcd, isControlPlane ? companions?.etcd : nil, ["etcd", "etcdctl", "etcdutl"]),
-            (.runc, companions?.runc, ["runc"]),
+        func binaries(_ upstream: Upstream, _ version: String) -> [NodeBinary] {
+            Self.names(from: upstream, for: role).map { NodeBinary(upstream, version, $0) }
+        }
+        let others: [(upstream: Upstream, version: ComponentVersion?)] = [
+            (.cniPlugins, companions?.cniPlugins), (.containerd, companions?.containerd), (.crictl, companions?.crictl),
+            (.etcd, companions?.etcd), (.runc, companions?.runc),
         ]
         all =
-            own + (ecr ? Self.forECR(version) : [])
-            + others.flatMap { other in
-                other.version.map { version in other.names.map { NodeBinary(other.upstream, "\(version)", $0) } } ?? []
-            }
+            binaries(.kubernetes, "\(version)") + (ecr ? Self.forECR(version) : [])
+            + others.flatMap { other in other.version.map { binaries(other.upstream, "\($0)") } ?? [] }
+    }
+
+    /// Returns the names of the binaries that a node gets from an upstream. Both the installation and its check use this list.
+    static func names(from upstream: Upstream, for role: MachineRole) -> [String] {
+        switch upstream {
+        case .kubernetes: (role == .controlPlane ? KubernetesBinary.allCases : [.kubelet, .proxy]).map(\.rawValue).sorted()
+        case .cniPlugins: ["bridge", "host-local", "loopback", "portmap"]
+        case .containerd: ["containerd", "containerd-shim-runc-v2", "ctr"]
+        case .crictl: ["crictl"]
+        case .etcd: role == .controlPlane ? ["etcd", "etcdctl", "etcdutl"] : []
+        case .runc: ["runc"]
+        case .ecrCredentialProvider: [ReleaseTable.ecrCredentialProvider.name]
+        case .registry: []
+        }
     }
 
     /// Returns the binaries that kubelet needs to pull from ECR, which is none if it has a built-in provider.

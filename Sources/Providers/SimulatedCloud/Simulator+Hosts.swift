@@ -142,7 +142,7 @@ enum MachineScript {
             machine.crashes = nil
             return success(machine.settings ?? "")
         }
-        if script == SettingsChange.checkpointRemoval { return success("") }
+        if script == SettingsChange.checkpointRemoval || script.hasPrefix(RepairScript.prefix) { return success("") }
         if script.hasPrefix(ServiceStability.scriptPrefix) {
             machine.crashes = machine.crashes.map { $0 + 1 }
             let units = NodeService.allCases.filter { script.has(" \($0.unit)") }.map { service in
@@ -295,7 +295,7 @@ enum MachineScript {
             for unit in words(script, after: "systemctl stop") { machine.stop(unit) }
             return success("")
         }
-        if script.has("daemon-reload") || script.has("try-restart") || script.has("try-reload-or-restart") {
+        if ["daemon-reload", "try-restart", "try-reload-or-restart", "systemctl restart"].contains(where: { script.has($0) }) {
             if words(script, after: "try-restart").contains(NodeService.kubelet.unit) { machine.maxPods = machine.configuredMaxPods }
             return success("")
         }

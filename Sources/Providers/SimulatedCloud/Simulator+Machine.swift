@@ -54,8 +54,12 @@ extension Simulator.Machine {
             let leader = hasQuorum ? cluster.voters.map(\.id).min() ?? 0 : 0
             etcd = Etcd(status: [["Status": Status(header: ["member_id": own], leader: leader)]], members: members)
         }
+        var damaged = damagedFiles
+        if specDigest != nil, !hasPauseImage, services[.kubelet] == "active", services[.containerd] == "active" {
+            damaged.insert(DamagedItem(.image, NodeImages.pause).description)
+        }
         let facts = Facts(
-            specDigest: specDigest ?? "", damagedFiles: damagedFiles.sorted(),
+            specDigest: specDigest ?? "", damagedFiles: damaged.sorted(),
             binaries: binariesVersion, companions: Array(installed.dropFirst()),
             services: Dictionary(services.map { ($0.key.unit, status(of: $0.key, moment) ?? $0.value) }, uniquingKeysWith: { $1 }),
             hasEtcdData: hasEtcdData, isFormingEtcd: files[EtcdFormation.path] != nil,

@@ -53,8 +53,8 @@ extension AWSCluster {
         }
         let left = try await pods("stays", ".metadata.uid")
         try check(left == daemons, "a pod of a DaemonSet was evicted")
-        // Otherwise the machine would cordon itself again, hiding an update that uncordoned it.
-        try await store.on(Self.spare, of: Self.name, "systemctl stop slipway-spot-notice")
+        // Otherwise the machine would cordon itself again, hiding an update that uncordoned it. The update would start a stopped unit.
+        try await store.on(Self.spare, of: Self.name, "systemctl kill --signal STOP slipway-spot-notice")
         try await store.slipway("update", "cluster", Self.name, "--yes").expect(0)
         let marks = try await spareNode(
             #"{.spec.unschedulable} {.metadata.labels.node\.kubernetes\.io/exclude-from-external-load-balancers}"#)

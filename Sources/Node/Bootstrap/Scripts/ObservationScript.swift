@@ -7,7 +7,20 @@ public enum ObservationScript {
     /// A script that prints one JSON document. It exits with 0 even if nothing is installed.
     public static let text =
         "set -- \(NodeService.allCases.map(\.unit).shellWords)\nETCDCTL=\(Etcdctl.observing.shellWord)\n"
-        + NodeTemplates.observeScript
+        + installed + NodeTemplates.observeScript
+
+    /// The variables that tell the script what a node has besides its files.
+    private static var installed: String {
+        func binaries(for role: MachineRole) -> [String] {
+            Upstream.allCases.flatMap { upstream in NodeBinaries.names(from: upstream, for: role).map { "\(upstream.rawValue)/\($0)" } }
+        }
+        let settings = KernelSetting.all.map { "\($0.path),\($0.isMinimum ? "-ge" : "-eq"),\($0.value)" }
+        let lists: [(String, [String])] = [
+            ("WORKER_BINARIES", binaries(for: .worker)), ("CONTROL_PLANE_BINARIES", binaries(for: .controlPlane)),
+            ("KERNEL_SETTINGS", settings),
+        ]
+        return lists.map { "\($0)=\($1.joined(separator: " ").shellWord)\n" }.joined()
+    }
 
     /// The prefix of the entry in etcd's errors that warns of a nearly full database.
     public static let etcdNearlyFullPrefix = "its data takes"

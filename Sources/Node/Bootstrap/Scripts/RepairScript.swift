@@ -1,0 +1,57 @@
+public import ClusterModel
+
+/// Scripts for the damage that delivering a machine's files doesn't repair.
+public enum RepairScript {
+    /// The first lines of each script.
+    public static let prefix = "# Puts back what Slipway installed.\nset -eu\n"
+    /// The ending that makes containerd ignore a network's configuration. The file isn't Slipway's, so it is never deleted.
+    public static let disabledSuffix = ".disabled"
+
+    /// Returns a script for the items that a single command repairs, or nil if there are none.
+    public static func commands(for items: [DamagedItem]) -> String? {
+        let lines = items.compactMap { item -> String? in
+            let name = item.name.shellWord
+            return switch item.kind {
+            case .sysctl: KernelSetting.all.first { $0.name == item.name }.map { "echo \($0.value) >\($0.path)" }
+            case .strayNetwork: "[ ! -e \(name) ] || mv -fT \(name) \((item.name + disabledSuffix).shellWord)"
+            case .disabledUnit: "systemctl enable --no-reload --quiet \(name)"
+            case .file, .binary, .image, .certificate, .stoppedUnit: nil
+            }
+        }
+        return lines.isEmpty ? nil : prefix + lines.joined(separator: "\n")
+    }
+
+    /// Returns a script to run before binaries are transferred again. A transfer skips a file with the right digest whatever its mode, and
+    /// a download skips a folder that is marked as unpacked.
+    public static func beforeTransfer(of binaries: [String]) -> String {
+        prefix + """
+            for path in \(binaries.shellWords); do
+                rm -f "${path%/*}/.archive"
+                [ ! -f "$path" ] || chmod 755 "$path"
+            done
+            """
+    }
+
+    /// Returns a script that marks binaries as intact, by making the version file newer than they are.
+    public static func afterTransfer(of binaries: [String]) -> String {
+        prefix + "touch -c \(binaries.shellWords)\ntouch -c \(NodePaths.binariesVersion)"
+    }
+}
+
+extension NodeContent {
+    /// Returns the actions needed after these files changed and the machine's damaged items were put back.
+    public func effects(ofChanged paths: [String], repairing facts: HostFacts) -> ContentEffects {
+        var result = effects(ofChanged: paths)
+        let binaries = facts.damaged(.binary)
+        let restarted = services.filter { result.restart.contains($0) || unit(of: $0, runsAnyOf: binaries) }
+        result.restart = restarted
+        let stopped = facts.damaged(.stoppedUnit).filter { file(at: NodePaths.unit($0)) != nil && !result.starts.contains($0) }
+        result.starts += stopped
+        return result
+    }
+
+    private func unit(of service: NodeService, runsAnyOf binaries: [String]) -> Bool {
+        guard !binaries.isEmpty, case .text(let text)? = file(at: NodePaths.unit(service.unit))?.content else { return false }
+        return text.split { $0.isWhitespace || $0 == "=" }.contains { binaries.contains(String($0)) }
+    }
+}

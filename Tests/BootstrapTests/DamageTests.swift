@@ -1,0 +1,114 @@
+import Bootstrap
+import ClusterModel
+import Foundation
+import Templates
+import Testing
+
+/// Runs the observation and repair scripts in a real shell, on a worker whose root is a temporary folder.
+@Suite struct DamageTests {
+    private let root: TemporaryFolder
+    private let content: NodeContent
+    private let binaries: NodeBinaries
+
+    init() throws {
+        root = try TemporaryFolder()
+        let input = try Fixture.input(.worker)
+        content = try NodeContent.render(input)
+        let version = try #require(KubernetesVersion("1.36.3"))
+        binaries = try NodeBinaries(for: .worker, version, of: Fixture.spec(version: "1.36.3"))
+    }
+
+    @discardableResult
+    private func run(_ script: String) async throws -> String {
+        let moved = ["/etc/", "/opt/slipway", "/proc/sys/", "/var/lib/"].reduce(script) { $0.replacing($1, with: root.path + $1) }
+        let result = try await Shell.run("PATH=\(root.path)/bin:$PATH\n" + moved)
+        #expect(result.status == 0, "\(result.errors)")
+        return result.output.replacing(root.path, with: "")
+    }
+
+    private func observe() async throws -> HostFacts { try ObservationScript.facts(from: try await run(ObservationScript.text)) }
+
+    /// Only the dates of a certificate are read.
+    private static let certificate =
+        "-----BEGIN CERTIFICATE-----\n\(Data("000101000000Z\u{17}\r491231000000Z".utf8).base64EncodedString())\n"
+        + "-----END CERTIFICATE-----\n-----END PRIVATE KEY-----\n"
+
+    private func install() async throws {
+        var paths: [String] = []
+        for file in content.files {
+            guard case .text(let text) = file.content else { continue }
+            try root.write(text, to: String(file.path.dropFirst()), mode: file.path.hasPrefix(NodePaths.scripts) ? 0o755 : 0o600)
+            paths.append(file.path)
+        }
+        for binary in binaries.all { try root.write("program", to: String(binary.path.dropFirst()), mode: 0o755) }
+        for setting in KernelSetting.all { try root.write("\(setting.value)\n", to: String(setting.path.dropFirst())) }
+        try root.write(binaries.versionFileText, to: String(NodePaths.binariesVersion.dropFirst()))
+        try root.write(Self.certificate, to: "var/lib/kubelet/pki/kubelet-client-current.pem")
+        try root.write("{}", to: "etc/slipway/content.json")
+        try root.write("#!/bin/sh\necho image\n", to: "bin/ctr", mode: 0o755)
+        try root.write(
+            "#!/bin/sh\nprintf 'Id=%s\\nActiveState=active\\n\\n' containerd.service kubelet.service\n", to: "bin/systemctl", mode: 0o755)
+        try await run(
+            """
+            set -e
+            sha256sum \(paths.joined(separator: " ")) >/etc/slipway/content.sha256
+            mkdir /etc/systemd/system/multi-user.target.wants
+            ln -s ../containerd.service ../kubelet.service /etc/systemd/system/multi-user.target.wants
+            """)
+        #expect(try await observe().damagedFiles == [])
+    }
+
+    @Test func everyMissingBinaryIsReported() async throws {
+        defer { root.remove() }
+        try await install()
+        try await run("rm \(binaries.all.map(\.path).joined(separator: " "))")
+        #expect(try await observe().damaged(.binary) == binaries.all.map(\.path).sorted())
+    }
+
+    @Test func changedBinaryIsReportedUntilItsRepairEnds() async throws {
+        defer { root.remove() }
+        try await install()
+        let (kubelet, proxy) = ("\(NodePaths.binaries)/kubelet", "\(NodePaths.binaries)/kube-proxy")
+        try await run("touch -d tomorrow \(kubelet); chmod 644 \(proxy)")
+        let facts = try await observe()
+        #expect(facts.damaged(.binary) == [proxy, kubelet])
+        #expect(content.effects(ofChanged: [], repairing: facts).restart == [.proxy, .kubelet])
+        try await run(RepairScript.beforeTransfer(of: [proxy, kubelet]))
+        #expect(try await observe().damaged(.binary) == [kubelet])
+        try await run(RepairScript.afterTransfer(of: [proxy, kubelet]))
+        #expect(try await observe().damagedFiles == [])
+    }
+
+    @Test func kernelSettingsAndStrayNetworksAreRepaired() async throws {
+        defer { root.remove() }
+        try await install()
+        for setting in KernelSetting.all { try root.write("7\n", to: String(setting.path.dropFirst())) }
+        for name in ["05-cilium.conflist", "87-podman.conflist"] { try root.write(#"{"type": "other"}"#, to: "etc/cni/net.d/\(name)") }
+        let facts = try await observe()
+        // A local machine shares its kernel, so its limits aren't raised.
+        #expect(facts.damaged(.sysctl) == KernelSetting.all.filter { !$0.isMinimum }.map(\.name))
+        #expect(facts.damaged(.strayNetwork) == ["/etc/cni/net.d/05-cilium.conflist"])
+        try await run(try #require(RepairScript.commands(for: facts.damagedItems)))
+        #expect(try await observe().damagedFiles == [])
+        #expect(root.read("etc/cni/net.d/05-cilium.conflist.disabled") != nil)
+    }
+
+    @Test func certificateImageAndDisabledUnitAreReported() async throws {
+        defer { root.remove() }
+        try await install()
+        try root.write("#!/bin/sh\n", to: "bin/ctr", mode: 0o755)
+        try await run(": >/var/lib/kubelet/pki/kubelet-client-current.pem; rm /etc/systemd/system/*.wants/kubelet.service")
+        let expected = [
+            DamagedItem(.certificate, "/var/lib/kubelet/pki/kubelet-client-current.pem"), DamagedItem(.disabledUnit, "kubelet.service"),
+            DamagedItem(.image, NodeImages.pause),
+        ]
+        #expect(try await observe().damagedItems == expected)
+    }
+
+    @Test func everyKernelSettingOfTheScriptsIsListed() {
+        let scripts = NodeTemplates.kubeletPrepareScript + NodeTemplates.podBridgeScript
+        let tables = scripts.matches(of: /\n((?:fs|kernel|net|vm)\/\S+) (\d+)/).map { "/proc/sys/\($0.1) \($0.2)" }
+        let writes = scripts.matches(of: /echo (\d+) >(\/proc\/sys\/\S+)/).map { "\($0.2) \($0.1)" }
+        #expect((tables + writes).sorted() == KernelSetting.all.map { "\($0.path) \($0.value)" })
+    }
+}
