@@ -50,6 +50,23 @@ import Testing
         #expect(harness.hosts.host(1).tableScript.contains(FloatingAddress.removalScript))
     }
 
+    @Test func stoppedFloatingAddressIsReportedAndStartedAgain() async throws {
+        let harness = try await HostsHarness.withTwoHosts(Self.floating)
+        try await publish(harness)
+        // Take the checksums from the script's own commands, so that they are those of the files that it really writes.
+        let writes = harness.hosts.host(1).tableScript.matches(of: /\nput \/\S+ \d+ (?:'[^']*'|\\')+/).map(\.output).joined()
+        let intact = try await shell(
+            #"put() { echo "checksum $(printf '%s\n' "$3" | sha256sum | cut -c -64) $1"; echo "executable $1"; }"# + writes)
+        let survey = harness.hosts.host(1).survey + "installed\n\(intact)unit kube-apiserver.service active enabled\n"
+        harness.hosts.change(1) { $0.survey = survey + "unit \(FloatingAddress.unit) active enabled\n" }
+        #expect(try await peers(in: harness) == HostsCloudSpec.peersAreCurrent)
+
+        harness.hosts.change(1) { ($0.survey, $0.tableScript) = (survey + "unit \(FloatingAddress.unit) inactive enabled\n", "") }
+        #expect(try await peers(in: harness) == "broken on 192.0.2.1 (\(FloatingAddress.unit) is stopped)")
+        try await publish(harness)
+        #expect(harness.hosts.host(1).tableScript.contains("systemctl start \(FloatingAddress.unit)"))
+    }
+
     @Test(arguments: [("used", "another device"), ("distant", "not on its LAN"), ("broadcast", "broadcast address")])
     func unusableFloatingAddressIsRefused(output: String, words: String) async throws {
         let harness = try await HostsHarness.withTwoHosts()

@@ -26,7 +26,10 @@ lock_ours() {
 # put PATH MODE TEXT: replaces a file whole, and durably. Adds its path to `changed` if it differed.
 changed=
 put() {
-    [ "$(cat "$1" 2>/dev/null)" != "$3" ] || return 0
+    if printf '%s\n' "$3" | cmp -s - "$1"; then
+        [ "$2" != 755 ] || [ -x "$1" ] || chmod "$2" "$1"
+        return 0
+    fi
     mkdir -p "${1%/*}"
     printf '%s\n' "$3" >"$1.new"
     chmod "$2" "$1.new"

@@ -4,6 +4,16 @@ say() { if [ -e "$2" ] && read -r line <"$2"; then printf '%s %s\n' "$1" "$line"
 say receipt "$receipt"
 say tags "$kept/tags.json"
 say peers "$kept/digest"
+# Environment: OWN_FILES and OWN_UNITS, those that come with a table of peers.
+if [ -e "$kept/digest" ]; then
+    echo installed
+    # shellcheck disable=SC2086 # a list
+    sha256sum $OWN_FILES 2>/dev/null | sed 's/^/checksum /'
+    for path in $OWN_FILES; do [ ! -x "$path" ] || echo "executable $path"; done
+    # shellcheck disable=SC2086 # a list
+    { systemctl show --property=Id,ActiveState,UnitFileState $OWN_UNITS 2>/dev/null || :; echo; } |
+        awk -F = 'NF { unit[$1] = $2; next } { print "unit", unit["Id"], unit["ActiveState"], unit["UnitFileState"]; split("", unit) }'
+fi
 say wireguard-key "$kept/wireguard.pub"
 # The control plane's tables have the keys of hosts that don't respond.
 if [ -e "$kept/wireguard.pub" ] && grep -qsF '"role":"control-plane"' "$receipt"; then

@@ -19,18 +19,25 @@ struct FloatingAddress {
             separator: "\n")
     }
 
+    var files: [PeerTable.File] { Self.files(settings: settings) }
+
+    static func files(settings: String) -> [PeerTable.File] {
+        [
+            (settingsPath, "644", settings), ("\(NodePaths.scripts)/slipway-api-address", "755", NodeTemplates.apiAddressScript),
+            ("\(NodePaths.scripts)/slipway-api-probe", "755", NodeTemplates.apiProbeScript),
+            (unitPath, "644", HostTemplates.floatingAddressUnit),
+        ]
+    }
+
     /// A script that installs or updates the unit. The unit runs only while the API server does.
     var script: String {
-        let put = PeerTable.putCommand
+        let puts = files.map { PeerTable.putCommand($0.path, $0.mode, $0.text) }
         return """
             MISSING=\(RequiredTools.check([RequiredTools.Missing(program: "keepalived", package: "keepalived")]).shellQuoted)
             \(HostTemplates.packageFunctions)
             install_missing
             [ "$(cat \(Self.settingsPath) 2>/dev/null)" = \(settings.shellQuoted) ] || switch_off \(Self.unit)
-            \(put(Self.settingsPath, "644", settings))
-            \(put("\(NodePaths.scripts)/slipway-api-address", "755", NodeTemplates.apiAddressScript))
-            \(put("\(NodePaths.scripts)/slipway-api-probe", "755", NodeTemplates.apiProbeScript))
-            \(put(Self.unitPath, "644", HostTemplates.floatingAddressUnit))
+            \(puts.joined(separator: "\n"))
             if ! systemctl is-active --quiet \(Self.unit); then
                 systemctl enable --quiet \(Self.unit)
                 if systemctl is-active --quiet \(NodeService.apiserver.unit); then systemctl start \(Self.unit); fi

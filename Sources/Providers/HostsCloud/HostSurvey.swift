@@ -5,11 +5,22 @@ import Foundation
 struct HostSurvey: Sendable, Equatable {
     static let readingClaimFile = "reading its claim file"
 
+    /// The condition of the files and units that `PeerTable` installs.
+    struct Installation: Sendable, Equatable {
+        var checksums: [String: String] = [:]
+        var executables: Set<String> = []
+        /// The systemd state of each unit, such as `active`.
+        var states: [String: String] = [:]
+        var disabledUnits: Set<String> = []
+    }
+
     /// The claim file, or nil if the host is unclaimed.
     var claimFile: HostClaimFile?
     var tags: NetworkTags?
     /// Digest of the host's peer table and the scripts that apply it.
     var peersDigest: String?
+    /// Nil if the host has no peer table, or got a new one after the survey.
+    var installation: Installation?
     var wireGuardKey: WireGuardKey?
     /// The keys in the host's peer table, by `RANGE ADDRESS`. Only control plane hosts report them.
     var peerKeys: [String: WireGuardKey] = [:]
@@ -37,6 +48,15 @@ struct HostSurvey: Sendable, Equatable {
         }
         tags = facts.first("tags").flatMap { try? JSONDecoder().decode(NetworkTags.self, from: Data($0.utf8)) }
         peersDigest = facts.first("peers")
+        if facts.first("installed") != nil {
+            var found = Installation(executables: Set(facts.all("executable")))
+            for row in facts.rows("checksum") where row.count == 2 { found.checksums[row[1]] = row[0] }
+            for row in facts.rows("unit") where row.count >= 2 {
+                found.states[row[0]] = row[1]
+                if row.last == "disabled" { found.disabledUnits.insert(row[0]) }
+            }
+            installation = found
+        }
         wireGuardKey = facts.first("wireguard-key").flatMap(WireGuardKey.init)
         for row in facts.rows("peer-key") where row.count == 3 { peerKeys["\(row[0]) \(row[1])"] = WireGuardKey(row[2]) }
         machineID = facts.first("machine-id")

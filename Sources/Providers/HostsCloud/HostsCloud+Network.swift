@@ -58,12 +58,31 @@ extension HostsCloud {
         }
     }
 
-    /// Returns the reachable hosts with an outdated table. An unreachable host is updated by the first run after it returns.
-    func outdatedHosts(_ table: PeerTable, in cluster: ClusterIdentity) -> [HostInventory.Member] {
-        routed.filter { member in
-            claimFile(on: member.host, of: member.design.name, in: cluster) != nil
-                && (try? surveys[member.host.address]?.get().peersDigest) != table.digest(for: member)
+    /// Returns the reachable hosts whose table is outdated or damaged. An unreachable host is updated by the first run after it returns.
+    /// - Returns: each host with its damage, which is empty if the table is outdated.
+    private func outdatedHosts(_ table: PeerTable, in cluster: ClusterIdentity) -> [(member: HostInventory.Member, damage: [String])] {
+        routed.compactMap { member in
+            guard claimFile(on: member.host, of: member.design.name, in: cluster) != nil,
+                let survey = try? surveys[member.host.address]?.get()
+            else { return nil }
+            guard survey.peersDigest == table.digest(for: member) else { return (member, []) }
+            let damage = survey.installation.map { table.damage(on: member, $0) } ?? []
+            return damage.isEmpty ? nil : (member, damage)
         }
+    }
+
+    /// Returns the observed value of the network's only part.
+    func peersStatus(of cluster: ClusterIdentity) -> String {
+        func list(_ hosts: [String]) -> String { hosts.count > 3 ? "\(hosts.count) hosts" : hosts.sorted().joined(separator: ", ") }
+        let outdated = outdatedHosts(table(of: cluster), in: cluster)
+        let behind = outdated.filter(\.damage.isEmpty).map { "\($0.member.host.address)" }
+        let damaged = outdated.filter { !$0.damage.isEmpty }
+        var parts = behind.isEmpty ? [] : ["behind on \(list(behind))"]
+        if !damaged.isEmpty {
+            let items = Set(damaged.flatMap(\.damage)).sorted().joined(separator: ", ")
+            parts.append("broken on \(list(damaged.map { "\($0.member.host.address)" })) (\(items))")
+        }
+        return parts.isEmpty ? HostsCloudSpec.peersAreCurrent : parts.joined(separator: " and ")
     }
 
     private func publish(_ cluster: ClusterIdentity) async throws {
@@ -77,7 +96,7 @@ extension HostsCloud {
         isPublished = true
         let table = table(of: cluster)
         do {
-            _ = try await outdatedHosts(table, in: cluster).concurrentMap(atOnce: Self.atOnce) { member in
+            _ = try await outdatedHosts(table, in: cluster).map(\.member).concurrentMap(atOnce: Self.atOnce) { member in
                 do {
                     try await self.send(table, to: member, in: cluster)
                 } catch let error as SlipwayError {
@@ -93,7 +112,7 @@ extension HostsCloud {
 
     private func send(_ table: PeerTable, to member: HostInventory.Member, in cluster: ClusterIdentity) async throws {
         let token = cluster.token(of: member.design.name)
-        amendSurvey(of: member.host) { $0.peersDigest = nil }
+        amendSurvey(of: member.host) { survey in (survey.peersDigest, survey.installation) = (nil, nil) }
         let timeout: Duration = inventory.networkTools(for: member.design.role).isEmpty ? .seconds(60) : Self.claimTimeout
         try await run(table.script(for: member), on: member.host, token: token, doing: "installing the table of peers", timeout: timeout)
         amendSurvey(of: member.host) { $0.peersDigest = table.digest(for: member) }

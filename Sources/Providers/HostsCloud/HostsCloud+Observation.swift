@@ -89,7 +89,9 @@ extension HostsCloud {
         do {
             return .success(
                 try HostSurvey(
-                    await run(HostTemplates.surveyScript, on: host, doing: "checking who owns it", timeout: Self.responseTimeout)))
+                    await run(
+                        HostTemplates.surveyScript, on: host, PeerTable.surveyEnvironment, doing: "checking who owns it",
+                        timeout: Self.responseTimeout)))
         } catch let error as SlipwayError {
             await logins.recordFailure(
                 of: host, claimedKey: claimedKey(of: host), hasResponded: responsiveHosts.contains(host.address), error)
@@ -126,10 +128,7 @@ extension HostsCloud {
             records[member.design.name] = record(ofSilent: member, in: cluster)
         }
         guard !records.isEmpty else { return CloudObservation() }
-        let behind = outdatedHosts(table(of: cluster), in: cluster).map { "\($0.host.address)" }.sorted()
-        let peers =
-            behind.isEmpty
-            ? HostsCloudSpec.peersAreCurrent : "behind on \(behind.count > 3 ? "\(behind.count) hosts" : behind.joined(separator: ", "))"
+        let peers = peersStatus(of: cluster)
         let machines = records.values.sorted { $0.name < $1.name }
         return CloudObservation(
             network: CloudObservation.Network(

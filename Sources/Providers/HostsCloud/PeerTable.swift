@@ -6,10 +6,14 @@ import Templates
 /// The table of peers on each host, and the units that set up the pod tunnel and the API proxy from it.
 struct PeerTable: Sendable {
     private static let folder = "/var/lib/slipway-host"
+    private static let tablePath = "\(folder)/peers"
+    private static let settingsPath = "\(folder)/settings"
+    private static let tunnelService = "slipway-pod-tunnel.service"
 
     private let cluster: ClusterIdentity
     private let inventory: HostInventory
     private let text: String
+    private let checksum: String
     /// Digest of everything that is identical on all hosts.
     private let shared: String
 
@@ -22,10 +26,11 @@ struct PeerTable: Sendable {
             let key = keys[member.design.name].map { " \($0.base64)" } ?? ""
             return member.address.map { "\(member.design.podCIDR) \($0) \(member.design.role.rawValue)\(key)" }
         }.joined(separator: "\n")
+        checksum = Self.checksum(of: text)
         shared = Self.digest([text] + ([Self.kernelSettings] + Self.tunnelFiles + Self.proxyFiles).map(\.text))
     }
 
-    private typealias File = (path: String, mode: String, text: String)
+    typealias File = (path: String, mode: String, text: String)
 
     /// Keeps a restart of systemd-sysctl from cutting off the pods. The dash ignores a setting whose module isn't loaded.
     private static let kernelSettings: File = (
@@ -47,7 +52,7 @@ struct PeerTable: Sendable {
     private func settings(of member: HostInventory.Member) -> String {
         let tunnel = inventory.settings.tunnel
         return """
-            PEERS=\(Self.folder)/peers
+            PEERS=\(Self.tablePath)
             ADDRESS=\(member.address.map { "\($0)" } ?? "")
             RANGE=\(member.design.podCIDR)
             POD_CIDR=\(inventory.network.podCIDR)
@@ -63,26 +68,40 @@ struct PeerTable: Sendable {
             [shared, settings(of: member)] + (FloatingAddress(on: member, of: cluster, inventory: inventory).map { [$0.script] } ?? []))
     }
 
+    /// Returns the member's files, except the table and those of the floating address.
+    private func files(of member: HostInventory.Member) -> [File] {
+        [(Self.settingsPath, "644", settings(of: member)), Self.kernelSettings]
+            + (inventory.network.connectsPods ? Self.tunnelFiles : []) + (member.design.role == .worker ? Self.proxyFiles : [])
+    }
+
+    /// Returns the units that are always active. Each starts a service when it is needed.
+    private static func lastingUnits(among files: [File]) -> [String] {
+        files.filter { $0.path.hasSuffix(".timer") || $0.path.hasSuffix(".socket") }.compactMap(unit)
+    }
+
+    private static func unit(_ file: File) -> String? {
+        file.path.hasPrefix(NodePaths.units) ? String(file.path.dropFirst(NodePaths.units.count + 1)) : nil
+    }
+
     /// Returns a script that updates a host. A running proxy isn't restarted, since it rereads the table when it needs another API server.
     func script(for member: HostInventory.Member) -> String {
-        let hasTunnel = inventory.network.connectsPods
-        let hasProxy = member.design.role == .worker
-        let files: [File] =
-            [("\(Self.folder)/peers", "644", text), ("\(Self.folder)/settings", "644", settings(of: member)), Self.kernelSettings]
-            + (hasTunnel ? Self.tunnelFiles : []) + (hasProxy ? Self.proxyFiles : [])
-        let lasting = (hasTunnel ? ["slipway-pod-tunnel.timer"] : []) + (hasProxy ? ["slipway-api-proxy.socket"] : [])
+        let files: [File] = [(Self.tablePath, "644", text)] + files(of: member)
+        let lasting = Self.lastingUnits(among: files)
         // A missing digest means that an earlier run was interrupted, and systemd may not have loaded the units.
         var lines = ["lock_ours", "[ -e \"$kept/digest\" ] || changed=\(NodePaths.units)", "rm -f \"$kept/digest\""]
         lines += files.map { Self.putCommand($0.path, $0.mode, $0.text) }
         lines.append("case $changed in *\(NodePaths.units)*) systemctl daemon-reload ;; esac")
         if !lasting.isEmpty { lines.append("systemctl enable --quiet --no-reload --now \(lasting.shellWords)") }
-        if hasTunnel {
-            let unit = "slipway-pod-tunnel.service"
+        if inventory.network.connectsPods {
+            let unit = Self.tunnelService
             lines.append("systemctl enable --quiet --no-reload \(unit)")
             lines.append("systemctl restart \(unit) || { journalctl --unit \(unit) --lines 5 --output cat >&2; exit 1; }")
         }
-        if member.design.role == .controlPlane {
-            lines.append(FloatingAddress(on: member, of: cluster, inventory: inventory)?.script ?? FloatingAddress.removalScript)
+        if let floating = FloatingAddress(on: member, of: cluster, inventory: inventory) {
+            // Its script leaves a running unit alone, even one that was disabled or whose file it just put back.
+            lines += [floating.script, "systemctl enable --quiet \(FloatingAddress.unit)"]
+        } else if member.design.role == .controlPlane {
+            lines.append(FloatingAddress.removalScript)
         }
         lines.append("put \"$kept/digest\" 644 \(digest(for: member))")
         return lines.joined(separator: "\n")
@@ -90,6 +109,33 @@ struct PeerTable: Sendable {
 }
 
 extension PeerTable {
+    /// Variables that tell the survey which files and units to report.
+    static let surveyEnvironment: [(String, String)] = {
+        let files: [File] = [kernelSettings] + tunnelFiles + proxyFiles + FloatingAddress.files(settings: "")
+        let paths: [String] = [tablePath, settingsPath] + files.map(\.path)
+        let units: [String] = files.compactMap(unit) + [NodeService.apiserver.unit]
+        return [("OWN_FILES", paths.joined(separator: " ")), ("OWN_UNITS", units.joined(separator: " "))]
+    }()
+
+    /// Returns what was changed on a host since `script(for:)` ran there, such as `slipway-pod-tunnel.timer is stopped`.
+    func damage(on member: HostInventory.Member, _ found: HostSurvey.Installation) -> [String] {
+        let floating = FloatingAddress(on: member, of: cluster, inventory: inventory)
+        let files: [File] = files(of: member) + (floating?.files ?? [])
+        var changed = found.checksums[Self.tablePath] == checksum ? [] : [Self.tablePath]
+        for file in files {
+            let isIntact = found.checksums[file.path] == Self.checksum(of: file.text)
+            if !isIntact || file.mode == "755" && !found.executables.contains(file.path) { changed.append(file.path) }
+        }
+        var lasting = Self.lastingUnits(among: files)
+        if floating != nil, found.states[NodeService.apiserver.unit] == "active" { lasting.append(FloatingAddress.unit) }
+        let stopped = lasting.filter { ["inactive", "failed"].contains(found.states[$0] ?? "") }
+        let disabled = files.compactMap(Self.unit).filter(found.disabledUnits.contains)
+        return changed.map { "\($0) was changed" } + stopped.map { "\($0) is stopped" } + disabled.map { "\($0) is disabled" }
+    }
+
+    /// Returns the digest of the file that `putCommand` writes.
+    private static func checksum(of text: String) -> String { digest([text.hasSuffix("\n") ? text : text + "\n"]) }
+
     /// Returns the line of a host script that writes a file. The script's `put` adds the final newline.
     static func putCommand(_ path: String, _ mode: String, _ text: String) -> String {
         "put \(path) \(mode) \((text.hasSuffix("\n") ? String(text.dropLast()) : text).shellQuoted)"
