@@ -47,7 +47,8 @@ import Testing
         try root.write("{}", to: "etc/slipway/content.json")
         try root.write("#!/bin/sh\necho image\n", to: "bin/ctr", mode: 0o755)
         try root.write(
-            "#!/bin/sh\nprintf 'Id=%s\\nActiveState=active\\n\\n' containerd.service kubelet.service\n", to: "bin/systemctl", mode: 0o755)
+            "#!/bin/sh\n[ $1 = show ] && printf 'Id=%s\\nActiveState=active\\n\\n' containerd.service kubelet.service\n",
+            to: "bin/systemctl", mode: 0o755)
         try await run(
             """
             set -e

@@ -233,9 +233,9 @@ check_units() {
     for unit in $wanted; do
         case " $* " in *" $unit "*) continue ;; esac
         is_delivered "/etc/systemd/system/$unit" || continue
-        # A unit that has a job is about to start.
-        case $(systemctl show --property=ActiveState,Job "$unit" 2>/dev/null) in
-        *Job=[0-9]*) ;;
+        # A unit that has a job is about to start. One that gave up with status 65 would only do so again.
+        case $(systemctl show --property=ActiveState,Job,ExecMainStatus "$unit" 2>/dev/null) in
+        *Job=[0-9]* | *ExecMainStatus=65*) ;;
         *=inactive* | *=failed*) echo "stopped $unit" ;;
         esac
     done

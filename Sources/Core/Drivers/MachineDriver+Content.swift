@@ -175,7 +175,9 @@ extension MachineDriver {
         let script = PresentCertificates.script(for: content)
         let result = try await login.run(script, on: machine, state: state, doing: "reading its certificates")
         return PresentCertificates.parse(result.text, for: content).filter { present in
-            guard let wanted = content.certificate(named: present.name), damaged.isDisjoint(with: wanted.paths + [wanted.inUse]) else { return false }
+            guard let wanted = content.certificate(named: present.name), damaged.isDisjoint(with: wanted.paths + [wanted.inUse]) else {
+                return false
+            }
             if let start = try? CertificateDates.notBefore(pem: present.certificate), start > machineTime ?? .distantFuture { return false }
             return CertificateReuse.serves(present.certificate, for: wanted.request, secrets: secrets, now: context.run.now())
         }
