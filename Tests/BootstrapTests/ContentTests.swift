@@ -127,7 +127,8 @@ import Testing
         let text = file.content.bytes(secret: { Secret(logins[$0] ?? "") }, certificate: Fixture.certificate).revealText()
         #expect(
             text == #"{"auths":{"https://index.docker.io/v1/":{"auth":"b25l"},"registry.example:5000":{"auth":"dHdv"}}}"# + "\n")
-        #expect(!content.files.contains { $0.path.hasPrefix("/etc/containerd/certs.d") }, "containerd needs no registry configuration")
+        let registries = content.files.map(\.path).filter { $0.hasPrefix(NodePaths.registries) }
+        #expect(registries == ["\(NodePaths.registries)/slipway.invalid/hosts.toml"], "a login needs no configuration of containerd")
     }
 
     /// The spec's keys can log in alongside Slipway's own. Changing them restarts nothing.

@@ -56,7 +56,7 @@ import Testing
             assets: { _, _ in throw UnexpectedCall("assets") })
         try await images.bring([#require(ContainerImage("web:2"))], to: Sample.worker, state: state)
         let release = try #require(hosts.calls.last?.script)
-        #expect(release.contains(" slipway.dev/pause:1 ") && release.contains(" docker.io/library/web:2 "))
+        #expect(release.contains(" slipway.invalid/pause:1 slipway.dev/pause:1 ") && release.contains(" docker.io/library/web:2 "))
         #expect(hosts.calls.count == 2)
     }
 }

@@ -68,6 +68,18 @@ import Testing
         func call(_ fragment: String) -> FakeHosts.Call? { hosts.calls.first { $0.script.contains(fragment) } }
     }
 
+    @Test func pauseImageGetsItsNewNameBeforeContainerdRestarts() async throws {
+        let scenario = try Scenario()
+        scenario.facts(digest: "0123", services: #""containerd.service":"active""#)
+        try scenario.present()
+        scenario.delivery(changed: [NodePaths.containerdConfiguration])
+        let (tag, restart) = ("images tag slipway.dev/pause:1 slipway.invalid/pause:1", "try-restart containerd.service")
+        for fragment in [tag, restart, "for turn in", "content.json.new"] { scenario.hosts.on(fragment) }
+        #expect(try await scenario.run() == .changed)
+        let order = scenario.hosts.calls.compactMap { call in [tag, restart].first { call.script.contains($0) } }
+        #expect(order == [tag, restart])
+    }
+
     @Test func upToDateContentIsLeftAlone() async throws {
         let scenario = try Scenario()
         scenario.facts(digest: scenario.content.specDigest, until: Int(Sample.start.timeIntervalSince1970) + 91 * 86_400)

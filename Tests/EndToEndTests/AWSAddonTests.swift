@@ -115,7 +115,7 @@ struct AWSAddonTests {
         metadata: {name: web, labels: {app: web}}
         spec:
           serviceAccountName: web
-          containers: [{name: wait, image: "slipway.dev/pause:1", imagePullPolicy: Never}]
+          containers: [{name: wait, image: "slipway.invalid/pause:1", imagePullPolicy: Never}]
         ---
         apiVersion: v1
         kind: Service

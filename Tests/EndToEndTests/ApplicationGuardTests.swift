@@ -201,7 +201,7 @@ struct ApplicationGuardTests {
                   requiredDuringSchedulingIgnoredDuringExecution:
                     - {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: shop}}}
               containers:
-                - {name: wait, image: "slipway.dev/pause:1", imagePullPolicy: Never, envFrom: [{configMapRef: {name: shop}}]}
+                - {name: wait, image: "slipway.invalid/pause:1", imagePullPolicy: Never, envFrom: [{configMapRef: {name: shop}}]}
 
         """
 }

@@ -467,7 +467,8 @@ struct EndToEndTests {
                 0)
             try await sharedCluster.update(spec)
             let left = try await sharedCluster.on(
-                sharedCluster.worker, "find /etc/containerd/certs.d /var/lib/kubelet/config.json -type f 2>&1 || true")
+                sharedCluster.worker,
+                "find /etc/containerd/certs.d /var/lib/kubelet/config.json -type f ! -path '*/slipway.invalid/*' 2>&1 || true")
             try check(!left.contains("hosts.toml") && left.contains("No such file"), "the node still has the settings: \(left)")
         }
     }

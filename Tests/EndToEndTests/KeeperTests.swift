@@ -107,7 +107,7 @@ struct KeeperTests {
           terminationGracePeriodSeconds: 1
           hostNetwork: true
           containers:
-            - {name: wait, image: "slipway.dev/pause:1", imagePullPolicy: Never, ports: [{containerPort: 8099}]}
+            - {name: wait, image: "slipway.invalid/pause:1", imagePullPolicy: Never, ports: [{containerPort: 8099}]}
 
         """
     }.joined(separator: "---\n")

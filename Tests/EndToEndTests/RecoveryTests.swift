@@ -82,7 +82,7 @@ struct RecoveryTests {
             }
             // Changes made through the API after the restore must still reach the nodes.
             try await store.kubectl(
-                lost.name, "run", "later", "--image=slipway.dev/pause:1", "--image-pull-policy=Never", "--restart=Never")
+                lost.name, "run", "later", "--image=slipway.invalid/pause:1", "--image-pull-policy=Never", "--restart=Never")
             try await store.kubectl(lost.name, "wait", "pod/later", "--for=condition=Ready", "--timeout=5m")
             try await store.kubectl(lost.name, "delete", "pod", "later", "--wait=false")
         }

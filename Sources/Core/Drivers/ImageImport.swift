@@ -18,7 +18,7 @@ public struct ImageImport: Sendable {
     }
 
     func importPauseImage(to machine: String, state: ClusterState) async throws {
-        try await bring(NodeImages.pause, as: "pause", to: machine, state: state) { source in
+        try await bring(NodeImages.pause, formerly: NodeImages.formerPause, as: "pause", to: machine, state: state) { source in
             guard let version = state.machines[machine]?.version ?? state.desired.spec.kubernetesVersion else {
                 throw SlipwayError(.bug, doing: "choosing the pod sandbox image", cause: "the Kubernetes version was not resolved")
             }
@@ -64,7 +64,8 @@ public struct ImageImport: Sendable {
         guard let role = state.machines[machine]?.role else { return }
         let spec = state.desired.spec
         let images = Set(spec.addonImages(on: role) + spec.addonImages(on: role, for: state.heldVersion))
-        let wanted = [NodeImages.pause] + images.map { "\($0)" }.sorted()
+        // A machine uses the former name until its next update.
+        let wanted = [NodeImages.pause, NodeImages.formerPause] + images.map { "\($0)" }.sorted()
         // A failure here is made up for on the next import.
         _ = try await login.hosts.run(Self.releaseScript(keeping: wanted), on: login.endpoint(machine, state: state), timeout: .seconds(60))
     }
@@ -101,17 +102,27 @@ public struct ImageImport: Sendable {
     private static let broughtLabel = "slipway.dev/brought"
     private static let archiveLabel = "slipway.dev/archive"
 
-    /// - Parameter archive: The digest of the archive that the image must come from, or nil for any.
+    /// - Parameters:
+    ///   - formerName: Another name that the image may have, on the machine or in its archive.
+    ///   - archive: The digest of the archive that the image must come from, or nil for any.
     private func bring(
-        _ name: String, of archive: String? = nil, as fileName: String, to machine: String, state: ClusterState, isPublished: Bool = false,
+        _ name: String, formerly formerName: String? = nil, of archive: String? = nil, as fileName: String, to machine: String,
+        state: ClusterState, isPublished: Bool = false,
         from file: @Sendable (any AssetSource) async throws -> AssetFile
     ) async throws {
         let endpoint = try await login.endpoint(machine, state: state)
         let path = "/opt/slipway/\(fileName).tar"
         let filter = archive.map { " 'labels.\"\(Self.archiveLabel)\"==\($0)'" } ?? ""
+        var isPresent = "ctr --namespace k8s.io images ls -q\(filter) | grep -qxF \(name)"
+        var pinImported = Self.pin(name) + (archive.map { " \(Self.archiveLabel)=\($0)" } ?? "")
+        if let formerName {
+            let tag = "ctr --namespace k8s.io images tag \(formerName) \(name)"
+            isPresent = "{ \(isPresent) || \(tag); }"
+            pinImported = "{ \(pinImported) || { \(tag) && \(pinImported); }; }"
+        }
         // Also remove the file of an interrupted upload, in case the image has arrived by other means since.
         let there = try await login.hosts.run(
-            "ctr --namespace k8s.io images ls -q\(filter) | grep -qxF \(name) && rm -f \(path) && \(Self.pin(name)) >/dev/null",
+            "\(isPresent) && rm -f \(path) && \(Self.pin(name)) >/dev/null",
             on: endpoint, timeout: .seconds(60))
         guard there.exitStatus != 0 else { return }
         if isPublished, try await pull(name, on: endpoint) { return }
@@ -124,9 +135,8 @@ public struct ImageImport: Sendable {
         // Containerd 2 would otherwise stream the archive through its transfer service, which takes twice as long.
         let isLegacy = state.machines[machine].flatMap(state.version(of:))?.usesSystemPackages ?? true
         try await login.run(
-            "ctr --namespace k8s.io images import \(isLegacy ? "" : "--local ")\(path) && rm -f \(path) "
-                + "&& \(Self.pin(name))"
-                + (archive.map { " \(Self.archiveLabel)=\($0)" } ?? ""), on: machine, state: state,
+            "ctr --namespace k8s.io images import \(isLegacy ? "" : "--local ")\(path) && rm -f \(path) && \(pinImported)",
+            on: machine, state: state,
             doing: "importing the image \(name)",
             // A user's image can be gigabytes in size. Allow one second per mebibyte, which any disk manages.
             timeout: .seconds(120 + file.size >> 20))

@@ -101,7 +101,11 @@ extension MachineDriver {
         if let script = RepairScript.commands(for: facts.damagedItems) {
             try await login.run(script, on: machine, state: state, doing: "repairing its settings")
         }
-        if !facts.damaged(.image).isEmpty { try await images.importPauseImage(to: machine, state: state) }
+        // A new configuration may name another pause image, which must be there before containerd restarts.
+        let reconfiguresRuntime: Bool = facts.services[.containerd] == "active" && changed.contains(NodePaths.containerdConfiguration)
+        if facts.specDigest != nil && reconfiguresRuntime || !facts.damaged(.image).isEmpty {
+            try await images.importPauseImage(to: machine, state: state)
+        }
         // Nothing is running on a new machine, and querying systemd for each unit would delay its start by seconds.
         if facts.specDigest == nil, facts.services.values.allSatisfy({ $0 == "inactive" }) { (effects.restart, effects.reload) = ([], []) }
         if change?.runsSetupScript == true || input.settings.rerunsSetupScript(after: changed) {

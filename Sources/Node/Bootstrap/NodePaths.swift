@@ -46,6 +46,10 @@ public enum MachineFact: String, CaseIterable, Sendable {
 
 /// Images that nodes need but no registry serves. The driver imports them from tar archives.
 public enum NodeImages {
+    /// A reserved domain (RFC 2606), so that nobody can serve an image that containerd would pull in place of a missing one.
+    static let registry = "slipway.invalid"
     /// The container that holds a pod's namespaces.
-    public static let pause = "slipway.dev/pause:1"
+    public static let pause = "\(registry)/pause:1"
+    /// The name of the pause image on machines and in mirrors that an older Slipway set up.
+    public static let formerPause = "slipway.dev/pause:1"
 }

@@ -110,7 +110,7 @@ extension AWSCluster {
                 metadata: {labels: {app: \(name)}}
                 spec:
                   terminationGracePeriodSeconds: 1
-                  containers: [{name: wait, image: "slipway.dev/pause:1", imagePullPolicy: Never}]
+                  containers: [{name: wait, image: "slipway.invalid/pause:1", imagePullPolicy: Never}]
 
             """
         }.joined(separator: "---\n")

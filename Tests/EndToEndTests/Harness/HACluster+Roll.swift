@@ -84,7 +84,7 @@ extension HACluster {
                   nodeSelector: {slipway.dev/pool: nodes}
                   containers:
                     - name: wait
-                      image: slipway.dev/pause:1
+                      image: slipway.invalid/pause:1
                       imagePullPolicy: Never
                       resources: {requests: {memory: 3Gi}}
 

@@ -47,7 +47,7 @@ struct TwoZoneCluster: Sendable {
             spec:
               terminationGracePeriodSeconds: 1
               containers:
-                - {name: wait, image: "slipway.dev/pause:1", imagePullPolicy: Never}
+                - {name: wait, image: "slipway.invalid/pause:1", imagePullPolicy: Never}
 
         """
     }

@@ -43,7 +43,7 @@ struct SpreadPods: Sendable {
                 - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 2}
               containers:
                 - name: wait
-                  image: slipway.dev/pause:1
+                  image: slipway.invalid/pause:1
                   # Every node has it, and no registry does.
                   imagePullPolicy: Never
                   resources: {requests: {memory: 1Gi}}
@@ -67,7 +67,7 @@ struct SpreadPods: Sendable {
               tolerations: [{key: example.com/heavy, operator: Exists}]
               containers:
                 - name: wait
-                  image: slipway.dev/pause:1
+                  image: slipway.invalid/pause:1
                   # Every node has it, and no registry does.
                   imagePullPolicy: Never
                   resources: {requests: {memory: 3Gi}}

@@ -3,7 +3,7 @@ import Templates
 
 extension NodeRenderer {
     mutating func addContainerd() throws {
-        let source = "/etc/containerd/config.toml"
+        let source = NodePaths.containerdConfiguration
         let target = "/run/slipway/containerd.toml"
         let binaries = companions.map { NodeBinary.folder(.containerd, $0.containerd) }
         if let binaries {
@@ -17,7 +17,12 @@ extension NodeRenderer {
         let plugins = gates.hasCNIFolderList ? "bin_dirs = [\"\(cniBinaries)\"]" : "bin_dir = \"\(cniBinaries)\""
         addConfiguration(source, Containerd.configuration(plugins: plugins), part: .pool, effect: .restart([.containerd]))
         addScript("slipway-containerd-config", NodeTemplates.containerdConfigScript, effect: .restart([.containerd]))
-        for registry in input.registries { addRegistry(registry) }
+        // A server that can't resolve names makes a pull fail at once, without a DNS query or a request to a catch-all mirror.
+        add(
+            NodeFile(
+                "\(NodePaths.registries)/\(NodeImages.registry)/hosts.toml", mode: 0o644,
+                content: .text("server = \"https://\(NodeImages.registry)\"\ncapabilities = [\"push\"]\n"), effect: .nothing, part: .pool))
+        for registry in input.registries where registry.name != NodeImages.registry { addRegistry(registry) }
         addRegistryLogins()
         addUnit(
             .containerd, part: .pool,
@@ -139,6 +144,7 @@ enum Containerd {
 }
 
 extension NodePaths {
+    public static let containerdConfiguration = "/etc/containerd/config.toml"
     /// containerd's registry configuration, with one folder per registry.
     public static let registries = "/etc/containerd/certs.d"
     /// The folder of Debian's containernetworking-plugins package.
