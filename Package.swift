@@ -191,7 +191,7 @@ let package = Package(
             ],
             swiftSettings: swiftSettings),
         .testTarget(
-            name: "EndToEndTests", dependencies: ["ClusterModel", "HostFiles", "TestSupport", subprocess, systemPackage],
+            name: "EndToEndTests", dependencies: ["Bootstrap", "ClusterModel", "HostFiles", "TestSupport", subprocess, systemPackage],
             swiftSettings: swiftSettings),
     ]
 )

@@ -532,6 +532,14 @@ struct EndToEndTests {
         }
     }
 
+    @Test("validate names what keeps a node from starting pods, and its advice repairs the node")
+    func brokenInstallationIsNamedAndRepaired() async throws {
+        try await withHarness { harness in
+            let sharedCluster = try await harness.sharedCluster()
+            try await sharedCluster.store.expectRepairOfSample(on: try sharedCluster.worker, of: SharedCluster.name)
+        }
+    }
+
     @Test("validate reports a stopped etcd, and update --yes restarts it")
     func validateReportsStoppedEtcd() async throws {
         try await withHarness { harness in

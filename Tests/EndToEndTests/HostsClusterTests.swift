@@ -30,6 +30,7 @@ struct HostsClusterTests {
                 try await traffic.expectPodsReachEachOther(on: .w1, .w2)
                 try await expectTunnelDropsForeignPackets(mock)
                 try await expectPodNetworkWatched(cluster)
+                try await expectOwnUnitsRepaired(cluster)
 
                 try cluster.writeSpec(workers: [.w2, .w3])
                 try await traffic.expectNoFailure(through: .w2) { _ = try await cluster.update().expect(0) }
@@ -99,6 +100,15 @@ struct HostsClusterTests {
         _ = try await mock.on(.w1, "iptables -w -D \(rule)")
         let machine = try await cluster.machine(on: .w1)
         try check(output.contains("node/\(machine): no other node reaches its pods"), "validate says: \(output)")
+        try await cluster.slipway("validate", "cluster", cluster.name, "--wait", "2m").expect(0)
+    }
+
+    private func expectOwnUnitsRepaired(_ cluster: HostsCluster) async throws {
+        let (timer, script) = ("slipway-pod-tunnel.timer", "/opt/slipway/libexec/slipway-api-proxy")
+        _ = try await cluster.mock.on(.w1, "systemctl stop \(timer); echo >>\(script)")
+        let output = try await cluster.slipway("validate", "cluster", cluster.name).expect(2).output
+        try check(output.contains(timer) && output.contains(script), "validate says: \(output)")
+        _ = try await cluster.update().expect(0)
         try await cluster.slipway("validate", "cluster", cluster.name, "--wait", "2m").expect(0)
     }
 

@@ -14,7 +14,7 @@ readonly lanes=2
 readonly daily_benchmarks=(planning rolls growth validate calls state aws help hosts) long_benchmarks=(create add kubeadm)
 
 # What is left to --long.
-readonly long_suites=(RollingLongTests LegacyKubernetesTests KeeperTests AutoscalerTests OlderVersionTests OrdinaryUserTests HomeLabTests
+readonly long_suites=(RollingLongTests RepairTests LegacyKubernetesTests KeeperTests AutoscalerTests OlderVersionTests OrdinaryUserTests HomeLabTests
   SystemdHostTests PackageTests TarballTests CopiedClusterTests AWSMockSelfTests AWSPrivateTests AWSLongTests AWSKeeperTests AWSProofTests
   AWSAddonTests HostsLongTests HostsMaintenanceTests HostsKeeperTests HostsSystemsTests HostsSparesTests FrozenWorkerTests
   NodeSettingsTests ApplicationGuardTests SmokeTests)
