@@ -203,10 +203,7 @@ public enum Validation {
                     problems.append(unseen(address, of: entry))
                     continue
                 }
-                if !facts.damagedFiles.isEmpty {
-                    problems.append(
-                        problem(address, "changed since they were delivered: \(facts.damagedFiles.joined(separator: ", "))", update))
-                }
+                problems += facts.damageCauses.map { problem(address, $0, update) }
                 if let digest = try? content.specDigest(entry.design), facts.specDigest != digest {
                     problems.append(
                         problem(
