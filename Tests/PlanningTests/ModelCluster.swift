@@ -116,7 +116,7 @@ struct ModelCluster {
             observation.cloud.network?.tags[Tag.etcdMark] = mark.tag
         case .cluster(.waitForAPI): observation.cluster.api = APIHealth(status: .ready)
         case .cluster(.applyManifests(let digest)): observation.cluster.manifestsDigest = digest
-        case .cluster(.applyAddon(let digest, _)):
+        case .cluster(.applyAddon(let digest, _, _)):
             observation.cluster.addons = (observation.cluster.addons ?? [:]).merging([name: digest]) { $1 }
         case .cluster(.removeAddon): observation.cluster.addons?[name] = nil
         case .cluster(.admitNode(let design)):

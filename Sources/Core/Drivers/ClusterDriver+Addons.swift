@@ -7,8 +7,8 @@ extension ClusterDriver {
     static let deletionTimeout: Duration = .seconds(180)
 
     func applyAddon(
-        _ step: Step, digest: String, for version: KubernetesVersion?, state: ClusterState, cluster access: any ClusterAccess,
-        context: StepContext
+        _ step: Step, digest: String, for version: KubernetesVersion?, resets: Bool, state: ClusterState,
+        cluster access: any ClusterAccess, context: StepContext
     ) async throws -> StepOutcome {
         let name = step.address.name
         let cluster = RetryingAccess(access: access, run: context.run)
@@ -17,7 +17,9 @@ extension ClusterDriver {
                 .refused, doing: "installing the add-on", cause: "this version of Slipway does not support it", hint: "use a newer Slipway")
         }
         let before = try await addonRecord(of: name, state: state, cluster: cluster)
-        if let before, before.digest == digest, try await AddonRecord.lostObjects(of: [before], in: access).isEmpty { return .unchanged }
+        if !resets, let before, before.digest == digest, try await AddonRecord.lostObjects(of: [before], in: access).isEmpty {
+            return .unchanged
+        }
         let isUpgrade = before?.wasInstalled ?? false
         let all = try addon.objects(AddonInput(state.desired, of: state, for: version))
         let objects = all.filter { ChartHook($0)?.isFor(upgrade: isUpgrade) != false }
@@ -35,6 +37,11 @@ extension ClusterDriver {
         // Record every object up front, so that an interrupted run never loses track of one it applied.
         let begun = AddonRecord(name: name, digest: "", wasInstalled: isUpgrade, objects: wanted + earlier + left)
         try await cluster.apply(begun.object(cluster: state.identity))
+        if resets {
+            // An apply overwrites changed fields, but removes an added one only if Slipway owns it.
+            let edited = try await addon.edits(to: objects, spec: state.desired.spec) { try await cluster.get($0) }
+            for (reference, edits) in edited { try await cluster.takeOverFields(of: reference.object, from: edits.managers) }
+        }
         try await createNamespaces(for: objects, of: name, state: state, cluster: access, context: context)
         var own = objects.filter { ChartHook($0) == nil }
         if state.desired.spec.lists(addon: name) {

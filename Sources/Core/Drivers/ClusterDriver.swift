@@ -57,8 +57,9 @@ public struct ClusterDriver: Driver {
         case .applyManifests:
             for object in try NodeContents.manifests(state) { try await cluster.apply(object) }
             return .changed
-        case .applyAddon(let digest, let version):
-            return try await applyAddon(step, digest: digest, for: version, state: state, cluster: cluster, context: context)
+        case .applyAddon(let digest, let version, let resets):
+            return try await applyAddon(
+                step, digest: digest, for: version, resets: resets == true, state: state, cluster: cluster, context: context)
         case .removeAddon: return try await removeAddon(step, state: state, cluster: cluster, context: context)
         case .admitNode(var design):
             // The plan couldn't know which of the pool's instance types would have capacity.

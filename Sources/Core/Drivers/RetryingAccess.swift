@@ -15,6 +15,9 @@ struct RetryingAccess {
         try await retrying { try await access.forecast(applying: object) }
     }
     func apply(_ object: JSONValue) async throws { try await retrying { try await access.apply(object) } }
+    func takeOverFields(of object: JSONValue, from managers: Set<String>) async throws {
+        try await retrying { try await access.takeOverFields(of: object, from: managers) }
+    }
     func delete(_ object: JSONValue) async throws { try await retrying { try await access.delete(object) } }
 
     private func retrying<Value: Sendable>(_ call: () async throws -> Value) async throws -> Value {

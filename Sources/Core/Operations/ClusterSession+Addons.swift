@@ -4,6 +4,26 @@ import Drivers
 import Planning
 
 extension ClusterSession {
+    /// Adds the edits to the add-ons that the user wants to reset. Other plans keep edits, so they don't read them.
+    /// - Throws: `.usage` for a name that isn't in the spec.
+    func addingEdits(of names: [String], to seen: Observation, desired: Cluster) async throws -> Observation {
+        let known = desired.spec.wantedAddons.map(\.name)
+        if let unknown = names.first(where: { !known.contains($0) }) {
+            throw SlipwayError(
+                .usage, at: Address(.cluster, desired.name), doing: "resetting an add-on", cause: "the spec has no add-on named \(unknown)",
+                hint: known.isEmpty ? "run the command without --reset-addon" : "choose one of: \(known.joined(separator: ", "))")
+        }
+        guard let installed = seen.cluster.addons?.filter({ names.contains($0.key) }) else { return seen }
+        var state = try await session.known().refreshed(by: seen.cloud)
+        let access = try await clusterAccess(state)
+        state.keepVersions(before: desired)
+        state.desired = desired
+        let edited = try await Addon.editedObjects(of: installed, state: state, in: access)
+        var seen = seen
+        seen.cluster.editedObjects = edited.isEmpty ? nil : edited
+        return seen
+    }
+
     /// Adds the expected effects on Kubernetes objects to a plan: which are deleted with their add-ons, which outside changes are
     /// overwritten, and which can't be changed. Problems that the API can't predict are reported during the run.
     func addingObjectForecast(_ plan: Plan, desired: Cluster, state: ClusterState, seen: Observation, drain: DrainOverrides) async throws
@@ -19,7 +39,7 @@ extension ClusterSession {
         let addonRecords = AddonRecord.all(in: try await access.get(path: AddonRecord.listPath), cluster: state.identity)
         for index in steps {
             let version: KubernetesVersion? =
-                if case .cluster(.applyAddon(_, let version)) = plan.steps[index].action { version } else { nil }
+                if case .cluster(.applyAddon(_, let version, _)) = plan.steps[index].action { version } else { nil }
             let input = try AddonInput(desired, of: state, for: version)
             let name = plan.steps[index].address.name
             let ownership = AddonOwnership(name: name, state: state, access: access, run: context.run)

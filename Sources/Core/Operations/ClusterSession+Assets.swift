@@ -37,7 +37,7 @@ extension ClusterSession {
             machines += plan.suppliedMachines(of: known, seen: Set(hosts.filter { $0.value.facts != nil }.keys))
         }
         let addons = plan.steps.compactMap { step -> KubernetesVersion?? in
-            guard case .cluster(.applyAddon(_, let version)) = step.action else { return nil }
+            guard case .cluster(.applyAddon(_, let version, _)) = step.action else { return nil }
             return version
         }
         guard let state = known, !machines.isEmpty || !addons.isEmpty, !context.interrupt.isRequested else { return }

@@ -140,6 +140,11 @@ struct ClusterSession: Sendable {
         let full = await fullZones.byPool
         // A pool may be short of machines between two plans of one command. That must not lower its desired size.
         let sized = desired.sized(by: await memory.first(or: state))
+        var observation = observation
+        if let names = drain.resetsAddons {
+            let seen = if let observation { observation } else { try await observe() }
+            observation = try await addingEdits(of: names, to: seen, desired: desired)
+        }
         let made = try await planned(from: observation) { facts in
             var input = PlanningInput(
                 desired: sized, state: state, observation: facts, hasSecrets: version != nil, content: content,

@@ -48,6 +48,9 @@ struct FencedCluster: ClusterAccess {
     func apply(_ object: JSONValue) async throws {
         try await fence.acting(for: Self.call) { try await base.apply(object) }
     }
+    func takeOverFields(of object: JSONValue, from managers: Set<String>) async throws {
+        try await fence.acting(for: Self.call) { try await base.takeOverFields(of: object, from: managers) }
+    }
     func rewrite(path: String) async throws {
         try await fence.acting(for: Self.call) { try await base.rewrite(path: path) }
     }

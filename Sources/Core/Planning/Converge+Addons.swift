@@ -11,17 +11,22 @@ extension Converge {
         return apiReady + [manifests].compactMap { $0 } + nodes
     }
 
-    /// Adds steps for add-ons that are missing, outdated or incomplete, and returns their IDs.
+    /// Adds steps for add-ons that are missing, outdated, incomplete or to be reset, and returns their IDs.
     @discardableResult
     mutating func planAddons(_ addons: [DesiredAddon], after: [String]) -> [String] {
         let there = input.observation.cluster.addons ?? [:]
         let lost = input.observation.cluster.lostObjects ?? [:]
-        let waiting = addons.filter { there[$0.name] != $0.digest || lost[$0.name] != nil }
+        let resets = input.drain.resetsAddons ?? []
+        let edited = (input.observation.cluster.editedObjects ?? [:]).filter { resets.contains($0.key) }
+        let waiting = addons.filter { there[$0.name] != $0.digest || lost[$0.name] != nil || edited[$0.name] != nil }
         var steps: [String: String] = [:]
         for addon in Self.inOrder(waiting, behind: { addon in waiting.filter { addon.needs.contains($0.name) } }) {
-            let old = lost[addon.name].map { "without \($0.joined(separator: ", "))" }
+            let old =
+                lost[addon.name].map { "without \($0.joined(separator: ", "))" }
+                ?? edited[addon.name].map { "edited " + $0.map { "\($0.title): \($0.summary)" }.joined(separator: "; ") }
             steps[addon.name] = builder.add(
-                Address(.addon, addon.name), .cluster(.applyAddon(digest: addon.digest, version: addon.version)),
+                Address(.addon, addon.name),
+                .cluster(.applyAddon(digest: addon.digest, version: addon.version, resets: resets.contains(addon.name) ? true : nil)),
                 after: after + addon.needs.sorted().compactMap { steps[$0] },
                 reason: Reason(
                     "add-on", old: old ?? there[addon.name].map { $0.isEmpty ? "not finished" : short($0) }, new: short(addon.digest)))

@@ -57,6 +57,7 @@ enum StepText {
         case .etcd(.formEtcd(_, let members)): return "form etcd on \(members.joined(separator: ", "))"
         case .cluster(.waitForAPI): return "wait until the API responds"
         case .cluster(.applyManifests): return "apply the cluster's own roles and bindings"
+        case .cluster(.applyAddon(_, _, true?)): return "reset the add-on \(name)"
         case .cluster(.applyAddon): return name == "images" ? "copy the loaded images to the machines" : "install the add-on \(name)"
         case .cluster(.removeAddon): return "the add-on \(name)"
         case .cluster(.admitNode): return "admit node \(name)"

@@ -40,6 +40,7 @@ struct PlanClusterCommand: AsyncParsableCommand {
     @Option(name: .shortAndLong, help: "table, json or yaml.") var output: OutputFormat = .table
     @Flag(name: .shortAndLong, help: "Show every step of the plan.") var verbose = false
     @Flag(name: .long, help: "Exit with 2 if there are changes.") var detailedExitCode = false
+    @OptionGroup var resets: AddonResets
     @OptionGroup var drain: DrainLimits
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
@@ -61,7 +62,7 @@ struct PlanClusterCommand: AsyncParsableCommand {
             return try TerraformFolder(path: out).write(text, cluster: name, console: console)
         }
         let preview = Preview(console: console, output: output, detailedExitCode: detailedExitCode, isVerbose: verbose)
-        let source = file.map { ["-f", $0] } ?? []
+        let source = (file.map { ["-f", $0] } ?? []) + resets.words
         let next: ShellCommand =
             if let out { "slipway apply \(out) --yes" } else { "slipway update cluster \(name) \(words: source) --yes" }
         try await CommandContext.with(store) { context in
@@ -71,7 +72,7 @@ struct PlanClusterCommand: AsyncParsableCommand {
                 console.say("cluster \(name) is new: stored its spec")
             }
             await StoredSpec.printChanges(by: spec, context: context, console: console)
-            let created = try await ApplyPlan(context).plan(name, spec: spec, drain: drain.overrides)
+            let created = try await ApplyPlan(context).plan(name, spec: spec, drain: resets.adding(to: drain.overrides))
             if graph { console.print(PlanGraph.dot(created.plan)) } else { preview.show(created.plan) }
             if let out { try write(created, to: out, console: console) }
             try preview.finish(OperationResult(plan: created.plan, report: nil), next: next.description)

@@ -28,6 +28,7 @@ struct UpdateClusterCommand: AsyncParsableCommand {
         String?
     @Flag(help: "Create the cluster of -f if the store doesn't have it.") var create = false
     @Flag(help: "Let the file open the API or SSH to everyone.") var openToWorld = false
+    @OptionGroup var resets: AddonResets
     @OptionGroup var drain: DrainLimits
     @Flag(name: .long, help: .interactive) var interactive = false
     @OptionGroup var run: RunOptions
@@ -48,7 +49,7 @@ struct UpdateClusterCommand: AsyncParsableCommand {
             }
             await StoredSpec.printChanges(by: spec, context: context, console: console)
             let result = try await UpdateCluster(context)(
-                name, spec: spec, opensToWorld: openToWorld, yes: run.yes, drain: drain.overrides
+                name, spec: spec, opensToWorld: openToWorld, yes: run.yes, drain: resets.adding(to: drain.overrides)
             ) { preview.show($0) }
             try preview.finish(result)
         }

@@ -136,6 +136,8 @@ public struct ClusterObservation: Codable, Sendable, Equatable {
     public var addonNeeds: [String: [String]]?
     /// The workloads of each add-on that lack ready pods. Only a validation reads them.
     public var idleObjects: [String: [IdleObject]]?
+    /// The objects of each add-on that were edited outside Slipway. Only a validation and a reset read them.
+    public var editedObjects: [String: [EditedObject]]?
     /// The health of the cluster's DNS, or nil if it wasn't checked.
     public var names: APIHealth?
     /// The pods, budgets and volumes, or nil if they weren't read.
@@ -145,7 +147,7 @@ public struct ClusterObservation: Codable, Sendable, Equatable {
     private enum CodingKeys: String, CodingKey {
         case api
         case controlPlane = "masters"
-        case nodes, manifestsDigest, addons, lostObjects, addonNeeds, idleObjects, names, workload
+        case nodes, manifestsDigest, addons, lostObjects, addonNeeds, idleObjects, editedObjects, names, workload
     }
 
     public init(
@@ -171,6 +173,20 @@ public struct ClusterObservation: Codable, Sendable, Equatable {
             self.cause = cause
             self.command = command
         }
+    }
+
+    public struct EditedObject: Codable, Sendable, Equatable {
+        public var title: String
+        /// The edited fields, for example `.data.Corefile (kubectl-edit)`. Never their values, which may be secret.
+        public var fields: [String]
+
+        public init(title: String, fields: [String]) {
+            self.title = title
+            self.fields = fields
+        }
+
+        /// The first few fields, for display.
+        public var summary: String { fields.prefix(4).joined(separator: ", ") + (fields.count > 4 ? " and \(fields.count - 4) more" : "") }
     }
 
     /// The parts of the cluster's workload that matter for a drain.

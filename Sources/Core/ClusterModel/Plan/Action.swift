@@ -236,7 +236,8 @@ public enum ClusterAction: Codable, Sendable, Equatable {
     case applyManifests(digest: String)
     /// Installs or updates an add-on, and waits until it is ready.
     /// - Parameter version: the API server release to render it for, or nil for the spec's release.
-    case applyAddon(digest: String, version: KubernetesVersion? = nil)
+    /// - Parameter resets: true to undo edits to its objects, even if it is installed already.
+    case applyAddon(digest: String, version: KubernetesVersion? = nil, resets: Bool? = nil)
     /// Removes all objects of an add-on.
     case removeAddon
     /// Waits for the node, sets its pod range and labels, verifies it, and removes its startup taint.

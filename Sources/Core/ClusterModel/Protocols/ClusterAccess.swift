@@ -29,6 +29,9 @@ public protocol ClusterAccess: Sendable {
     /// Applies any object by forced server-side apply, with the field manager `slipway`. The API version, kind, name and namespace come
     /// from the object, and the resource's plural from discovery.
     func apply(_ object: JSONValue) async throws
+    /// Takes over the fields that these field managers set, so that the next `apply` removes those that it lacks. The object is identified
+    /// as for `apply`. Its metadata keeps its owners.
+    func takeOverFields(of object: JSONValue, from managers: Set<String>) async throws
     /// Performs `apply` as a dry run.
     func forecast(applying object: JSONValue) async throws -> ApplyForecast
     /// Returns the objects of a kind that have a label, as `NAMESPACE/NAME`, or as `NAME` if they are cluster-scoped. Omits objects that
@@ -57,6 +60,9 @@ public protocol ClusterAccess: Sendable {
 }
 
 extension ClusterAccess {
+    /// The default, for implementations in which `apply` replaces the whole object.
+    public func takeOverFields(of object: JSONValue, from managers: Set<String>) async throws {}
+
     /// The default, for implementations in which listing all nodes is cheap.
     public func node(_ name: String) async throws -> NodeObservation? { try await nodes().first { $0.name == name } }
 

@@ -15,9 +15,8 @@ struct APIProber: Sendable {
         try await results(of: [kubeletTest(kubelets)] + (includesScheduling ? schedulingTests : []))
     }
 
-    /// - Parameter configMaps: the ConfigMaps of the built-in add-ons, as Slipway would apply them.
     func everything(
-        kubelets: [String], pods: [PodObservation], configMaps: [JSONValue], version: KubernetesVersion?
+        kubelets: [String], pods: [PodObservation], version: KubernetesVersion?
     ) async throws -> Probes.API {
         // Older releases can't select Services by type.
         let selector = version?.isAtLeast(1, 33) == true ? "?fieldSelector=spec.type%3DLoadBalancer" : ""
@@ -30,7 +29,6 @@ struct APIProber: Sendable {
             test(\.loadBalancers) { try await items("/api/v1/services\(selector)").filter { $0["spec"]?["type"] == "LoadBalancer" } },
             test(\.budgets) { try await access.disruptionBudgets() },
             test(\.pendingClaims) { try await pendingClaims(of: pods) },
-            test(\.editedConfigMaps) { try await edited(among: configMaps) },
         ]
         let permissions =
             ["deployment", "daemon-set", "statefulset", "job", "endpointslice"].map(permissionTest(controller:))
@@ -139,16 +137,6 @@ struct APIProber: Sendable {
         let endpoints = (list?["items"]?.elements ?? []).flatMap { $0["endpoints"]?.elements ?? [] }
         if endpoints.contains(where: { $0["conditions"]?["ready"] != false }) { return true }
         return try await access.get(path: "/api/v1/namespaces/\(namespace)/services/\(service)")?["spec"]?["type"] == "ExternalName"
-    }
-
-    private func edited(among configMaps: [JSONValue]) async throws -> [Probes.EditedConfigMap] {
-        try await configMaps.concurrentMap { object -> Probes.EditedConfigMap? in
-            // A webhook may refuse the dry run. Other tests report that.
-            guard let fields = try? await access.forecast(applying: object).overwritten, !fields.isEmpty else { return nil }
-            let metadata = object["metadata"]
-            return Probes.EditedConfigMap(
-                namespace: metadata?["namespace"]?.text ?? "", name: metadata?["name"]?.text ?? "", fields: fields)
-        }.compactMap(\.self)
     }
 
     /// A claim without a pod may be pending on purpose, until its first use.

@@ -1,4 +1,3 @@
-import Addons
 import Bootstrap
 import ClusterModel
 import Drivers
@@ -32,16 +31,8 @@ struct Prober: Sendable {
             },
             api: {
                 try await api.everything(
-                    kubelets: networked.sorted(), pods: pods, configMaps: Self.builtInConfigMaps(of: state), version: version)
+                    kubelets: networked.sorted(), pods: pods, version: version)
             })
-    }
-
-    /// Users' own manifests are left out, because their controllers may change them on purpose.
-    private static func builtInConfigMaps(of state: ClusterState) -> [JSONValue] {
-        guard let input = try? AddonInput(state.desired, of: state, for: state.heldVersion) else { return [] }
-        let manifests = Set((state.desired.spec.manifests ?? []).map(\.name))
-        let addons = state.desired.spec.wantedAddons.filter { !manifests.contains($0.name) }
-        return addons.flatMap { (try? $0.objects(input)) ?? [] }.filter { $0["kind"] == "ConfigMap" }
     }
 
     /// Runs the tests of one machine, with the control plane as its peers. Their number doesn't depend on the size of the cluster.

@@ -125,13 +125,12 @@ public struct HealthWarnings: Sendable {
     }
 
     private var edits: [Warning] {
-        (probes.api?.editedConfigMaps ?? []).map { map in
-            warning(
-                "edited",
-                "the ConfigMap \(map.namespace)/\(map.name) was edited, and the next change to its add-on will overwrite "
-                    + map.fields.joined(separator: ", "),
-                "to reset it now: \(state.kubectl) delete configmap --namespace \(map.namespace) \(map.name); "
-                    + "then run: slipway update cluster \(state.name) --yes; then restart the pods that read it")
+        (observation.cluster.editedObjects ?? [:]).sorted { $0.key < $1.key }.flatMap { addon, objects in
+            objects.map { object in
+                warning(
+                    "edited", "the \(object.title) was edited, and differs from the add-on \(addon) in \(object.summary)",
+                    "to discard the edits: slipway update cluster \(state.name) --reset-addon \(addon) --yes")
+            }
         }
     }
 

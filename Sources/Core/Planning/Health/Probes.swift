@@ -33,20 +33,6 @@ public struct Probes: Sendable {
         }
     }
 
-    /// A ConfigMap of a built-in add-on that someone other than Slipway has changed.
-    public struct EditedConfigMap: Sendable {
-        public var namespace: String
-        public var name: String
-        /// Each changed field with its manager, for example `.data.Corefile (kubectl-edit)`.
-        public var fields: [String]
-
-        public init(namespace: String, name: String, fields: [String]) {
-            self.namespace = namespace
-            self.name = name
-            self.fields = fields
-        }
-    }
-
     /// The tests that go through the Kubernetes API.
     public struct API: Sendable {
         /// How long ago each leader lease was renewed, by this machine's clock. A component without a lease is absent.
@@ -61,7 +47,6 @@ public struct Probes: Sendable {
         public var kubeletFailures: [String: String] = [:]
         /// A permission that the scheduler, the controller manager or kube-proxy needs, but lacks.
         public var missingPermissions: [NodeService: String] = [:]
-        public var editedConfigMaps: [EditedConfigMap] = []
         public var loadBalancers: [JSONValue] = []
         public var budgets: [DisruptionBudget] = []
         /// The claims that unscheduled pods wait for, as `NAMESPACE/NAME`.

@@ -49,6 +49,8 @@ public struct DrainOverrides: Codable, Sendable, Equatable {
     public var isForced: Bool?
     /// Move on after a drain without waiting for the evicted pods to run again.
     public var skipsPodWait: Bool?
+    /// The add-ons whose edits are discarded, or nil if there are none.
+    public var resetsAddons: [String]?
 
     public init(
         timeout: Seconds? = nil, deletesEmptyDirData: Bool = false, deletesUnmanagedPods: Bool = false, deletesVolumes: Bool? = nil,

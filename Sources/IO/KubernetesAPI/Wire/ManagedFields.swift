@@ -24,6 +24,30 @@ enum ManagedFields {
         return [.object(own)] + entries.filter { !isKubectl($0) && !isOurs($0) }
     }
 
+    /// Returns the entries with the fields of `editors`, apart from metadata, transferred to `manager`. Returns nil if they own none.
+    static func handedOver(_ entries: [JSONValue], from editors: Set<String>, to manager: String) -> [JSONValue]? {
+        var rest = entries
+        let ours = rest.firstIndex { $0["manager"]?.text == manager && $0["operation"] == "Apply" && $0["subresource"] == nil }
+        var own = ours.map { rest.remove(at: $0).members }
+        var kept: [JSONValue] = []
+        for entry in rest {
+            var fields = entry["fieldsV1"]?.members ?? [:]
+            let metadata = fields.removeValue(forKey: "f:metadata")
+            // Field names differ between API versions.
+            guard editors.contains(entry["manager"]?.text ?? ""), entry["subresource"] == nil, !fields.isEmpty,
+                own == nil || own?["apiVersion"] == entry["apiVersion"]
+            else {
+                kept.append(entry)
+                continue
+            }
+            var merged = own ?? entry.merging(["manager": .string(manager), "operation": "Apply"]).members
+            merged["fieldsV1"] = union(own?["fieldsV1"], .object(fields))
+            own = merged
+            if let metadata { kept.append(.object(entry.members.merging(["fieldsV1": ["f:metadata": metadata]]) { $1 })) }
+        }
+        return kept == rest ? nil : own.map { [.object($0)] + kept }
+    }
+
     /// Returns the fields, such as `.data.b`, that `kubectl apply` set and `object` omits. They are removed once Slipway owns them.
     static func leaving(_ there: JSONValue, without object: JSONValue) -> [String] {
         let annotation = there["metadata"]?["annotations"]?["kubectl.kubernetes.io/last-applied-configuration"]?.text

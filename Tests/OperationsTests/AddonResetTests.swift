@@ -1,0 +1,85 @@
+import ClusterModel
+import Planning
+import SimulatedCloud
+import TestSupport
+import Testing
+
+@testable import Operations
+
+/// Edits to an add-on's objects, from the warning to the reset.
+@Suite struct AddonResetTests {
+    private static let created: CreatedCluster = {
+        var cluster = Fixtures.cluster()
+        cluster.spec.addons = [AddonSpec(name: AddonSpec.dns)]
+        return CreatedCluster(cluster)
+    }()
+
+    private func resetting(_ name: String = "dns") -> DrainOverrides {
+        var overrides = DrainOverrides()
+        overrides.resetsAddons = [name]
+        return overrides
+    }
+
+    private func reset(_ harness: Harness, _ name: String = "dns", yes: Bool = true) async throws -> Plan {
+        try await UpdateCluster(harness.context)("demo", yes: yes, drain: resetting(name)) { _ in }.plan
+    }
+
+    private func warnings(_ harness: Harness) async throws -> [ValidationReport.Warning] {
+        try await ValidateCluster(harness.context)("demo").warnings.filter { $0.name == "edited" }
+    }
+
+    private func emptyRole(_ harness: Harness) async throws { try await edit("ClusterRole/system:coredns", ["rules": []], harness) }
+
+    private func changeSelector(_ harness: Harness) async throws {
+        try await edit("Service/kube-system/kube-dns", ["spec": ["selector": ["k8s-app": "other"]]], harness)
+    }
+
+    private func edit(_ key: String, _ patch: JSONValue, _ harness: Harness) async throws {
+        harness.simulator.network(try await harness.uid) { $0.objects[key] = $0.objects[key]?.merging(patch) }
+    }
+
+    @Test func editsAreReportedAndKeptUntilReset() async throws {
+        try await Self.created.copy { harness in
+            #expect(try await warnings(harness).isEmpty)
+            try await emptyRole(harness)
+            try await changeSelector(harness)
+            let found = try await warnings(harness)
+            #expect(
+                found.map(\.cause) == [
+                    "the ClusterRole system:coredns was edited, and differs from the add-on dns in .rules",
+                    "the Service kube-system/kube-dns was edited, and differs from the add-on dns in .spec.selector.k8s-app",
+                ])
+            #expect(found.allSatisfy { $0.remedy.hasSuffix(": slipway update cluster demo --reset-addon dns --yes") })
+            #expect(try await harness.update().plan.isEmpty)
+
+            let preview = try await reset(harness, yes: false)
+            #expect(preview.steps.map(\.id) == ["addon/dns#apply-addon"])
+            #expect(preview.steps.first?.reason.old?.hasPrefix("edited ClusterRole system:coredns: .rules; Service") == true)
+            #expect(try await warnings(harness).count == 2)
+
+            _ = try await reset(harness)
+            #expect(try await warnings(harness).isEmpty)
+            #expect(try await reset(harness).isEmpty)
+        }
+    }
+
+    @Test func savedPlanResetsOnlyTheEditsThatWereReviewed() async throws {
+        try await Self.created.copy { harness in
+            let apply = ApplyPlan(harness.context)
+            try await emptyRole(harness)
+            let stale = try await apply.plan("demo", drain: resetting())
+            try await changeSelector(harness)
+            try await expectError(.refused) { _ = try await apply(stale, yes: true) { _ in } }
+            let saved = try await apply.plan("demo", drain: resetting()).encoded()
+            _ = try await apply(try PlanFile.decode(saved, from: "plan"), yes: true) { _ in }
+            #expect(try await warnings(harness).isEmpty)
+        }
+    }
+
+    @Test func unknownAddonIsAUsageError() async throws {
+        try await Self.created.copy { harness in
+            let error = try await expectError(.usage) { _ = try await reset(harness, "coredns") }
+            #expect(error.hint == "choose one of: dns")
+        }
+    }
+}
