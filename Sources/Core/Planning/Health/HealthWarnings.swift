@@ -99,15 +99,21 @@ public struct HealthWarnings: Sendable {
     private var budgets: [Warning] {
         let exhausted = (probes.api?.budgets ?? []).filter { $0.disruptionsAllowed < 1 }
         guard !exhausted.isEmpty else { return [] }
-        let evictable = Dictionary(
-            grouping: pods.filter { $0.isReady && !$0.isEnding && $0.controller?.kind != "DaemonSet" }, by: \.namespace)
+        let active = Dictionary(grouping: pods.filter { !$0.isFinished && $0.controller?.kind != "DaemonSet" }, by: \.namespace)
+        let down = Set(observation.cluster.nodes.filter { !$0.isReady }.map(\.name))
         return exhausted.compactMap { budget in
-            guard let node = evictable[budget.namespace]?.first(where: budget.covers)?.node else { return nil }
-            return warning(
-                "budget",
-                "the PodDisruptionBudget \(budget.namespace)/\(budget.name) allows no eviction, so the next rolling update will stop at \(node)",
-                "add a replica or relax the budget: \(command: "\(state.kubectl) describe pdb --namespace \(budget.namespace) \(budget.name)")"
-            )
+            let covered = active[budget.namespace]?.filter(budget.covers) ?? []
+            // During an outage, a budget is used up because it does its job. The node is the problem, and is reported as one.
+            let isOutage = covered.contains { $0.node.map(down.contains) ?? !down.isEmpty }
+            guard !isOutage, let node = covered.first(where: \.isServing)?.node else { return nil }
+            let cause =
+                "the PodDisruptionBudget \(budget.namespace)/\(budget.name) allows no eviction, so the next rolling update will stop at \(node)"
+            guard let unready = covered.first(where: { !$0.isReady && !$0.isEnding }) else {
+                let command: ShellCommand = "\(state.kubectl) describe pdb --namespace \(budget.namespace) \(budget.name)"
+                return warning("budget", cause, "add a replica or relax the budget: \(command)")
+            }
+            let command: ShellCommand = "\(state.kubectl) describe pod --namespace \(unready.namespace) \(unready.name)"
+            return warning("budget", cause, "one of its pods isn't ready; see why: \(command)")
         }
     }
 
