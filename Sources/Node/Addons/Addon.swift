@@ -160,10 +160,12 @@ extension AddonInput {
     }
 
     /// Tolerations that allow the control plane only if there are no workers.
-    var tolerations: String {
+    var tolerations: String { tolerations(adding: []) }
+
+    func tolerations(adding more: [String]) -> String {
         let roles = workers == 0 ? ["node-role.kubernetes.io/control-plane", "node-role.kubernetes.io/master"] : []
         let own = taintsToTolerate.map { "{key: \"\($0.key)\", operator: Exists, effect: \($0.effect.rawValue)}" }
-        let all = ["{key: CriticalAddonsOnly, operator: Exists}"] + roles.map { "{key: \($0), effect: NoSchedule}" } + own
+        let all = ["{key: CriticalAddonsOnly, operator: Exists}"] + roles.map { "{key: \($0), effect: NoSchedule}" } + own + more
         return "[\(all.joined(separator: ", "))]"
     }
 }

@@ -8,6 +8,13 @@ struct DNSManifests {
     /// One replica per 16 workers, and at least two, because pods depend on DNS.
     private var replicas: Int { max(2, (input.workers + 15) / 16) }
 
+    /// By default, a pod waits five minutes for its node. An unreachable node has been silent for 40 seconds or more already, but one
+    /// that isn't ready may only be restarting containerd.
+    private static let lostNodeTolerations = [
+        "{key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 0}",
+        "{key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 30}",
+    ]
+
     private var configuration: String {
         let kubernetes = [
             "kubernetes cluster.local in-addr.arpa ip6.arpa {", "    pods insecure", "    fallthrough in-addr.arpa ip6.arpa", "    ttl 30",
@@ -93,7 +100,7 @@ struct DNSManifests {
               priorityClassName: system-cluster-critical
               serviceAccountName: coredns
               nodeSelector: {kubernetes.io/os: linux}
-              tolerations: \(input.tolerations)
+              tolerations: \(input.tolerations(adding: Self.lostNodeTolerations))
               topologySpreadConstraints:
                 - maxSkew: 1
                   topologyKey: kubernetes.io/hostname
