@@ -218,7 +218,7 @@ import Testing
             .machine(.startEtcd), .machine(.startServices(services: [.kubelet])), .machine(.stopServices(services: [.kubelet])),
             .etcd(.formEtcd(token: "t", members: ["m"])), .etcd(.joinEtcd),
             .etcd(.leaveEtcd), .etcd(.handOverEtcd), .etcd(.restoreEtcd(backup: "b", machine: "m", members: ["m"])), .cluster(.waitForAPI),
-            .cluster(.applyManifests(digest: "f")), .cluster(.applyAddon(digest: "f")), .cluster(.removeAddon),
+            .cluster(.applyManifests(digest: "f")), .cluster(.applyAddon(digest: "f")), .cluster(.removeAddon), .cluster(.spreadDNS),
             .cluster(.admitNode(design: DesiredNode(podCIDR: machine.podCIDR, labels: [:], taints: []))), .cluster(.deleteNode),
             .cloud(.publishIssuer(url: "https://a.example.com")), .record(.useIssuer(url: "https://a.example.com")),
             .cloud(.withdrawIssuers(providers: ["https://a.example.com"], stores: ["s3://tokens"])),

@@ -63,6 +63,10 @@ extension ClusterDriver {
         if hasManifests ? true : try await hasNetwork(state, access) {
             for object in own { try await waitUntilServing(object, state: state, cluster: access, context: context) }
         }
+        // The plan has a step for this only if it could observe DNS pods.
+        if name == AddonSpec.dns, !isUpgrade, try await hasNetwork(state, access) {
+            _ = try await spreadDNS(state: state, cluster: access, context: context)
+        }
         let done = AddonRecord(name: name, digest: digest, objects: wanted.filter { !ended.contains($0) } + earlier)
         try await cluster.apply(done.object(cluster: state.identity))
         return .changed

@@ -61,6 +61,7 @@ public struct ClusterDriver: Driver {
             return try await applyAddon(
                 step, digest: digest, for: version, resets: resets == true, state: state, cluster: cluster, context: context)
         case .removeAddon: return try await removeAddon(step, state: state, cluster: cluster, context: context)
+        case .spreadDNS: return try await spreadDNS(state: state, cluster: cluster, context: context)
         case .admitNode(var design):
             // The plan couldn't know which of the pool's instance types would have capacity.
             if let machine = state.machines[step.address.name]?.design, machine.market == .spot {

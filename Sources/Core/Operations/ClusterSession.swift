@@ -150,7 +150,7 @@ struct ClusterSession: Sendable {
                 desired: sized, state: state, observation: facts, hasSecrets: version != nil, content: content,
                 now: context.run.now(), drain: drain)
             input.fullZones = full
-            return try planner(input)
+            return Planner.spreadingDNS(after: try planner(input), input)
         }
         let seen = made.seen
         var plan = made.plan

@@ -111,6 +111,9 @@ package struct Observer: Sendable {
                     manifestsDigest: ClusterManifests.digest(in: try await marker.value, cluster: state.identity), names: await names.value,
                     workload: try await workload.value)
                 (seen.addons, seen.lostObjects, seen.addonNeeds, seen.idleObjects) = try await addons.value
+                if seen.addons?[AddonSpec.dns] != nil {
+                    seen.dnsPlacement = try? await DNSPods(in: access).placement(among: seen.nodes)
+                }
                 if self.workload == .health, let installed = seen.addons {
                     // Edits are only warnings, so a failed read must not make the API look down.
                     seen.editedObjects = try? await Addon.editedObjects(of: installed, state: state, in: access)

@@ -144,7 +144,7 @@ enum PlanVerb: String, CaseIterable {
             .stopServices, .upgradePackages, .rebootMachine,
             .waitForAPI, .applyManifests,
             .markEtcd, .markDeleting, .stopMachine, .resizeMachine, .handOverEtcd, .restoreEtcd, .taintNode, .cordonNode, .drainNode,
-            .uncordonNode, .publishIssuer, .useIssuer,
+            .uncordonNode, .publishIssuer, .useIssuer, .spreadDNS,
             .validateNode:
             self = .change
         }
@@ -175,7 +175,7 @@ enum PlanSection: CaseIterable {
         case .machine(.startEtcd): self = .controlPlane
         case .machine: self = .software
         case .etcd, .cluster(.waitForAPI), .cluster(.applyManifests): self = .controlPlane
-        case .cluster(.applyAddon), .cluster(.removeAddon): self = .addons
+        case .cluster(.applyAddon), .cluster(.removeAddon), .cluster(.spreadDNS): self = .addons
         case .cluster: self = .nodes
         }
     }

@@ -60,6 +60,7 @@ enum StepText {
         case .cluster(.applyAddon(_, _, true?)): return "reset the add-on \(name)"
         case .cluster(.applyAddon): return name == "images" ? "copy the loaded images to the machines" : "install the add-on \(name)"
         case .cluster(.removeAddon): return "the add-on \(name)"
+        case .cluster(.spreadDNS): return "move a DNS pod if all share a node"
         case .cluster(.admitNode): return "admit node \(name)"
         case .cluster(.deleteNode): return "remove node \(name)"
         case .cluster(.taintNode): return "prefer other nodes to \(name) for new pods"
@@ -84,7 +85,7 @@ enum StepText {
             .startEtcd, .stageBinaries, .upgradePackages, .rebootMachine, .waitForAPI, .markEtcd, .useIssuer, .markDeleting, .forgetCluster:
             return nil
         case .deleteMachine, .deleteNetwork, .deleteVolume, .deleteRoute, .deleteNode, .leaveEtcd, .restoreEtcd, .removeAddon,
-            .publishIssuer, .withdrawIssuers:
+            .publishIssuer, .withdrawIssuers, .spreadDNS:
             // A flag's value means nothing without its name.
             return Bool(old) == nil ? " (\(old))" : " (\(step.reason))"
         case .installBinaries, .installContent:

@@ -138,6 +138,8 @@ public struct ClusterObservation: Codable, Sendable, Equatable {
     public var idleObjects: [String: [IdleObject]]?
     /// The objects of each add-on that were edited outside Slipway. Only a validation and a reset read them.
     public var editedObjects: [String: [EditedObject]]?
+    /// Where the DNS pods run, or nil if there are fewer than two.
+    public var dnsPlacement: DNSPlacement?
     /// The health of the cluster's DNS, or nil if it wasn't checked.
     public var names: APIHealth?
     /// The pods, budgets and volumes, or nil if they weren't read.
@@ -147,7 +149,7 @@ public struct ClusterObservation: Codable, Sendable, Equatable {
     private enum CodingKeys: String, CodingKey {
         case api
         case controlPlane = "masters"
-        case nodes, manifestsDigest, addons, lostObjects, addonNeeds, idleObjects, editedObjects, names, workload
+        case nodes, manifestsDigest, addons, lostObjects, addonNeeds, idleObjects, editedObjects, dnsPlacement, names, workload
     }
 
     public init(
@@ -187,6 +189,18 @@ public struct ClusterObservation: Codable, Sendable, Equatable {
 
         /// The first few fields, for display.
         public var summary: String { fields.prefix(4).joined(separator: ", ") + (fields.count > 4 ? " and \(fields.count - 4) more" : "") }
+    }
+
+    public struct DNSPlacement: Codable, Sendable, Equatable {
+        /// The node that runs all of the pods, or nil if they are spread.
+        public var sharedNode: String?
+        /// Whether the pods share a node, are ready, and another node can take one.
+        public var canSpread: Bool
+
+        public init(sharedNode: String?, canSpread: Bool) {
+            self.sharedNode = sharedNode
+            self.canSpread = canSpread
+        }
     }
 
     /// The parts of the cluster's workload that matter for a drain.

@@ -40,6 +40,7 @@ public indirect enum Action: Codable, Sendable, Equatable {
         case applyManifests = "apply-manifests"
         case applyAddon = "apply-addon"
         case removeAddon = "remove-addon"
+        case spreadDNS = "spread-dns"
         case admitNode = "admit-node"
         case deleteNode = "delete-node"
         case taintNode = "taint-node"
@@ -240,6 +241,8 @@ public enum ClusterAction: Codable, Sendable, Equatable {
     case applyAddon(digest: String, version: KubernetesVersion? = nil, resets: Bool? = nil)
     /// Removes all objects of an add-on.
     case removeAddon
+    /// Moves one DNS pod if all of them share a node and another node can take it.
+    case spreadDNS
     /// Waits for the node, sets its pod range and labels, verifies it, and removes its startup taint.
     case admitNode(design: DesiredNode)
     case deleteNode
@@ -260,6 +263,7 @@ public enum ClusterAction: Codable, Sendable, Equatable {
         case .applyManifests: .applyManifests
         case .applyAddon: .applyAddon
         case .removeAddon: .removeAddon
+        case .spreadDNS: .spreadDNS
         case .admitNode: .admitNode
         case .deleteNode: .deleteNode
         case .taintNode: .taintNode

@@ -111,7 +111,8 @@ extension Step {
     fileprivate var podEffect: PodEffect {
         switch action.name {
         case .cordonNode: .announcesDrain
-        case .drainNode, .admitNode: .evicts
+        // `spreadDNS` runs after every drain, and evicts a pod only while another one is ready.
+        case .drainNode, .admitNode, .spreadDNS: .evicts
         case .installContent: .restarts
         case .stopMachine, .deleteMachine, .deleteNode, .upgradePackages, .rebootMachine, .stopServices:
             terminatesPods ? .terminates : .none

@@ -34,7 +34,8 @@ public struct HealthWarnings: Sendable {
     }
 
     public var all: [ValidationReport.Warning] {
-        [unfinished, pendingRolls, reboots, budgets, pendingObjects, edits, podPolicy, backups, zones, release, ownClock].flatMap(\.self)
+        [unfinished, pendingRolls, reboots, budgets, pendingObjects, edits, dnsSpread, podPolicy, backups, zones, release, ownClock]
+            .flatMap(\.self)
     }
 
     private func warning(_ name: String, _ cause: String, _ remedy: String) -> Warning {
@@ -138,6 +139,15 @@ public struct HealthWarnings: Sendable {
                     "to discard the edits: slipway update cluster \(state.name) --reset-addon \(addon) --yes")
             }
         }
+    }
+
+    private var dnsSpread: [Warning] {
+        guard let placement = observation.cluster.dnsPlacement, placement.canSpread, let node = placement.sharedNode else { return [] }
+        return [
+            warning(
+                "dns-spread", "all DNS pods run on \(node), so losing it would interrupt DNS",
+                "move one to another node: slipway update cluster \(state.name) --yes")
+        ]
     }
 
     private var podPolicy: [Warning] {

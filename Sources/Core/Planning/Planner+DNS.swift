@@ -1,0 +1,31 @@
+public import ClusterModel
+
+extension Planner {
+    /// Adds a last step that spreads the DNS pods, if they share a node or may do so once the plan has run.
+    public static func spreadingDNS(after plan: Plan, _ input: PlanningInput) -> Plan {
+        guard let placement = input.observation.cluster.dnsPlacement, input.content.addons.contains(where: { $0.name == AddonSpec.dns }),
+            !plan.isDeferred, ![.stop, .delete].contains(plan.intent)
+        else { return plan }
+        let address = Address(.addon, AddonSpec.dns)
+        let actions = Set(plan.steps.map(\.action.name))
+        let movesPods = actions.contains(.drainNode) || plan.steps.contains { $0.address == address }
+        let addsNode = placement.sharedNode != nil && !actions.isDisjoint(with: [.admitNode, .uncordonNode])
+        let isDue = placement.canSpread && [.create, .update].contains(plan.intent)
+        guard isDue || (movesPods || addsNode) && input.desired.spec.nodesForDNS > 1 else { return plan }
+        let awaited = Set(plan.steps.flatMap(\.after))
+        var plan = plan
+        plan.steps.append(
+            Step(
+                address, .cluster(.spreadDNS), after: plan.steps.map(\.id).filter { !awaited.contains($0) },
+                reason: Reason("DNS pods", old: placement.sharedNode.map { "all on \($0)" }, new: "on several nodes")))
+        return plan
+    }
+}
+
+extension ClusterSpec {
+    /// The number of nodes that DNS pods may run on. Without workers, they tolerate the control plane.
+    fileprivate var nodesForDNS: Int {
+        let workers = pools.reduce(0) { $0 + $1.count }
+        return workers + (workers == 0 || controlPlane.runsWorkloads ? controlPlane.count : 0)
+    }
+}
