@@ -1,0 +1,132 @@
+import Foundation
+import Glibc
+import TestSupport
+import Testing
+
+/// Edits the add-on `dns` of a real cluster, crowds its pods, and takes a node away from it.
+@Suite("AddonRepairTests", .serialized, .harness("addon-repair"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+struct AddonRepairTests {
+    private static let name = "addons"
+
+    private struct Report: Decodable {
+        struct Warning: Decodable {
+            var name: String
+            var cause: String
+            var remedy: String
+        }
+        var warnings: [Warning]?
+    }
+
+    private func cluster(_ harness: Harness) async throws -> Store {
+        let store = harness.store(Self.name)
+        guard !FileManager.default.fileExists(atPath: "\(store.folder(of: Self.name))/state.json") else { return store }
+        let mirror = try await PodImage.mirrorWithAddons(harness)
+        try await store.slipway(
+            "create", "cluster", Self.name, "--cloud", "local", "--zones", "local-a", "--control-plane-count", "1", "--node-count", "2",
+            "--assets", mirror
+        ).expect(0)
+        try await store.slipway("set", "cluster", Self.name, "spec.addons=[{name: dns}, {name: storage}]").expect(0)
+        try await store.slipway("update", "cluster", Self.name, "--yes").expect(0)
+        try await store.slipway("export", "kubeconfig", Self.name).expect(0)
+        try await store.expectHealthy(Self.name)
+        try check(try await dnsNodes(store).count == 2, "a new cluster's DNS pods share a node")
+        return store
+    }
+
+    private func warnings(_ kind: String, _ store: Store) async throws -> [Report.Warning] {
+        (try await store.slipway("validate", "cluster", Self.name, "-o", "json").json(Report.self).warnings ?? []).filter {
+            $0.name == kind
+        }
+    }
+
+    /// Runs the command that a warning prints, and checks that it has nothing to do the second time.
+    private func follow(_ warning: Report.Warning, _ store: Store) async throws {
+        let words = warning.remedy.split(separator: " ").map(String.init).drop { $0 != "slipway" }.dropFirst()
+        try await store.run(store.harness.binary, Array(words)).expect(0)
+        try await store.run(store.harness.binary, words.filter { $0 != "--yes" } + ["--detailed-exit-code"]).expect(0)
+    }
+
+    /// Returns the nodes of the DNS pods that are ready and not terminating.
+    private func dnsNodes(_ store: Store) async throws -> Set<String> {
+        let columns = #"{.spec.nodeName} {.status.conditions[?(@.type=="Ready")].status}{.metadata.deletionTimestamp}"#
+        let lines = try await store.kubectl(
+            Self.name, "-n", "kube-system", "get", "pods", "-l", "k8s-app=kube-dns", "-o",
+            #"jsonpath={range .items[*]}\#(columns){"\n"}{end}"#)
+        return Set(lines.split(separator: "\n").filter { $0.hasSuffix(" True") }.map { String($0.prefix { $0 != " " }) })
+    }
+
+    private func restartDNS(_ store: Store) async throws {
+        try await store.kubectl(Self.name, "-n", "kube-system", "rollout", "restart", "deployment/coredns")
+        try await store.kubectl(Self.name, "-n", "kube-system", "rollout", "status", "deployment/coredns", "--timeout", "3m")
+    }
+
+    @Test(arguments: [
+        ("clusterrole/system:coredns", #"{"rules":[]}"#, ".rules"),
+        ("service/kube-dns", #"{"spec":{"selector":{"k8s-app":"other"}}}"#, ".spec.selector.k8s-app"),
+        ("deployment/coredns", #"{"spec":{"minReadySeconds":1}}"#, ".spec.minReadySeconds"),
+    ])
+    func editIsReportedAndReset(object: String, patch: String, field: String) async throws {
+        try await withHarness { harness in
+            let store = try await cluster(harness)
+            try await store.kubectl(Self.name, "-n", "kube-system", "patch", object, "--type", "merge", "-p", patch)
+            let found = try await warnings("edited", store)
+            try check(found.count == 1 && found[0].cause.contains(field), "the warnings are: \(found)")
+            try await follow(found[0], store)
+            try await store.expectHealthy(Self.name, wait: "2m")
+            let left = try await warnings("edited", store)
+            try check(left.isEmpty, "after the reset: \(left)")
+        }
+    }
+
+    @Test func restartsAndAnnotationsAreNotEdits() async throws {
+        try await withHarness { harness in
+            let store = try await cluster(harness)
+            try await restartDNS(store)
+            try await store.kubectl(Self.name, "-n", "kube-system", "annotate", "service/kube-dns", "team=platform")
+            let found = try await warnings("edited", store)
+            try check(found.isEmpty, "the warnings are: \(found)")
+        }
+    }
+
+    @Test func updateSpreadsPodsThatShareANode() async throws {
+        try await withHarness { harness in
+            let store = try await cluster(harness)
+            let other = "\(Self.name)-nodes-a-2"
+            try await store.kubectl(Self.name, "cordon", other)
+            try await restartDNS(store)
+            try await store.kubectl(Self.name, "uncordon", other)
+            let warning = try await until("validate warns") { try await warnings("dns-spread", store).first }
+            try await follow(warning, store)
+            try check(try await dnsNodes(store).count == 2, "the pods still share a node")
+            try check(try await warnings("dns-spread", store).isEmpty, "validate still warns")
+        }
+    }
+
+    @Test func losingANodeInterruptsDNSForAtMostAMinute() async throws {
+        try await withHarness { harness in
+            let store = try await cluster(harness)
+            try await store.slipway("update", "cluster", Self.name, "--yes").expect(0)
+            let workers = try await store.machines(Self.name).filter { $0.role == "worker" }.map(\.name)
+            let host = try await HostMachines(Self.name, of: store)
+            kill(try unwrap(host.leaders()[workers[0]], "\(workers[0]) has no process 1"), SIGKILL)
+            // Each query has a new source port, so the Service picks its pod anew. The script prints when the last one failed.
+            let script = #"""
+                start=$(date +%s); last=0
+                while now=$(($(date +%s) - start)); [ "$now" -lt 80 ]; do
+                  bytes=$(printf '\121\035\001\000\000\001\000\000\000\000\000\000\012kubernetes\007default\003svc\007cluster\005local\000\000\001\000\001' |
+                    socat -t 0.5 - UDP4:10.96.0.10:53 2>/dev/null | wc -c)
+                  [ "$bytes" -gt 0 ] || { last=$now; sleep 0.2; }
+                done
+                echo "$last"
+                """#
+            let output = try await store.on(workers[1], of: Self.name, script)
+            let outage = try unwrap(Int(output.trimmingCharacters(in: .whitespacesAndNewlines)), "the script printed: \(output)")
+            harness.say("the last DNS query failed \(outage) s after the loss of a node")
+            try check(outage <= 60, "DNS queries failed for \(outage) s")
+
+            try await store.slipway("update", "cluster", Self.name, "--yes").expect(0)
+            try await store.expectHealthy(Self.name, wait: "2m")
+            try check(try await dnsNodes(store).count == 2, "the pods share a node after the repair")
+        }
+    }
+}
