@@ -18,6 +18,8 @@ import Testing
     @Test(arguments: [
         (Simulator.HiddenFault.frozenScheduler, Harness.controlPlaneNode, "controllers"), (.unreachablePods, Harness.worker, "traffic"),
         (.noServiceRules, Harness.worker, "traffic"), (.closedKubeletPort, Harness.worker, "traffic"),
+        (.unfilteredBridge, Harness.worker, "traffic"), (.restartingKubelet, Harness.worker, "services"),
+        (.secondAPIAddress, Harness.worker, "api"),
     ])
     func hiddenFaultIsFoundWithoutChangingAnything(fault: Simulator.HiddenFault, machine: String, condition: String) async throws {
         try await Harness.withCluster { harness in
@@ -213,7 +215,8 @@ import Testing
                 try harness.context.infrastructure(state.place), secrets: try await harness.store.readSecrets("demo"),
                 run: harness.clock.context)
             let check = DeepCheck(clients: clients, access: try await clients.api.access(state), state: state, run: harness.clock.context)
-            #expect(try await check.conditions().flatMap(\.problems).map(\.cause) == ["a test pod in pool nodes didn't start"])
+            let report = try await check.adding(to: ValidationReport(cluster: "demo", isHealthy: true, conditions: []))
+            #expect(report.conditions.flatMap(\.problems).map(\.cause) == ["a test pod in pool nodes didn't start"])
             #expect(testObjects(harness) == [])
         }
     }

@@ -48,7 +48,14 @@ import Testing
         (["w1": "hung kubelet"], "node/w1: kubelet runs, but doesn't respond"),
         (["w1": "proxy failed"], "node/w1: kube-proxy fails its health check"),
         (["w1": "dns 10.96.0.10", "w2": "dns 10.96.0.10 0"], "node/w1: its pods get no answer from the DNS Service"),
-        (["w1": "dns 10.96.0.10", "w2": "dns 10.96.0.10 2"], "addon/dns: no node gets an answer"),
+        (["w1": "dns 10.96.0.10", "w2": "dns 10.96.0.10"], "addon/dns: no node gets an answer"),
+        (["w1": "dns 10.96.0.10", "w2": "dns 10.96.0.10 2"], "addon/dns: the DNS Service answers, but doesn't resolve"),
+        (["w1": "dns 10.96.0.10 3", "w2": "dns 10.96.0.10 0"], "addon/dns: the DNS Service answers, but doesn't resolve"),
+        (["w1": "dns 10.96.0.10 0\nlossy dns\nbridge-filter off"], "node/w1: bridge-nf-call-iptables is off"),
+        (
+            ["w1": "dns 10.96.0.10 0\nlossy dns", "w2": "dns 10.96.0.10 0\nlossy dns"],
+            "addon/dns: some DNS queries from pods on w1 and 1 other node get no answer"
+        ),
         (["w1": "dns 10.96.0.10 0\noutside failed"], "addon/dns: names outside the cluster"),
         (["w1": "time 1300"], "host/w1: its clock is about 5 minutes ahead of"),
         (["w1": "time 900"], "host/w1: its clock is about 2 minutes behind"),

@@ -1,16 +1,69 @@
 #!/bin/sh
-# Tests whether this machine works as a node, and prints one line per result. It changes nothing. The tests run concurrently, and retry
-# before they report a failure. An empty variable skips its test.
-#   SOURCE       the pod bridge's address, so that packets take the same path as those of pods
+# Tests whether this machine works as a node, and prints one line per result. It changes nothing lasting. The tests run concurrently,
+# and retry before they report a failure. An empty variable skips its test.
+#   SOURCE       the pod bridge's address, so that packets are routed like those of pods
+#   POD_PREFIX   the prefix length of the pod range. With it, Services are tested from a network namespace on the bridge
 #   PEERS        NAME,BRIDGE[,POD...] for each machine to ping
 #   API_SERVICE  the address of the kubernetes Service
 #   PROXY        kube-proxy's health endpoint
 #   KUBELET      kubelet's health endpoint; containerd is tested with it
-#   DNS_SERVERS  addresses to send DNS_QUERY to; ROOT_QUERY goes to OUTSIDE_DNS
+#   DNS_SERVICE  the address of the DNS Service
+#   DNS_PODS     the addresses of this machine's DNS pods. Both get DNS_QUERY; ROOT_QUERY goes to OUTSIDE_DNS
+#   API_URL      the API's address in users' kubeconfigs
+#   FLOATING     an address that only one machine may hold
+#   WATCHED      names or patterns of the units that must not keep restarting
 #   UNITS        UNIT,PORT for each control plane component
 #   DISKS        folders whose file systems are checked
+# shellcheck disable=SC2030,SC2031 # as_pod changes variables only for its own test
 set -u
 export LC_ALL=C
+leases=/var/lib/cni/networks/slipway
+
+# Prints INDEX,ADDRESS for a few free pod addresses. The runtime assigns addresses in a cycle, so those halfway around it were neither
+# used lately nor will be soon. Taking a lease instead would leak it if this script were killed.
+spare_addresses() {
+    printf '%s\n' "$leases"/* | awk -F / -v bridge="$SOURCE" -v prefix="$POD_PREFIX" \
+        -v last="$(cat "$leases/last_reserved_ip.0" 2>/dev/null)" '
+        function number(text, n) { split(text, n, "."); return ((n[1] * 256 + n[2]) * 256 + n[3]) * 256 + n[4] }
+        function dotted(n) { return int(n / 16777216) "." int(n / 65536) % 256 "." int(n / 256) % 256 "." n % 256 }
+        { leased[$NF] }
+        END {
+            first = number(bridge) + 1
+            size = 2 ^ (32 - prefix) - 3
+            start = number(last) - first
+            if (start < 0 || start >= size) start = 0
+            for (step = 1; step <= size && step <= 1024; step++) {
+                i = (start + step) % size
+                if (!(dotted(first + i) in leased)) free[count++] = i "," dotted(first + i)
+            }
+            if (count >= 16) for (i = 0; i < 4; i++) print free[int(count / 2) + i]
+        }'
+}
+
+# Connects a new network namespace to the bridge, as the runtime does for a pod. Only descriptor 3 refers to the namespace, so the kernel
+# deletes it and its link when this script ends, in whatever way.
+attach_pod() {
+    holder=$(unshare --net sh -c 'sleep 5 </dev/null >/dev/null 2>&1 & echo $!') || return
+    command exec 3<"/proc/$holder/ns/net" || return
+    for spare in $(spare_addresses); do
+        # Link names are unique, so concurrent checks get different addresses. Pods may remember the hardware address of the last check.
+        index=${spare%,*}
+        ip link add "vethprobe$index" mtu "$bridge_mtu" type veth peer name eth0 mtu "$bridge_mtu" netns "$holder" \
+            address "$(printf '0a:59:00:00:%02x:%02x' $((index / 256 % 256)) $((index % 256)))" || continue
+        pod_link=vethprobe$index pod_address=${spare#*,}
+        break
+    done
+    kill "$holder"
+    [ -n "$pod_link" ] && ip link set "$pod_link" master cni0 up &&
+        printf '%s\n' "address add $pod_address/$POD_PREFIX dev eth0" 'link set eth0 up' "route add default via $SOURCE" |
+        nsenter --net=/proc/self/fd/3 ip -batch -
+}
+
+# as_pod FUNCTION...: makes the function's connections start in the namespace. Without one, they start at the bridge's address.
+as_pod() (
+    [ -z "$has_pod" ] || SOURCE='' enter='nsenter --net=/proc/self/fd/3'
+    "$@"
+)
 
 answers_ping() {
     for _ in 1 2 3; do
@@ -38,7 +91,7 @@ test_peer() {
 
 test_service() {
     for _ in 1 2 3; do
-        socat -u OPEN:/dev/null "TCP4:$API_SERVICE:443${SOURCE:+,bind=$SOURCE},connect-timeout=1.5" 2>/dev/null && return
+        $enter socat -u OPEN:/dev/null "TCP4:$API_SERVICE:443${SOURCE:+,bind=$SOURCE},connect-timeout=1.5" 2>/dev/null && return
     done
     echo "service failed"
 }
@@ -57,10 +110,13 @@ unit_uptime() {
     echo $(($(cut -d . -f 1 /proc/uptime) - ${started:-0} / 1000000))
 }
 
-# Both daemons stay active when they hang. Only a timeout counts, because other checks report a daemon that is down.
+# Both daemons stay active when they hang.
 test_kubelet() {
     curl --silent --noproxy '*' --max-time 8 --output /dev/null "http://$KUBELET/healthz"
-    [ $? != 28 ] || echo "hung kubelet"
+    case $? in
+    7) echo "down kubelet" ;;
+    28) echo "hung kubelet" ;;
+    esac
     echo "uptime $(unit_uptime kubelet)"
 }
 
@@ -69,12 +125,66 @@ test_containerd() {
     [ $? != 124 ] || echo "hung containerd"
 }
 
+# query SERVER QUERY SECONDS: prints the first four bytes of the response.
+query() {
+    # shellcheck disable=SC2059 # the query consists of octal escapes
+    printf "$2" | $enter socat -t "$3" -T "$3" - "UDP4:$1:53${SOURCE:+,bind=$SOURCE},readbytes=4" 2>/dev/null
+}
+
 # response_code SERVER QUERY: prints nothing if the server doesn't answer.
 response_code() {
     for _ in 1 2 3; do
-        # shellcheck disable=SC2059 # the query consists of octal escapes
-        flags=$(printf "$2" | socat -t 1 -T 1 - "UDP4:$1:53${SOURCE:+,bind=$SOURCE},readbytes=4" 2>/dev/null | od -An -tu1)
+        flags=$(query "$1" "$2" 1 | od -An -tu1)
         [ -z "$flags" ] || { echo $((${flags##* } % 16)) && return; }
+    done
+}
+
+# lost_queries COUNT SECONDS
+lost_queries() {
+    bytes=$(for _ in $(seq "$1"); do query "$DNS_SERVICE" "$DNS_QUERY" "$2" & done | wc -c)
+    echo $(($1 - bytes / 4))
+}
+
+test_dns_service() {
+    # A DNS pod on this bridge may remember an earlier pod with this address. A direct query corrects that.
+    [ -z "$has_pod" ] || for server in $DNS_PODS; do query "$server" "$DNS_QUERY" 1 >/dev/null; done
+    code=$(response_code "$DNS_SERVICE" "$DNS_QUERY")
+    # Each query goes to a random DNS pod, so retries hide a path that is broken for only some of them.
+    if [ -n "$has_pod" ] && [ "$(lost_queries 6 1)" != 0 ]; then
+        lost=$(lost_queries 16 3)
+        if [ "$lost" -lt 16 ]; then
+            [ "$lost" -lt 3 ] || echo "lossy dns"
+            code=${code:-0}
+        fi
+    fi
+    echo "dns $DNS_SERVICE $code"
+}
+
+# Any status counts, because the API may refuse anonymous requests.
+test_api_url() {
+    for _ in 1 2; do
+        [ "$(http_status "$API_URL/readyz")" = 000 ] || { echo "api-url ok" && return; }
+    done
+    echo "api-url failed"
+}
+
+# A unit keeps restarting if it did so five times in 15 minutes, and hasn't yet outlived those runs. systemd's counter has no times.
+test_restarts() {
+    set -f
+    # shellcheck disable=SC2086 # a list
+    systemctl show --property=Id,NRestarts -- $WATCHED | awk -v RS= '{
+        split($0, lines, "\n")
+        for (i in lines) { split(lines[i], pair, "="); unit[pair[1]] = pair[2] }
+        if (unit["NRestarts"] >= 5) print unit["Id"], unit["NRestarts"]
+        delete unit
+    }' | while read -r unit restarts; do
+        # The ID is that of the message "Scheduled restart job".
+        journalctl --quiet --boot --lines 5 --output short-unix MESSAGE_ID=5eb03494b6584870a536b337290809b3 "UNIT=$unit" |
+            awk -v now="$(date +%s)" -v line="restarting ${unit%.service} $restarts" '
+                NR == 1 { first = $1 }
+                NR == 2 || (NR > 2 && $1 - last < shortest) { shortest = $1 - last }
+                { last = $1 }
+                END { if (NR == 5 && now - first < 900 && now - last < shortest + 5) print line }'
     done
 }
 
@@ -82,7 +192,7 @@ test_outside() {
     case $(response_code "$OUTSIDE_DNS" "$ROOT_QUERY") in 0 | 3) return ;; esac
     # In an air-gapped network, the machine's own resolver fails too. That isn't the cluster's fault.
     resolver=$(awk '$1 == "nameserver" && $2 !~ /:/ { print $2; exit }' "$RESOLV_CONF" 2>/dev/null)
-    [ -z "$resolver" ] || [ "$(SOURCE='' response_code "$resolver" "$ROOT_QUERY")" != 0 ] || echo "outside failed"
+    [ -z "$resolver" ] || [ "$(SOURCE='' enter='' response_code "$resolver" "$ROOT_QUERY")" != 0 ] || echo "outside failed"
 }
 
 test_unit() {
@@ -106,19 +216,28 @@ with_fields() {
 }
 
 echo "time $(date +%s)"
-mtu=$(cat /sys/class/net/cni0/mtu 2>/dev/null || echo 1500)
-[ -z "$MTU" ] || mtu=$MTU
+bridge_mtu=$(cat /sys/class/net/cni0/mtu 2>/dev/null || echo 1500)
+mtu=${MTU:-$bridge_mtu}
+has_pod='' pod_link='' enter=''
+if [ -n "$POD_PREFIX" ] && attach_pod 2>/dev/null; then has_pod=yes; fi
 for peer in $PEERS; do with_fields test_peer "$peer" & done
 for unit in $UNITS; do with_fields test_unit "$unit" & done
-for server in $DNS_SERVERS; do echo "dns $server $(response_code "$server" "$DNS_QUERY")" & done
-[ -z "$API_SERVICE" ] || test_service &
+for server in $DNS_PODS; do echo "dns $server $(response_code "$server" "$DNS_QUERY")" & done
+[ -z "$DNS_SERVICE" ] || as_pod test_dns_service &
+[ -z "$API_SERVICE" ] || as_pod test_service &
+[ -z "$API_URL" ] || test_api_url &
+[ -z "$WATCHED" ] || test_restarts &
 [ -z "$PROXY" ] || test_proxy &
 [ -z "$KUBELET" ] || test_kubelet &
 [ -z "$KUBELET" ] || test_containerd &
 [ -z "$OUTSIDE_DNS" ] || test_outside &
 
 [ -z "$SOURCE" ] || [ "$(cat /proc/sys/net/ipv4/ip_forward)" = 1 ] || echo "forwarding off"
-set -- /var/lib/cni/networks/slipway/[0-9]*
+[ -z "$SOURCE" ] || [ "$(cat /proc/sys/net/bridge/bridge-nf-call-iptables 2>/dev/null)" != 0 ] || echo "bridge-filter off"
+if [ -n "$FLOATING" ]; then
+    if [ -n "$(ip -4 -o address show to "$FLOATING/32")" ]; then echo "floating held"; else echo "floating free"; fi
+fi
+set -- "$leases"/[0-9]*
 [ ! -e "$1" ] || echo "addresses $#"
 for folder in $DISKS; do
     [ -d "$folder" ] || continue
@@ -126,3 +245,5 @@ for folder in $DISKS; do
     stat --file-system --format "disk $folder $mode %a %S %d %c" "$folder"
 done
 wait
+# The next pod with this address has another hardware address.
+[ -z "$pod_link" ] || ip neighbour del "$pod_address" dev cni0 2>/dev/null || :

@@ -11,14 +11,16 @@ public struct ValidateCluster: Sendable {
     private let context: OperationContext
     private let isDeep: Bool
     private let isStrict: Bool
+    private let testPods: TestPodOptions
 
     /// - Parameters:
     ///   - isDeep: whether to send traffic to test pods, once everything else is healthy.
     ///   - isStrict: whether warnings count as failures.
-    public init(_ context: OperationContext, isDeep: Bool = false, isStrict: Bool = false) {
+    public init(_ context: OperationContext, isDeep: Bool = false, isStrict: Bool = false, testPods: TestPodOptions = TestPodOptions()) {
         self.context = context
         self.isDeep = isDeep
         self.isStrict = isStrict
+        self.testPods = testPods
     }
 
     /// - Throws: `.notFound` if the store doesn't have the cluster; the cloud's error if it can't be queried.
@@ -61,7 +63,7 @@ public struct ValidateCluster: Sendable {
             ).with(
                 endOfCAs: CertificateRenewal.start(ofCAs: known?.latestCAStart, of: state, now: context.run.now())
                     ?? CertificateRenewal.end(ofCAs: known?.caExpiry, of: name, now: context.run.now()))
-            report = report.adding(rules.conditions)
+            report = rules.adding(to: report)
             report.warnings =
                 HealthWarnings(
                     desired: desired, state: state, observation: observation, probes: probes,
@@ -85,8 +87,9 @@ public struct ValidateCluster: Sendable {
                 let state = state.refreshed(by: observation.cloud)
                 let seconds = DeepCheck.startTimeout.components.seconds
                 context.say("starting test pods; a pod or volume that never starts is reported after \(seconds) seconds")
-                let check = DeepCheck(clients: clients, access: try await clients.api.access(state), state: state, run: context.run)
-                report = report.adding(try await check.conditions())
+                let access = try await clients.api.access(state)
+                let check = DeepCheck(clients: clients, access: access, state: state, run: context.run, options: testPods)
+                report = try await check.adding(to: report, pods: observation.cluster.workload?.pods ?? [])
             }
             report = (isStrict ? report.strict : report).grouped(state: state, observation: observation)
             return Inspection(report: report, state: state, observation: observation)

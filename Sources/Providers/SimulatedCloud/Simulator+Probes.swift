@@ -6,6 +6,7 @@ extension Simulator {
     /// A fault of a machine whose units all stay active.
     public enum HiddenFault: String, Codable, Sendable {
         case frozenScheduler, unreachablePods, noServiceRules, closedKubeletPort
+        case unfilteredBridge, restartingKubelet, secondAPIAddress, staleDNS
     }
 }
 
@@ -26,7 +27,7 @@ enum ProbeScripts {
         if MachineProbe.isProbe(script) {
             lines = results(script, on: machine, contents, moment)
         } else if script.hasPrefix(PodProbe.listenerMarker) {
-            lines = [DNSProbe.answer(Simulator.Network.testServiceAddress)]
+            lines = [DNSProbe.answer(machine.has(.staleDNS) ? machine.record.address : Simulator.Network.testServiceAddress)]
         } else if machine.has(.noServiceRules), script.has("TCP4:\(Simulator.Network.testServiceAddress):") {
             return HostResult(exitStatus: 1, output: [], errorOutput: [])
         }
@@ -51,6 +52,12 @@ enum ProbeScripts {
             lines.append("unit \(unit.rawValue) \(health) 0 \(health == "refused" ? 0 : 3600)")
         }
         if machine.has(.noServiceRules), !list("API_SERVICE").isEmpty { lines.append("service failed") }
+        if machine.has(.unfilteredBridge), !list("SOURCE").isEmpty { lines.append("bridge-filter off") }
+        if machine.has(.restartingKubelet) { lines.append("restarting kubelet 40") }
+        if !list("FLOATING").isEmpty {
+            let holder = contents.controlPlane(machine.cluster).filter { $0.isHealthy(.apiAddress, moment) }.map(\.record.name).min()
+            if machine.record.name == holder || machine.has(.secondAPIAddress) { lines.append("floating held") }
+        }
         return lines
     }
 }
@@ -70,7 +77,8 @@ extension Simulator.Network {
     static let testServiceAddress = IPv4Address(rawValue: 0x0A60_0063)
 
     private static let listedKinds = [
-        "apiservices": "APIService", "endpointslices": "EndpointSlice", "jobs": "Job", "networkpolicies": "NetworkPolicy",
+        "apiservices": "APIService", "events": "Event", "endpointslices": "EndpointSlice", "jobs": "Job",
+        "networkpolicies": "NetworkPolicy",
         "mutatingwebhookconfigurations": "MutatingWebhookConfiguration", "services": "Service", "storageclasses": "StorageClass",
         "validatingwebhookconfigurations": "ValidatingWebhookConfiguration",
     ]
@@ -86,7 +94,8 @@ extension Simulator.Network {
             let service = "Service/\(path.text(after: "/namespaces/")?.text(beforeAnyOf: "/") ?? "")/\(path.text(after: "%3D") ?? "")"
             return ["items": objects[service] == nil ? [] : [["endpoints": [["conditions": ["ready": true]]]]]]
         }
-        return ["items": .array(objects.filter { $0.key.hasPrefix("\(kind)/") }.sorted { $0.key < $1.key }.map(\.value))]
+        let items = objects.filter { $0.key.hasPrefix("\(kind)/") }.sorted { $0.key < $1.key }.map(\.value)
+        return ["items": .array(kind == "Event" ? items.filter { $0["reason"]?.text == path.text(after: "reason%3D") } : items)]
     }
 
     /// Returns a deep check's test pod or Service with the fields that Kubernetes would add.
@@ -94,8 +103,12 @@ extension Simulator.Network {
         var (members, spec) = (object.members, object["spec"]?.members ?? [:])
         if members["kind"] == "Service" { spec["clusterIP"] = spec["clusterIP"] ?? .string("\(Self.testServiceAddress)") }
         let selector = spec["nodeSelector"]?.members ?? [:]
+        let terms = spec["affinity"]?["nodeAffinity"]?["requiredDuringSchedulingIgnoredDuringExecution"]?["nodeSelectorTerms"]
+        let pinned = terms?.elements.first?["matchFields"]?.elements.first?["values"]?.elements.first?.text
         if members["kind"] == "Pod",
-            let node = nodes.first(where: { node in node.takesPods && selector.allSatisfy { node.labels[$0] == $1.text } }),
+            let node = nodes.first(where: { node in
+                node.takesPods && node.name == pinned ?? node.name && selector.allSatisfy { node.labels[$0] == $1.text }
+            }),
             let address = node.podCIDR.flatMap({ IPv4CIDR($0)?.address(at: 2) })
         {
             spec["nodeName"] = .string(node.name)

@@ -24,12 +24,33 @@ struct ValidateClusterCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("The pause between the rounds of --count.", valueName: "duration")) var interval = Seconds(10)
     @Flag(help: "Treat warnings as failures.") var strict = false
     @Flag(help: "Also send traffic to temporary pods, and mount a volume.") var deep = false
+    @Option(help: ArgumentHelp("A label for the pods of --deep. Repeatable.", valueName: "k=v")) var deepLabel: [String] = []
+    @Option(help: ArgumentHelp("The namespace for the pods of --deep.", valueName: "ns")) var deepNamespace: String?
     @Option(name: .shortAndLong, help: ArgumentHelp("Compare with this spec.", valueName: "file"), completion: .file()) var file: String?
     @Option(name: .shortAndLong, help: "table, json or yaml.") var output: OutputFormat = .table
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func validate() throws {
         guard count >= 1 else { throw ValidationError("--count must be at least 1") }
+        guard deep || (deepLabel.isEmpty && deepNamespace == nil) else {
+            throw ValidationError("--deep-label and --deep-namespace need --deep")
+        }
+        _ = try testPods()
+    }
+
+    private func testPods() throws -> TestPodOptions {
+        var options = TestPodOptions()
+        options.namespace = deepNamespace ?? options.namespace
+        guard options.namespace.wholeMatch(of: /[a-z0-9-]{1,63}/) != nil else {
+            throw ValidationError("--deep-namespace must be the name of a namespace")
+        }
+        for label in deepLabel {
+            guard let match = label.wholeMatch(of: /([\w.\/-]+)=([\w.-]*)/) else {
+                throw ValidationError("--deep-label must be KEY=VALUE, such as team=platform")
+            }
+            options.labels[String(match.1)] = String(match.2)
+        }
+        return options
     }
 
     func run() async throws {
@@ -41,7 +62,7 @@ struct ValidateClusterCommand: AsyncParsableCommand {
             ? reminder.start(every: CommandEnvironment.current.reminderInterval) { console.say($0.message) } : nil
         defer { reminding?.cancel() }
         let report = try await CommandContext.with(store) { context in
-            try await ValidateCluster(context, isDeep: deep, isStrict: strict).waiting(
+            try await ValidateCluster(context, isDeep: deep, isStrict: strict, testPods: testPods()).waiting(
                 name, spec: spec, timeout: wait?.duration ?? .zero, count: count, interval: interval.duration,
                 passed: { round in
                     console.say("healthy in round \(round) of \(count)")

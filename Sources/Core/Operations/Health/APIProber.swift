@@ -21,6 +21,7 @@ struct APIProber: Sendable {
         // Older releases can't select Services by type.
         let selector = version?.isAtLeast(1, 33) == true ? "?fieldSelector=spec.type%3DLoadBalancer" : ""
         let more: [Test] = [
+            test(\.startEvents) { try await startEvents(of: pods) },
             test(\.deadWebhooks) { try await deadWebhooks(of: "validatingwebhookconfiguration") },
             test(\.deadWebhooks) { try await deadWebhooks(of: "mutatingwebhookconfiguration") },
             test(\.apiServices) {
@@ -54,6 +55,13 @@ struct APIProber: Sendable {
     }
 
     private func items(_ path: String) async throws -> [JSONValue] { try await access.get(path: path)?["items"]?.elements ?? [] }
+
+    /// The API scans all events for each list, so a cluster whose pods start promptly isn't asked.
+    private func startEvents(of pods: [PodObservation]) async throws -> [JSONValue] {
+        guard PodStarts.isAnySlow(among: pods, now: run.now()) else { return [] }
+        return try await PodStarts.reasons.concurrentMap { try await items("/api/v1/events?limit=2000&fieldSelector=reason%3D\($0)") }
+            .flatMap(\.self)
+    }
 
     private var schedulingTests: [Test] {
         let leases = ProbeRules.components.map { service -> Test in

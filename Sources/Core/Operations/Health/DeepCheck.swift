@@ -3,7 +3,7 @@ import ClusterModel
 import Drivers
 import Planning
 
-/// Runs a pod in each pool, sends traffic to it, and mounts a volume. Deletes what it created, even after a failure or an interrupt.
+/// Runs a pod on each sampled node, sends traffic to it, and mounts a volume. Deletes what it created, even after a failure or an interrupt.
 struct DeepCheck: Sendable {
     private typealias Problem = ValidationReport.Problem
 
@@ -11,83 +11,151 @@ struct DeepCheck: Sendable {
     let access: any ClusterAccess
     let state: ClusterState
     let run: RunContext
+    var options = TestPodOptions()
 
     /// A cloud takes about half a minute to create and attach a volume.
     static let startTimeout = Duration.seconds(90)
     private static let cleanupTimeout = Duration.seconds(20)
 
-    func conditions() async throws -> [ValidationReport.Condition] {
-        let pools = state.desired.spec.pools.filter { state.size(of: $0) > 0 }
-        guard let firstPool = pools.first else { return [] }
+    /// Returns the report with the condition `deep`, or with a warning if a policy refuses the test's objects.
+    func adding(to report: ValidationReport, pods: [PodObservation] = []) async throws -> ValidationReport {
+        let targets = TestTarget.sample(of: try await access.nodes(), in: state, start: Int(run.randomHex(3), radix: 16) ?? 0)
+        guard let first = targets.first else { return report }
         try await deleteExpiredObjects()
         let hasStorage = try await hasDisposableStorage()
-        var objects = TestObjects(id: run.randomHex(6))
+        var objects = TestObjects(id: run.randomHex(6), options: options)
+        if try await access.probe(.createPod(objects.pod(for: first, index: 0))) != nil {
+            objects.options.labels.merge(Self.labels(like: pods)) { own, _ in own }
+            if let refusal = try await access.probe(.createPod(objects.pod(for: first, index: 0))), Self.isPolicy(refusal) {
+                return report.skippingDeepCheck(because: refusal)
+            }
+        }
         func all() -> [JSONValue] {
             // Services come first, so that DNS knows them by the time the pods run.
-            pools.indices.map(objects.service) + pools.enumerated().map { objects.pod(in: $1, index: $0) }
-                + (hasStorage ? [objects.claim, objects.podWithVolume(in: firstPool)] : [])
+            targets.indices.map(objects.service) + targets.enumerated().map { objects.pod(for: $1, index: $0) }
+                + (hasStorage ? [objects.claim, objects.podWithVolume(in: first.pool)] : [])
         }
         let outcome: Result<[Problem], any Error>
+        var refusal: String?
         do {
             try await access.apply(objects.owner)
             objects.ownerUID = try await access.get(objects.owner)?["metadata"]?["uid"]?.text
             for object in all() { try await access.apply(object) }
-            let tests = pools.indices.map(Optional.some) + (hasStorage ? [nil] : [])
             let found = try await RunContext.waiting { [objects] in
-                try await tests.concurrentMap { index in
-                    guard let index else { return try await testVolume(in: firstPool, objects) }
-                    return try await testTraffic(of: pools[index], index: index, objects)
+                try await ([false] + (hasStorage ? [true] : [])).concurrentMap { isVolume -> [Problem] in
+                    guard isVolume else { return try await testPods(targets, objects) }
+                    return [try await testVolume(in: first.pool, objects)].compactMap(\.self)
                 }
             }
-            outcome = .success(found.compactMap(\.self))
+            var seen: Set<Problem> = []
+            outcome = .success(found.joined().filter { seen.insert($0).inserted })
         } catch let error as SlipwayError {
-            let remedy = "see what refused it: \(state.kubectl) get events --namespace \(TestObjects.namespace)"
+            if Self.isPolicy(error.cause) { refusal = error.cause }
+            let remedy = "see what refused it: \(state.kubectl) get events --namespace \(options.namespace)"
             outcome = .success([Problem(Address(.cluster, state.name), "the test failed while \(error.doing): \(error.cause)", remedy)])
         } catch {
             outcome = .failure(error)
         }
         await delete(all().reversed() + [objects.owner])
+        if let refusal { return report.skippingDeepCheck(because: refusal) }
         let paths = "from other nodes\(state.desired.spec.dnsAddress == nil ? " and Services" : ", Services and DNS")"
         let summary = "test pods are reached \(paths)\(hasStorage ? "; a volume mounts" : "")"
-        return [ValidationReport.Condition(name: "deep", summary: summary, problems: try outcome.get())]
+        return report.adding([ValidationReport.Condition(name: "deep", summary: summary, problems: try outcome.get())])
+    }
+
+    // MARK: Admission
+
+    private static func isPolicy(_ refusal: String) -> Bool {
+        !ProbeRules.isOutage(refusal)
+            && ["denied request", "denied the request", "is forbidden"].contains { refusal.contains($0) }
+    }
+
+    /// Returns the commonest label keys of the user's pods, which a policy may require. The value is one that no Service selects. Keys of
+    /// other domains are left out, because they may switch on a sidecar or a controller.
+    static func labels(like pods: [PodObservation]) -> [String: String] {
+        let keys = pods.filter { $0.namespace != Validation.systemNamespace }.flatMap(\.labels.keys)
+            .filter { !$0.contains("/") || $0.hasPrefix("app.kubernetes.io/") }
+        let counts = Dictionary(keys.map { ($0, 1) }, uniquingKeysWith: +)
+        let commonest = counts.sorted { ($1.value, $0.key) < ($0.value, $1.key) }.prefix(30)
+        return Dictionary(uniqueKeysWithValues: commonest.map { ($0.key, "slipway-validate") })
     }
 
     // MARK: Tests
 
-    private func testTraffic(of pool: PoolSpec, index: Int, _ objects: TestObjects) async throws -> Problem? {
-        let pod = objects.pod(in: pool, index: index)
-        guard let (node, address) = try await waitUntilRunning(pod) else {
-            return try await startProblem(pod, "a test pod in pool \(pool.name)")
+    private struct RunningPod: Sendable {
+        var node: String
+        var address: IPv4Address
+    }
+
+    private enum Start: Sendable {
+        case running(RunningPod)
+        /// The node has as many pods as it may, which is no fault.
+        case nodeIsFull
+    }
+
+    private func testPods(_ targets: [TestTarget], _ objects: TestObjects) async throws -> [Problem] {
+        let pods = targets.enumerated().map { objects.pod(for: $1, index: $0) }
+        var problems: [Problem] = []
+        var running: [(index: Int, pod: RunningPod)] = []
+        let starts: [Start?] = try await pods.concurrentMap { try await waitUntilRunning($0) }
+        for (index, start) in starts.enumerated() {
+            switch start {
+            case .running(let pod)?: running.append((index, pod))
+            case .nodeIsFull?: break
+            case nil:
+                let subject = "a test pod" + (targets[index].pool.map { " in pool \($0.name)" } ?? "")
+                problems.append(try await startProblem(pods[index], subject, on: targets[index].node))
+            }
         }
-        func problem(_ cause: String, on machine: String) -> Problem {
-            Problem(Address(.node, machine), cause, "check its firewall: slipway ssh \(state.name) \(machine) -- iptables-save")
+        // In a ring, each pod is both a server and a client.
+        let traffic = try await Array(running.indices).concurrentMap { [running] position in
+            let (server, next) = (running[position], running[(position + 1) % running.count].pod)
+            return try await testTraffic(to: server.pod, index: server.index, from: next.node == server.pod.node ? nil : next, objects)
         }
-        let service = try await access.get(objects.service(ofPool: index))?["spec"]?["clusterIP"]?.text.flatMap { IPv4Address($0) }
-        let name = "\(objects.name(ofPool: index)).\(TestObjects.namespace)"
+        return problems + traffic.compactMap(\.self)
+    }
+
+    /// - Parameter peer: a test pod on another node. Without one, the connections start on another machine, if there is any.
+    private func testTraffic(to pod: RunningPod, index: Int, from peer: RunningPod?, _ objects: TestObjects) async throws -> Problem? {
+        func blocked(_ cause: String, on machine: String) -> Problem {
+            Problem(
+                Address(.node, machine), cause,
+                "look for a network policy that drops it: \(state.kubectl) get networkpolicies --all-namespaces; "
+                    + "or for a firewall rule: slipway ssh \(state.name) \(machine) -- iptables-save")
+        }
+        let service = try await access.get(objects.service(at: index))?["spec"]?["clusterIP"]?.text.flatMap { IPv4Address($0) }
+        let name = "\(objects.name(at: index)).\(options.namespace)"
         let dns = state.desired.spec.dnsAddress
         let lookup = try await execute(
-            PodProbe.listen(in: address, reply: name, then: dns.map { DNSProbe.script($0, service: name) } ?? "true"), on: node)
+            PodProbe.listen(in: pod.address, reply: name, then: dns.map { DNSProbe.script($0, service: name) } ?? "true"), on: pod.node)
         guard lookup.exitStatus == 0 else {
-            throw SlipwayError(.failed, doing: "starting a listener on \(node)", cause: lookup.errorText)
+            throw SlipwayError(.failed, doing: "starting a listener on \(pod.node)", cause: lookup.errorText)
         }
 
-        // Another worker takes the same path as an application's traffic.
-        let others = state.machines.values.filter { $0.isNode && $0.name != node }.sorted { $0.name < $1.name }
-        guard let client = others.first(where: { $0.role == .worker }) ?? others.first else { return nil }
-        let source = state.desired.spec.network.connectsPods ? client.podCIDR.address(at: 1) : nil
+        let client = peer?.node ?? state.machines.controlPlane.first { $0.name != pod.node }?.name ?? pod.node
+        let bridge = state.desired.spec.network.connectsPods ? state.machines[client]?.podCIDR.address(at: 1) : nil
         func reaches(_ target: IPv4Address) async throws -> Bool {
-            try await execute(PodProbe.connect(to: target, from: source, expecting: name), on: client.name).exitStatus == 0
+            let script = PodProbe.connect(to: target, from: peer == nil ? bridge : nil, expecting: name)
+            return try await execute(peer.map { PodProbe.run(script, in: $0.address) } ?? script, on: client).exitStatus == 0
         }
-        guard try await reaches(address) else { return problem("\(client.name) can't connect to a test pod on it", on: node) }
+        guard try await reaches(pod.address) else { return blocked("\(client) can't connect to a test pod on it", on: pod.node) }
         guard let service, try await reaches(service) else {
-            return problem("it reaches a test pod in pool \(pool.name) directly, but not through its Service", on: client.name)
+            return Problem(
+                Address(.node, client), "it reaches a test pod on \(pod.node) directly, but not through its Service",
+                "restart kube-proxy: slipway ssh \(state.name) \(client) -- systemctl restart kube-proxy")
         }
         let health = DNSProbe.health(from: lookup.text, errors: lookup.errorText, expected: service)
         guard dns != nil, health.status != .ready else { return nil }
-        return problem("a test pod on it can't look up its Service: \(health.details.joined(separator: "; "))", on: node)
+        guard health.status == .notReady else {
+            return blocked("a test pod on it can't look up its Service: \(health.details.joined(separator: "; "))", on: pod.node)
+        }
+        // A response proves that the network works.
+        return Problem(
+            Address(.addon, AddonSpec.dns), "the DNS server answers, but doesn't know a new Service",
+            "read its log: \(state.kubectl) logs --namespace \(Validation.systemNamespace) --selector k8s-app=kube-dns")
     }
 
-    private func testVolume(in pool: PoolSpec, _ objects: TestObjects) async throws -> Problem? {
+    private func testVolume(in pool: PoolSpec?, _ objects: TestObjects) async throws -> Problem? {
         let pod = objects.podWithVolume(in: pool)
         guard try await waitUntilRunning(pod) == nil else { return nil }
         let name = objects.claim["metadata"]?["name"]?.text ?? ""
@@ -100,22 +168,24 @@ struct DeepCheck: Sendable {
             "check the provisioner of the default class: \(state.kubectl) get storageclasses")
     }
 
-    private func waitUntilRunning(_ pod: JSONValue) async throws -> (node: String, address: IPv4Address)? {
-        try await run.poll(every: .milliseconds(300), for: Self.startTimeout, onTransientError: { _ in }) {
-            guard let found = try await access.get(pod), found["status"]?["phase"] == "Running",
-                let node = found["spec"]?["nodeName"]?.text,
+    private func waitUntilRunning(_ pod: JSONValue) async throws -> Start? {
+        try await run.poll(every: .milliseconds(300), for: Self.startTimeout, onTransientError: { _ in }) { () -> Start? in
+            guard let found = try await access.get(pod) else { return nil }
+            let conditions = found["status"]?["conditions"]?.elements ?? []
+            if conditions.contains(where: { $0["message"]?.text?.contains("Too many pods") == true }) { return .nodeIsFull }
+            guard found["status"]?["phase"] == "Running", let node = found["spec"]?["nodeName"]?.text,
                 let address = found["status"]?["podIP"]?.text.flatMap({ IPv4Address($0) })
             else { return nil }
-            return (node, address)
+            return .running(RunningPod(node: node, address: address))
         }
     }
 
-    private func startProblem(_ pod: JSONValue, _ subject: String) async throws -> Problem {
+    private func startProblem(_ pod: JSONValue, _ subject: String, on node: String? = nil) async throws -> Problem {
         let events = try await access.events(kind: "Pod", name: pod["metadata"]?["name"]?.text ?? "")
         let event = events.last { $0.hasPrefix("Warning") } ?? events.last
         return Problem(
-            Address(.cluster, state.name), "\(subject) didn't start\(event.map { ": \($0)" } ?? "")",
-            "see its events: \(state.kubectl) get events --namespace \(TestObjects.namespace)")
+            node.map { Address(.node, $0) } ?? Address(.cluster, state.name), "\(subject) didn't start\(event.map { ": \($0)" } ?? "")",
+            "see its events: \(state.kubectl) get events --namespace \(options.namespace)")
     }
 
     private func execute(_ script: String, on machine: String) async throws -> HostResult {
@@ -148,7 +218,7 @@ struct DeepCheck: Sendable {
 
     /// Kubernetes 1.20 doesn't delete finished Jobs.
     private func deleteExpiredObjects() async throws {
-        let path = "/apis/batch/v1/namespaces/\(TestObjects.namespace)/jobs?labelSelector=\(TestObjects.label)"
+        let path = "/apis/batch/v1/namespaces/\(options.namespace)/jobs?labelSelector=\(TestObjects.label)"
         for job in try await access.get(path: path)?["items"]?.elements ?? [] {
             guard job["status"]?["conditions"]?.elements.contains(where: { $0["type"] == "Failed" }) == true else { continue }
             try await access.delete(["apiVersion": "batch/v1", "kind": "Job", "metadata": job["metadata"] ?? .null])

@@ -17,22 +17,26 @@ struct Prober: Sendable {
         let networked = observation.networkedMachines(of: state)
         let reached = state.machines.values.filter { observation.hosts[$0.name]?.facts != nil }
         guard let pods = observation.cluster.workload?.pods, observation.cluster.api.status == .ready else {
-            return try await probe(state, machines: { ProbePlan.probes(for: reached, networked: [], spec: state.desired.spec) }, api: nil)
+            let plan = ProbePlan.probes(for: reached, networked: [], spec: state.desired.spec, floatingAddress: state.floatingAddress)
+            return try await probe(state, machines: { plan }, api: nil)
         }
         let version = state.heldVersion ?? state.desired.spec.kubernetesVersion
         let api = APIProber(access: try await clients.api.access(state), run: run)
-        return try await probe(
+        var probes = try await probe(
             state,
             machines: {
                 // If the policies can't be read, no pod is pinged.
                 let protected = (try? await api.namespacesWithNetworkPolicies()) ?? Set(pods.map(\.namespace))
                 return ProbePlan.probes(
-                    for: reached, networked: networked, spec: state.desired.spec, pods: pods, protectedNamespaces: protected)
+                    for: reached, networked: networked, spec: state.desired.spec, pods: pods, protectedNamespaces: protected,
+                    floatingAddress: state.floatingAddress)
             },
             api: {
                 try await api.everything(
                     kubelets: networked.sorted(), pods: pods, version: version)
             })
+        probes.apiURLFailure = try await RunContext.waiting { try await apiURLFailure(of: state, witnesses: networked) }
+        return probes
     }
 
     /// Runs the tests of one machine, with the control plane as its peers. Their number doesn't depend on the size of the cluster.
@@ -86,7 +90,7 @@ struct Prober: Sendable {
         }
     }
 
-    private func result(of probe: MachineProbe, on machine: String, state: ClusterState) async throws -> Probes.Machine {
+    func result(of probe: MachineProbe, on machine: String, state: ClusterState) async throws -> Probes.Machine {
         let endpoint = try await clients.login.endpoint(machine, state: state)
         let sent = run.now()
         let answer = try await clients.infrastructure.hosts.run(probe.script, on: endpoint, timeout: Self.machineTimeout)

@@ -155,7 +155,7 @@ public struct HealthWarnings: Sendable {
         return [
             warning(
                 "admission", "a policy refused a test pod in the namespace default: \(refusal)",
-                "if your own pods are refused too, check: \(state.kubectl) get validatingwebhookconfigurations")
+                "if your own pods are refused too, check: \(state.kubectl) get \(ProbeRules.policyKinds(behind: refusal))")
         ]
     }
 

@@ -11,9 +11,10 @@ public enum ProbePlan {
     ///   - networked: the names of the machines whose network should work. The others only report their clocks and disks.
     ///   - pods: the pods that may be pinged or sent DNS queries. Nil if they weren't read.
     ///   - protectedNamespaces: the namespaces with network policies, which may drop pings.
+    ///   - floatingAddress: the API's address, if the machines pass it between them.
     public static func probes(
         for machines: [MachineEntry], networked: Set<String>, spec: ClusterSpec, pods: [PodObservation]? = nil,
-        protectedNamespaces: Set<String> = []
+        protectedNamespaces: Set<String> = [], floatingAddress: IPv4Address? = nil
     ) -> [String: MachineProbe] {
         let sorted = machines.filter(\.isNode).sorted { $0.name < $1.name }
         // On AWS, a control plane without workloads accepts no pings from pods.
@@ -24,18 +25,22 @@ public enum ProbePlan {
         }
         let targets = Dictionary(grouping: ready.filter { !protectedNamespaces.contains($0.namespace) }) { $0.node ?? "" }
         let hasDNS = pods == nil || ready.contains(where: \.isDNS)
+        // A policy may admit only real pods to DNS. A roll reads neither pods nor policies.
+        let mayPoseAsPod = pods != nil && !protectedNamespaces.contains(Validation.systemNamespace)
 
         var probes: [String: MachineProbe] = [:]
         for machine in sorted {
             var probe = MachineProbe(role: machine.role)
             if machine.role == .controlPlane { probe.components = ProbeRules.components }
+            probe.floatingAddress = floatingAddress
             defer { probes[machine.name] = probe }
             guard networked.contains(machine.name) else { continue }
             probe.apiService = spec.network.apiServiceAddress
             probe.proxy = machine.address
-            probe.dnsServers = hasDNS ? [spec.dnsAddress].compactMap(\.self) : []
+            probe.dnsService = hasDNS ? spec.dnsAddress : nil
             guard spec.network.connectsPods else { continue }
             probe.source = machine.podCIDR.address(at: 1)
+            if mayPoseAsPod, spec.runsWorkloads(on: machine.role) { probe.podPrefix = machine.podCIDR.prefix }
             probe.mtu = spec.cloud.settings.podMTU
             let first = positions[machine.name].map { $0 + 1 } ?? 0
             probe.peers = (0..<min(peerCount, workers.count)).map { workers[(first + $0) % workers.count] }.compactMap { peer in
@@ -47,7 +52,7 @@ public enum ProbePlan {
         guard let server = spec.dnsAddress else { return probes }
         // Query each DNS pod from its own machine, so that a network failure isn't blamed on it.
         let dnsPods = ready.filter(\.isDNS)
-        for pod in dnsPods { probes[pod.node ?? ""]?.dnsServers += [pod.address].compactMap(\.self) }
+        for pod in dnsPods { probes[pod.node ?? ""]?.dnsPods += [pod.address].compactMap(\.self) }
         if spec.hasEgress, let node = dnsPods.first?.node {
             probes[node]?.outsideDNS = server
         }

@@ -27,6 +27,11 @@ extension ProbeRules {
                 machine, "IP forwarding is off, so its pods are cut off",
                 "turn it on: \(ssh(machine, "sysctl -w net.ipv4.ip_forward=1"))")
         }
+        for (machine, result) in results where !result.filtersBridge {
+            report(
+                machine, "bridge-nf-call-iptables is off, so its pods get no replies from a Service's pods on the same node",
+                "turn it on: \(ssh(machine, "sysctl -w net.bridge.bridge-nf-call-iptables=1"))")
+        }
         let pings = results.flatMap { source, result in
             result.peers.sorted { $0.key < $1.key }.map { (source: source, target: $0.key, reach: $0.value) }
         }
@@ -66,13 +71,25 @@ extension ProbeRules {
                     restart(daemon, on: machine)))
         }
         let kubeletFailures = (probes.api?.kubeletFailures ?? [:]).filter { probes.machines[$0.key]?.result.hung.isEmpty != false }
-        for (node, cause) in kubeletFailures.sorted(by: { $0.key < $1.key }) {
-            problems.append(
-                Problem(
-                    Address(.node, node), "the API server can't reach its kubelet, so kubectl logs and exec fail: \(cause)",
-                    "open port \(NodePorts.kubelet) to the control plane; to see its firewall: \(ssh(node, "iptables-save"))"))
+        return problems + kubeletFailures.sorted { $0.key < $1.key }.map { unreachableKubelet(on: $0.key, cause: $0.value) }
+    }
+
+    /// Blames the firewall only if kubelet runs steadily and the connection itself fails.
+    private func unreachableKubelet(on node: String, cause: String) -> Problem {
+        let (result, kubelet) = (probes.machines[node]?.result, NodeService.kubelet.rawValue)
+        let address = Address(.node, node)
+        if let count = result?.restarting[kubelet] {
+            return Problem(address, "its kubelet keeps restarting (\(count) times)", readLog(of: kubelet, on: node))
         }
-        return problems
+        if result?.isKubeletListening == false || result?.uptime ?? .max < 10 {
+            return Problem(address, "its kubelet has just started or stopped, and doesn't answer", readLog(of: kubelet, on: node))
+        }
+        let isBlocked = ["connection refused", "no route to host", "timeout", "timed out", "unreachable"].contains { cause.contains($0) }
+        return Problem(
+            address, "the API server can't reach its kubelet, so kubectl logs and exec fail: \(cause)",
+            isBlocked
+                ? "open port \(NodePorts.kubelet) to the control plane; to see its firewall: \(ssh(node, "iptables-save"))"
+                : readLog(of: kubelet, on: node))
     }
 
     private func dnsProblems(ignoring faulty: Set<String>) -> [Problem] {
@@ -86,6 +103,16 @@ extension ProbeRules {
             }
         }
         let asked = results.filter { $0.result.dns[service] != nil && !faulty.contains($0.machine) }
+        let readDNSLog = "read its log: \(state.kubectl) logs --namespace \(Validation.systemNamespace) --selector k8s-app=kube-dns"
+        // A response proves that the network works.
+        if let code = asked.lazy.compactMap({ $0.result.dnsErrors[service] }).first {
+            return [
+                Problem(
+                    Address(.addon, AddonSpec.dns),
+                    "the DNS Service answers, but doesn't resolve the cluster's names (response code \(code))",
+                    readDNSLog)
+            ]
+        }
         let failed = asked.filter { $0.result.dns[service] == false }
         if !failed.isEmpty, failed.count == asked.count {
             return [
@@ -99,11 +126,18 @@ extension ProbeRules {
                 Address(.node, machine), "its pods get no answer from the DNS Service over UDP",
                 "open UDP port 53; to see its firewall: \(ssh(machine, "iptables-save"))")
         }
-        if failed.isEmpty, asked.contains(where: { !$0.result.resolvesOutside }) {
+        let lossy = asked.filter(\.result.losesQueries).map(\.machine)
+        if failed.isEmpty, faulty.isEmpty, let first = lossy.first {
+            let others = lossy.count > 1 ? " and \(TerminalText.counted(lossy.count - 1, "other node"))" : ""
             problems.append(
                 Problem(
-                    Address(.addon, AddonSpec.dns), "names outside the cluster resolve on the machines, but not in pods",
-                    "read its log: \(state.kubectl) logs --namespace \(Validation.systemNamespace) --selector k8s-app=kube-dns"))
+                    Address(.addon, AddonSpec.dns), "some DNS queries from pods on \(first)\(others) get no answer",
+                    "look for a DNS pod that is overloaded, or on a broken node: "
+                        + "\(state.kubectl) get pods --namespace \(Validation.systemNamespace) --selector k8s-app=kube-dns --output wide"))
+        }
+        if failed.isEmpty, asked.contains(where: { !$0.result.resolvesOutside }) {
+            problems.append(
+                Problem(Address(.addon, AddonSpec.dns), "names outside the cluster resolve on the machines, but not in pods", readDNSLog))
         }
         return problems
     }

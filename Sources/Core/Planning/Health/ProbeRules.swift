@@ -64,6 +64,12 @@ public struct ProbeRules: Sendable {
         "restart it: \(ssh(machine, "systemctl restart \(service.rawValue)"))"
     }
 
+    func readLog(of unit: String, on machine: String) -> String { "read its log: \(ssh(machine, "journalctl -u \(unit.shellWord) -n 50"))" }
+
+    func restartLoop(of unit: String, on machine: String, count: Int) -> Problem {
+        Problem(Address(.service, "\(machine)/\(unit)"), "it keeps restarting (\(count) times)", readLog(of: unit, on: machine))
+    }
+
     // MARK: Controllers
 
     /// Leases last 15 seconds, and a successor needs a few more to take over.
@@ -77,11 +83,7 @@ public struct ProbeRules: Sendable {
         let units = results.compactMap { machine, result in result.components[service].map { (machine: machine, unit: $0) } }
         let problems = units.compactMap { machine, unit -> Problem? in
             let address = Address(.service, "\(machine)/\(service.rawValue)")
-            if unit.restarts >= 5, unit.uptime < 10 {
-                return Problem(
-                    address, "it keeps restarting (\(unit.restarts) times)",
-                    "read its log: \(ssh(machine, "journalctl -u \(service.rawValue) -n 50"))")
-            }
+            if unit.restarts >= 5, unit.uptime < 10 { return restartLoop(of: service.rawValue, on: machine, count: unit.restarts) }
             // A unit that refuses connections is still starting, or isn't active, which the condition `services` reports.
             guard unit.health == .failed else { return nil }
             return Problem(address, "it runs, but fails its health check", restart(service, on: machine))
@@ -154,8 +156,14 @@ public struct ProbeRules: Sendable {
     }
 
     /// A quota or a policy may refuse the test pod on purpose. A webhook that can't be called refuses every pod.
-    static func isOutage(_ refusal: String) -> Bool {
+    public static func isOutage(_ refusal: String) -> Bool {
         ["failed calling webhook", "timed out", "Timeout: request did not complete"].contains { refusal.contains($0) }
+    }
+
+    /// Returns the kinds of object, as kubectl names them, among which to look for the policy that refused a request.
+    static func policyKinds(behind refusal: String) -> String {
+        refusal.contains("ValidatingAdmissionPolicy")
+            ? "validatingadmissionpolicies,validatingadmissionpolicybindings" : "validatingwebhookconfigurations"
     }
 
     // MARK: Capacity

@@ -37,6 +37,8 @@ public struct Probes: Sendable {
     public struct API: Sendable {
         /// How long ago each leader lease was renewed, by this machine's clock. A component without a lease is absent.
         public var leaseAges: [NodeService: Double] = [:]
+        /// The events with `PodStarts.reasons`. They are read only while a pod is slow to start.
+        public var startEvents: [JSONValue] = []
         /// Why the API refused to create a pod in a dry run.
         public var podRefusal: String?
         /// The webhooks with `failurePolicy: Fail` whose Service has no ready endpoint.
@@ -58,6 +60,8 @@ public struct Probes: Sendable {
     public var machines: [String: Machine] = [:]
     /// The results of the API tests, or nil if the API isn't ready.
     public var api: API?
+    /// Why the API doesn't answer at the address in users' kubeconfigs.
+    public var apiURLFailure: String?
     /// Why a test couldn't run, by the address of its machine or cluster.
     public var failures: [Address: String] = [:]
 

@@ -19,15 +19,23 @@ public struct MachineProbe: Sendable {
     public var role: MachineRole
     /// The address of its pod bridge. Nil if the user installs the pod network.
     public var source: IPv4Address?
+    /// The prefix length of its pod range. If it is set, Services are tested from a temporary network namespace on the bridge.
+    public var podPrefix: Int?
     public var mtu: Int?
     public var peers: [Peer] = []
     public var apiService: IPv4Address?
     /// The address that kube-proxy listens on. If it is set, kubelet and containerd are tested too.
     public var proxy: IPv4Address?
-    public var dnsServers: [IPv4Address] = []
+    public var dnsService: IPv4Address?
+    /// The addresses of the machine's own DNS pods.
+    public var dnsPods: [IPv4Address] = []
     /// The DNS server to query for a name outside the cluster.
     public var outsideDNS: IPv4Address?
     public var components: [NodeService] = []
+    /// The API's address in users' kubeconfigs.
+    public var apiURL: String?
+    /// An address that only one machine may hold.
+    public var floatingAddress: IPv4Address?
 
     public init(role: MachineRole) { self.role = role }
 
@@ -42,7 +50,9 @@ public struct MachineProbe: Sendable {
             ("PEERS", peers.map { ([$0.name] + ([$0.bridge] + $0.pods).map(\.description)).joined(separator: ",") }.joined(separator: " ")),
             ("API_SERVICE", apiService?.description), ("PROXY", proxy.map { "\($0):\(NodePorts.proxyHealth)" }),
             ("KUBELET", proxy == nil ? nil : "127.0.0.1:\(NodePorts.kubeletHealth)"),
-            ("DNS_SERVERS", dnsServers.map(\.description).joined(separator: " ")), ("OUTSIDE_DNS", outsideDNS?.description),
+            ("DNS_PODS", dnsPods.map(\.description).joined(separator: " ")), ("OUTSIDE_DNS", outsideDNS?.description),
+            ("DNS_SERVICE", dnsService?.description), ("POD_PREFIX", podPrefix?.description),
+            ("API_URL", apiURL), ("FLOATING", floatingAddress?.description), ("WATCHED", Self.watchedUnits),
             ("DNS_QUERY", Self.serviceQuery), ("ROOT_QUERY", Self.rootQuery), ("RESOLV_CONF", NodePaths.podResolvConf),
             ("UNITS", components.compactMap { unit in ports[unit].map { "\(unit.rawValue),\($0)" } }.joined(separator: " ")),
             ("DISKS", disks.joined(separator: " ")),
@@ -50,6 +60,9 @@ public struct MachineProbe: Sendable {
         return Self.marker + variables.map { "\($0)=\(($1 ?? "").shellQuoted)\n" }.joined() + Self.template
     }
 
+    /// The pattern also covers the units that providers and optional features install.
+    private static let watchedUnits = (NodeService.allCases.map(\.unit).filter { !$0.hasPrefix("slipway-") } + ["slipway-*.service"])
+        .joined(separator: " ")
     private static let template = NodeTemplates.probeScript
     private static let serviceQuery = DNSProbe.escaped(DNSProbe.query(service: DNSProbe.apiService))
     private static let rootQuery = DNSProbe.escaped(DNSProbe.query(service: nil))
@@ -90,10 +103,22 @@ extension MachineProbe {
         public var isProxyHealthy = true
         /// The daemons that are active, but don't respond.
         public var hung: Set<NodeService> = []
+        public var isKubeletListening = true
+        /// The restart count of each unit that keeps restarting, by name without the suffix.
+        public var restarting: [String: Int] = [:]
         /// The seconds since kubelet started.
         public var uptime: Int?
         public var forwards = true
+        /// Whether iptables sees the packets that cross the pod bridge.
+        public var filtersBridge = true
         public var resolvesOutside = true
+        /// Whether the DNS Service answers only some queries.
+        public var losesQueries = false
+        /// The response code of each DNS server that answered with an error, by address.
+        public var dnsErrors: [String: Int] = [:]
+        public var reachesAPIURL = true
+        /// Nil if it wasn't tested.
+        public var holdsFloatingAddress: Bool?
         /// Whether each DNS server resolved the `kubernetes` Service, by address.
         public var dns: [String: Bool] = [:]
         public var components: [NodeService: Component] = [:]
@@ -114,7 +139,15 @@ extension MachineProbe {
                 case ("uptime", 2): uptime = Int(words[1])
                 case ("forwarding", 2): forwards = false
                 case ("outside", 2): resolvesOutside = false
-                case ("dns", _): dns[words[1]] = words.last == "0"
+                case ("dns", _):
+                    dns[words[1]] = words.last == "0"
+                    dnsErrors[words[1]] = words.last == "0" ? nil : words.last.flatMap { Int($0) }
+                case ("lossy", 2): losesQueries = true
+                case ("bridge-filter", 2): filtersBridge = false
+                case ("down", 2): isKubeletListening = false
+                case ("restarting", 3): restarting[words[1]] = Int(words[2])
+                case ("api-url", 2): reachesAPIURL = words[1] == "ok"
+                case ("floating", 2): holdsFloatingAddress = words[1] == "held"
                 case ("addresses", 2): usedAddresses = Int(words[1]) ?? 0
                 case ("unit", 5):
                     guard let unit = NodeService(rawValue: words[1]), let health = Component.Health(rawValue: words[2]) else { continue }

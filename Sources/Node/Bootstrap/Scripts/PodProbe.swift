@@ -10,8 +10,14 @@ public enum PodProbe {
 
     /// Returns a script for the pod's machine that answers the pod's connections with `reply` and runs `script` in its network namespace.
     public static func listen(in pod: IPv4Address, reply: String, then script: String) -> String {
-        listenerMarker + "POD=\(pod)\nPORT=\(port)\nREPLY=\(reply.shellQuoted)\nSCRIPT=\(script.shellQuoted)\n"
-            + NodeTemplates.podProbeScript
+        listenerMarker + enter(pod, reply: reply, script: script)
+    }
+
+    /// Returns a script for the pod's machine that runs `script` in the pod's network namespace.
+    public static func run(_ script: String, in pod: IPv4Address) -> String { clientMarker + enter(pod, reply: "", script: script) }
+
+    private static func enter(_ pod: IPv4Address, reply: String, script: String) -> String {
+        "POD=\(pod)\nPORT=\(port)\nREPLY=\(reply.shellQuoted)\nSCRIPT=\(script.shellQuoted)\n" + NodeTemplates.podProbeScript
     }
 
     /// Returns a script that exits with 0 if the address responds with `reply`. It retries while kube-proxy picks up a new endpoint.

@@ -1,0 +1,89 @@
+import Bootstrap
+public import ClusterModel
+
+/// The rules that only `validate` applies. They judge minutes of history or the whole cluster, so a roll doesn't wait for them.
+extension ProbeRules {
+    /// Returns the report with the tested conditions, and with the symptoms that contradict its own conditions.
+    public func adding(to report: ValidationReport) -> ValidationReport {
+        var report = report.adding(conditions)
+        let controllers = Set(report.conditions.filter { $0.name == "controllers" }.flatMap(\.problems).map(\.address))
+        let symptoms = ["services": restartLoops.filter { !controllers.contains($0.address) }, "api": apiAddress, "nodes": podStarts]
+        for index in report.conditions.indices {
+            guard var found = symptoms[report.conditions[index].name], !found.isEmpty else { continue }
+            var problems = report.conditions[index].problems
+            if report.conditions[index].name == "services" {
+                // A unit that was observed between two starts is already listed, with the remedy for the cluster's state.
+                let causes = Dictionary(found.map { ($0.address, $0.cause) }, uniquingKeysWith: { $1 })
+                for number in problems.indices { problems[number].cause = causes[problems[number].address] ?? problems[number].cause }
+                let listed = Set(problems.map(\.address))
+                found.removeAll { listed.contains($0.address) }
+            }
+            report.conditions[index].problems = problems + found
+            report.conditions[index].passed = false
+            report.isHealthy = false
+        }
+        return report
+    }
+
+    private var restartLoops: [Problem] {
+        results.flatMap { machine, result in
+            result.restarting.sorted { $0.key < $1.key }.map { restartLoop(of: $0.key, on: machine, count: $0.value) }
+        }
+    }
+
+    private var podStarts: [Problem] {
+        PodStarts.failures(of: pods, events: probes.api?.startEvents ?? []).map { failure in
+            let unit = failure.isMount ? NodeService.kubelet : .containerd
+            let plugin = failure.message.firstMatch(of: /plugin type="([^"]+)"/).map { String($0.1) }
+            let isForeign = state.desired.spec.network.connectsPods && !["bridge", "portmap", "loopback"].contains(plugin ?? "bridge")
+            return Problem(
+                Address(.node, failure.node),
+                "it keeps failing to \(failure.isMount ? "mount the volumes" : "create the sandboxes") of pods, "
+                    + "such as \(failure.pod.title): \(failure.message)",
+                isForeign
+                    ? "that plugin isn't Slipway's, so delete its file if it is left over from another pod network: "
+                        + ssh(failure.node, "ls /etc/cni/net.d")
+                    : "read \(unit.rawValue)'s log: \(ssh(failure.node, "journalctl -u \(unit.rawValue) -n 50"))")
+        }
+    }
+
+    private var apiAddress: [Problem] {
+        let cluster = Address(.cluster, state.name)
+        let controlPlane = state.machines.controlPlane.map(\.name).sorted()
+        if let address = state.floatingAddress, let first = controlPlane.first {
+            let holders = results.filter { $0.result.holdsFloatingAddress == true }.map(\.machine)
+            if holders.count > 1 {
+                return [
+                    Problem(
+                        cluster, "\(holders.joined(separator: ", ")) hold the API's address \(address) at once",
+                        "allow VRRP (IP protocol 112, to 224.0.0.18) between the control plane machines; "
+                            + "to see a machine's firewall: \(ssh(first, "iptables-save"))")
+                ]
+            }
+            // The address is released when the API servers stop, and a machine that didn't answer may hold it.
+            if probes.api != nil, holders.isEmpty, controlPlane.allSatisfy({ probes.machines[$0]?.result.holdsFloatingAddress == false }) {
+                let unit = state.desired.spec.cloud.hosts == nil ? NodeService.apiAddress.rawValue : "slipway-floating-address"
+                return [
+                    Problem(
+                        cluster, "no machine holds the API's address \(address), so kubectl can't connect",
+                        "restart its unit: \(ssh(first, "systemctl restart \(unit)"))")
+                ]
+            }
+        }
+        guard let failure = probes.apiURLFailure, let url = state.apiURL else { return [] }
+        return [
+            Problem(
+                cluster, "the API runs, but doesn't answer at \(url), the address in kubeconfigs: \(failure)",
+                "make that address lead to port \(NodePorts.api) of the control plane; "
+                    + "if you have just changed it in the spec, run: slipway update cluster \(state.name) --yes")
+        ]
+    }
+}
+
+extension ClusterState {
+    /// The address of the API that the control plane machines pass between them, if they do.
+    public var floatingAddress: IPv4Address? {
+        let cloud = desired.spec.cloud
+        return cloud.provider.traits.sharesAPIAddress ? network.flatMap { IPv4Address($0.apiAddress) } : cloud.hosts?.floatingAddress
+    }
+}
