@@ -73,6 +73,13 @@ struct HealthCheckTests {
         .firewall(
             "a closed kubelet port", rules: ["INPUT -p tcp --dport 10250 -j REJECT --reject-with tcp-reset"],
             line: "node/$NODE: the API server can't reach its kubelet"),
+        Fault(
+            "an unfiltered pod bridge", on: .worker, cause: "sysctl -w net.bridge.bridge-nf-call-iptables=0",
+            repair: "sysctl -w net.bridge.bridge-nf-call-iptables=1", line: "node/$NODE: bridge-nf-call-iptables is off"),
+        Fault(
+            "a unit that keeps restarting", on: .worker,
+            cause: "systemd-run --unit slipway-loop -p Restart=always -p RestartSec=0.3 -p StartLimitIntervalSec=0 false; sleep 2",
+            repair: "systemctl stop slipway-loop", line: "service/$NODE/slipway-loop: it keeps restarting"),
     ]
 
     private static let long: [Fault] = [
@@ -107,8 +114,12 @@ struct HealthCheckTests {
             line: "node/$NODE: full-size packets from"),
         .firewall("a worker that doesn't forward", rules: ["FORWARD -i host0 -j DROP"], line: "node/$NODE: no other node reaches its pods"),
         .firewall(
-            "blocked DNS queries", rules: ["OUTPUT -p udp -m conntrack --ctorigdst 10.96.0.10 -j DROP"],
+            "blocked DNS queries", rules: ["FORWARD -s $RANGE -p udp -m conntrack --ctorigdst 10.96.0.10 -j DROP"],
             line: "node/$NODE: its pods get no answer from the DNS Service"),
+        .firewall(
+            "lost DNS queries",
+            rules: ["FORWARD -s $RANGE -p udp --dport 53 -m conntrack --ctorigdst 10.96.0.10 -d $RANGE -j DROP"],
+            line: "addon/dns: some DNS queries from pods on $NODE get no answer"),
         Fault(
             "IP forwarding off", on: .worker, cause: "sysctl -w net.ipv4.ip_forward=0", repair: "sysctl -w net.ipv4.ip_forward=1",
             line: "node/$NODE: IP forwarding is off"),
@@ -212,6 +223,71 @@ struct HealthCheckTests {
             _ = try await until(within: .seconds(400), every: .seconds(5), "the objects are gone after a kill") {
                 try await objects().isEmpty ? true : nil
             }
+        }
+    }
+
+    @Test func deepCheckRunsUnderAnAdmissionPolicy() async throws {
+        // Kubernetes 1.20 has no such policies.
+        guard Setup.budgetVersion == "policy/v1" else { return }
+        try await withHarness { harness in
+            let store = try await cluster(harness)
+            let policy = """
+                apiVersion: admissionregistration.k8s.io/v1
+                kind: ValidatingAdmissionPolicy
+                metadata: {name: team}
+                spec:
+                  matchConstraints: {resourceRules: [{apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods]}]}
+                  validations: [{expression: "has(object.metadata.labels) && 'team' in object.metadata.labels"}]
+                ---
+                apiVersion: admissionregistration.k8s.io/v1
+                kind: ValidatingAdmissionPolicyBinding
+                metadata: {name: team}
+                spec:
+                  policyName: team
+                  validationActions: [Deny]
+                  matchResources: {namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: kube-public}}}
+                """
+            func kubectl(_ verb: String) async throws {
+                try await store.run("sh", ["-c", "kubectl --context \(Self.name) \(verb) -f - <<'END'\n\(policy)\nEND"]).expect(0)
+            }
+            try await kubectl("apply")
+            // The API server loads policies once a second.
+            try await Task.sleep(for: .seconds(2))
+            let refused = try await store.slipway("validate", "cluster", Self.name, "--deep")
+            let labelled = try await store.slipway("validate", "cluster", Self.name, "--deep", "--deep-label", "team=platform")
+            try await kubectl("delete")
+            try await Task.sleep(for: .seconds(1))
+            try check(try refused.expect(0).output.contains("--deep-label"), "validate says: \(refused.output)")
+            try check(try labelled.expect(0).output.contains("test pods are reached"), "validate says: \(labelled.output)")
+        }
+    }
+
+    @Test(.enabled(if: TestDepth.isLong)) func nodeThatStartsNoPodIsToldFromABrokenPod() async throws {
+        try await withHarness { harness in
+            let store = try await cluster(harness)
+            let (broken, working, file) = ("\(Self.name)-nodes-a-1", "\(Self.name)-nodes-a-2", "/etc/cni/net.d/05-other.conflist")
+            let leftover = #"{"cniVersion": "0.4.0", "name": "other", "plugins": [{"type": "other-cni"}]}"#
+            try await store.on(broken, of: Self.name, "echo '\(leftover)' >\(file)")
+            // The volume of the second pod is missing, and the third has an invalid kernel setting.
+            let specs = [
+                #""nodeName": "\#(broken)""#,
+                #""nodeName": "\#(working)", "volumes": [{"name": "a", "configMap": {"name": "missing"}}], "containers": "#
+                    + #"[{"name": "a", "image": "missing.invalid/a:1", "volumeMounts": [{"name": "a", "mountPath": "/a"}]}]"#,
+                #""nodeName": "\#(working)", "securityContext": {"sysctls": [{"name": "net.ipv4.tcp_syncookies", "value": "x"}]}"#,
+            ]
+            for (index, spec) in specs.enumerated() {
+                _ = try await store.kubectl(
+                    Self.name, "run", "stuck-\(index)", "--image", "missing.invalid/a:1", "--labels", "test=stuck", "--overrides",
+                    #"{"apiVersion": "v1", "spec": {\#(spec)}}"#)
+            }
+            let line = "node/\(broken): it keeps failing to create the sandboxes"
+            let reported = try? await until(within: .seconds(120), every: .seconds(5), line) { () -> Bool? in
+                try await store.validate(Self.name).text.contains(line) ? true : nil
+            }
+            try await store.on(broken, of: Self.name, "rm \(file)")
+            try await store.expectHealthy(Self.name, wait: "2m")
+            _ = try await store.kubectl(Self.name, "delete", "pods", "--selector", "test=stuck", "--wait=false")
+            try check(reported == true, "validate doesn't say '\(line)'")
         }
     }
 

@@ -3,7 +3,7 @@ import ClusterModel
 import Drivers
 import Planning
 
-/// Runs a pod on each sampled node, sends traffic to it, and mounts a volume. Deletes what it created, even after a failure or an interrupt.
+/// Runs a pod on each sampled node, sends traffic to it, and mounts a volume. Cleans up even after a failure or an interrupt.
 struct DeepCheck: Sendable {
     private typealias Problem = ValidationReport.Problem
 
