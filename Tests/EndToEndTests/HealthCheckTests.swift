@@ -91,7 +91,7 @@ struct HealthCheckTests {
             apiVersion: v1
             kind: Pod
             metadata: {name: ingress, namespace: default}
-            spec: {priorityClassName: system-cluster-critical, nodeSelector: {disk: none}, containers: [{name: a, image: "slipway.dev/pause:1"}]}
+            spec: {priorityClassName: system-cluster-critical, nodeSelector: {disk: none}, containers: [{name: a, image: "slipway.invalid/pause:1"}]}
             """, line: "pod/default/ingress: the pod has no node yet"),
         Fault(
             "a scheduler without permissions", on: .api, cause: "k delete clusterrolebinding system:kube-scheduler",
