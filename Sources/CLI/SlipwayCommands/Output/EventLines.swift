@@ -49,7 +49,8 @@ struct EventLines: Sendable {
         case .interrupted:
             let advice = mentionsCtrlC ? "; press Ctrl-C again to exit immediately" : ""
             return line("stop", .yellow, "interrupted: \(message)\(advice)")
-        case .message: return line("", .dim, message)
+        // A message from before or after the run has no elapsed time.
+        case .message: return event.elapsed == 0 ? message : line("", .dim, message)
         }
     }
 
