@@ -81,7 +81,8 @@ extension Redactor {
     }
 
     private mutating func keepSafe(kubeletField field: String, _ value: JSONValue) -> JSONValue {
-        if value == .null || value.flag != nil || value.hasKnownType(asKubeletField: field) { return value }
+        // The spec's rules check the type of maxPods together with its range.
+        if value == .null || value.flag != nil || field == "maxPods" || value.hasKnownType(asKubeletField: field) { return value }
         guard case .object(let members) = value else {
             leaveOut(value)
             return .string(Self.marker)
