@@ -176,7 +176,7 @@ check_kubelet_certificate() {
     path=/var/lib/kubelet/pki/kubelet-client-current.pem
     # It appears when kubelet first starts.
     [ -L "$path" ] || [ -e "$path" ] || is_running kubelet.service || return
-    if [ -z "$kubelet_certificate_end" ] || ! grep -qs '^-----END .*PRIVATE KEY-----$' "$path"; then echo "certificate $path"; fi
+    if [ -z "$kubelet_certificate_end" ] || ! grep -qs '^-----END .* KEY-----$' "$path"; then echo "certificate $path"; fi
 }
 
 # A plugin such as Multus goes in front of Slipway's network on purpose. Its binary was then added to Slipway's plugins.
