@@ -180,7 +180,9 @@ extension Simulator.Contents {
 
     /// Returns the cluster as it was `lag` seconds ago.
     /// - Parameter names: the machines to include, or nil for all.
-    func observation(of cluster: ClusterIdentity, only names: Set<String>? = nil, now: Date, lag: Double) -> CloudObservation {
+    func observation(of cluster: ClusterIdentity, only names: Set<String>? = nil, includesRoutes: Bool = true, now: Date, lag: Double)
+        -> CloudObservation
+    {
         let past = lag > 0 ? earlier.first { $0.until.addingTimeInterval(lag) > now } : nil
         let network = (past?.networks ?? networks)[cluster.uid]
         let all = past?.machines ?? machines
@@ -189,10 +191,11 @@ extension Simulator.Contents {
         }
         // Nodes on hosts connect to every API server directly.
         let isOnHosts = network?.isOnHosts == true
+        // Like the real providers, keep a route to a lost machine but don't report it.
+        let routes = (includesRoutes ? network?.routes.filter { all.keys.contains($0.value) } : nil) ?? [:]
         return CloudObservation(
             network: network.map { .init(record: $0.record, isUp: $0.isUp, tags: $0.tags, parts: $0.parts) },
-            // Like the real providers, keep a route to a lost machine but don't report it.
-            machines: machines, routes: network?.routes.filter { all[$0.value] != nil } ?? [:],
+            machines: machines, routes: routes,
             endpointMachines: isOnHosts ? machines.filter { $0.role == .controlPlane }.map(\.name) : network?.endpointMachines)
     }
 }

@@ -35,8 +35,16 @@ extension Simulator: CloudWithDefaults, LoadBalancerService {
     }
 
     public func tags(_ cluster: ClusterIdentity, machine: String?) async throws -> [String: String]? {
-        let observed = try await observe(cluster, only: machine.map { [$0] } ?? [])
+        let observed = try await observeWithoutRoutes(cluster, machine: machine)
         return machine == nil ? observed.network?.tags : observed.machines.first?.tags
+    }
+
+    /// For calls that are made once per machine. Copying the routes each time would be quadratic.
+    private func observeWithoutRoutes(_ cluster: ClusterIdentity, machine: String? = nil) async throws -> CloudObservation {
+        let (lag, names) = (conditions.lag, Set([machine].compactMap(\.self)))
+        return try await read(.observe, cluster.name) {
+            $0.observation(of: cluster, only: names, includesRoutes: false, now: run.now(), lag: lag)
+        }
     }
 
     public func clusters() async throws -> [ClusterFootprint] {
@@ -198,7 +206,7 @@ extension Simulator: CloudWithDefaults, LoadBalancerService {
     }
 
     public func endpointRoutes(_ cluster: ClusterIdentity, to machine: String) async throws -> Bool {
-        try await observe(cluster, only: []).endpointMachines?.contains(machine) ?? true
+        try await observeWithoutRoutes(cluster).endpointMachines?.contains(machine) ?? true
     }
 
     /// Returns no targets, because the simulated endpoint adds and removes machines immediately.
