@@ -127,7 +127,8 @@ final class Harness: Sendable {
 
     /// The UIDs of all clusters that this run has, or had, on the host.
     var uids: Set<String> {
-        let now = (try? FileManager.default.contentsOfDirectory(atPath: localRoot)) ?? []
+        // The folder of volumes is beside the clusters' folders. As a UID, its name would match the files of other runs.
+        let now = ((try? FileManager.default.contentsOfDirectory(atPath: localRoot)) ?? []).filter { $0 != "volumes" }
         return seenUIDs.withLock { seen in
             seen.formUnion(now)
             return seen
