@@ -109,7 +109,7 @@ struct AddonRepairTests {
             let workers = try await store.machines(Self.name).filter { $0.role == "worker" }.map(\.name)
             let host = try await HostMachines(Self.name, of: store)
             kill(try unwrap(host.leaders()[workers[0]], "\(workers[0]) has no process 1"), SIGKILL)
-            // Each query has a new source port, so the Service picks its pod anew. The script prints when the last one failed.
+            // Each query uses a new source port, so it may reach either DNS pod. The script prints the time of the last failed query.
             let script = #"""
                 start=$(date +%s); last=0
                 while now=$(($(date +%s) - start)); [ "$now" -lt 80 ]; do

@@ -18,7 +18,7 @@ public struct ObjectEdits: Sendable {
         let owners = (live["metadata"]?["managedFields"]?.elements ?? []).map(Owner.init)
         for key in ["labels", "annotations"] {
             let owners = owners.descending(to: "f:metadata").descending(to: "f:\(key)")
-            // Added labels and annotations belong to whoever added them.
+            // Compare only the manifest's own labels and annotations, because users and controllers may add others.
             for (name, value) in (manifest["metadata"]?[key]?.members ?? [:]).sorted(by: { $0.key < $1.key }) {
                 compare(value, live["metadata"]?[key]?[name], at: ".metadata.\(key).\(name)", owners.descending(to: "f:\(name)"))
             }

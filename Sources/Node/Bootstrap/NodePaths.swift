@@ -46,7 +46,7 @@ public enum MachineFact: String, CaseIterable, Sendable {
 
 /// Images that nodes need but no registry serves. The driver imports them from tar archives.
 public enum NodeImages {
-    /// A reserved domain (RFC 2606), so that nobody can serve an image that containerd would pull in place of a missing one.
+    /// The `.invalid` domain can't be registered (RFC 2606), so containerd never pulls a missing image from a third party.
     static let registry = "slipway.invalid"
     /// The container that holds a pod's namespaces.
     public static let pause = "\(registry)/pause:1"

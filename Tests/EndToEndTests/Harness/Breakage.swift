@@ -21,7 +21,7 @@ extension Store {
         }
         switch kind {
         case .file:
-            // Without root's keys, nobody could log in for the repair.
+            // Edit authorized_keys instead of deleting it, because the repair needs to log in over SSH.
             return try await each(files) { isWorker && $0 != NodePaths.authorizedKeys ? "rm \($0)" : "echo >>\($0)" }
         case .binary:
             return try await each("find /opt/slipway -type f -perm -100 ! -path '\(NodePaths.scripts)/*'") {

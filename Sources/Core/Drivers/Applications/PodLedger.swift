@@ -20,7 +20,7 @@ struct PodLedger: Sendable {
     private var ended: Set<String> = []
     /// Nodes whose machines aren't running. Kubernetes shows their pods as ready for most of a minute.
     var stoppedNodes: Set<String>
-    /// The number of each application's pods that had no node when the plan was created. A surge machine gives them room only for a while.
+    /// The number of each application's pods that were unschedulable when the plan was created. They may fit only during a surge.
     private let unscheduled: [Application: Int]
     /// The number of times that a reservation has ended.
     private(set) var releases = 0

@@ -35,7 +35,7 @@ public struct KeeperObservation: Sendable, Equatable {
         /// Whether the machine was in service and no longer is.
         var isFaulty: Bool { !isNew && (condition != .healthy || needsAdmission) }
 
-        /// What is wrong, as a clause.
+        /// A short description of the machine's fault, for the keeper's messages.
         var fault: String {
             guard condition == .healthy else { return "\(name) is \(condition.rawValue)" }
             return lacksEtcd ? "etcd is down on \(name)" : "\(name) is \(needsAdmission ? "not admitted" : condition.rawValue)"
