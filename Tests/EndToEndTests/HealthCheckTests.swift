@@ -262,7 +262,7 @@ struct HealthCheckTests {
         }
     }
 
-    @Test(.enabled(if: TestDepth.isLong)) func nodeThatStartsNoPodIsToldFromABrokenPod() async throws {
+    @Test func nodeThatStartsNoPodIsToldFromABrokenPod() async throws {
         try await withHarness { harness in
             let store = try await cluster(harness)
             let (broken, working, file) = ("\(Self.name)-nodes-a-1", "\(Self.name)-nodes-a-2", "/etc/cni/net.d/05-other.conflist")

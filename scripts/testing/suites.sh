@@ -18,7 +18,7 @@ readonly long_suites=(RollingLongTests RepairTests LegacyKubernetesTests KeeperT
   SystemdHostTests PackageTests TarballTests CopiedClusterTests AWSMockSelfTests AWSPrivateTests AWSLongTests AWSKeeperTests AWSProofTests
   AWSAddonTests HostsLongTests HostsMaintenanceTests HostsKeeperTests HostsSystemsTests HostsSparesTests FrozenWorkerTests
   NodeSettingsTests ApplicationGuardTests AddonRepairTests SmokeTests)
-readonly long_tests='onlyPodOverItsLimitIsKilled|stopAndStartKeepData|deadWorkersPodsAreRescheduled|clusterSurvivesLossOfZone|noRequestFailsDuringUpgrade|validateReportsStoppedEtcd'
+readonly long_tests='onlyPodOverItsLimitIsKilled|stopAndStartKeepData|deadWorkersPodsAreRescheduled|clusterSurvivesLossOfZone|noRequestFailsDuringUpgrade|validateReportsStoppedEtcd|nodeThatStartsNoPodIsToldFromABrokenPod'
 long_stories="EndToEndTests[.]($(IFS='|' && echo "${long_suites[*]}"))/|$long_tests"
 # The variables that name the images of real programs, which no package provides.
 declare -rA archives=([AutoscalerTests]=SLIPWAY_TEST_AUTOSCALER [AWSAddonTests]='SLIPWAY_TEST_POD_IDENTITY SLIPWAY_TEST_LB_CONTROLLER')
