@@ -61,6 +61,31 @@ import Testing
         }
     }
 
+    /// `web` was on the stopped machine, and `api` was running when the repair began.
+    @Test func repairEndsWithoutWaitingForApplications() async throws {
+        try await withCluster { harness throws in
+            let uid = try await harness.uid
+            harness.simulator.network(uid) { network in
+                network.deploy(Simulator.Workload("web"), on: [Harness.worker])
+                network.deploy(Simulator.Workload("api"), on: ["demo-nodes-a-2"])
+                network.workloads["web"]?.startSeconds = 600
+            }
+            let lastStep = Mutex(Date.distantPast)
+            harness.events.watch { [simulator = harness.simulator, clock = harness.clock] event in
+                guard event.kind == .runFinished else { return }
+                lastStep.withLock { $0 = clock.now }
+                simulator.network(uid) { network in
+                    for index in network.pods.indices { network.pods[index].isReady = false }
+                }
+            }
+            let keeper = harness.keeper()
+            try await harness.halt(Harness.worker)
+            #expect(try await harness.runRound(keeper, times: 2) == .watching, "\(keeper.status.detail)")
+            let waited = harness.clock.now.timeIntervalSince(lastStep.withLock { $0 })
+            #expect(waited < 60)
+        }
+    }
+
     @Test func frozenWorkerIsReplacedAfterTenMinutes() async throws {
         try await withCluster { harness throws in
             let keeper = harness.keeper()

@@ -80,6 +80,17 @@ enum CommandKind: Equatable {
         }
     }
 
+    /// Whether the command waits for applications after its last step, and fails if one stays down.
+    var awaitsApplications: Bool {
+        switch self {
+        case .create, .update, .apply, .roll, .upgrade, .reconcile, .rotateKeys, .rotateMachines, .restore: true
+        case .patch, .start, .deleteMachine, .deletePool: true
+        case .stop, .delete: false
+        // Waiting would hold the lock and delay other repairs, and a failure would count against a repair that has worked.
+        case .keeper: false
+        }
+    }
+
     /// Whether the cloud's preflight checks run first. They don't matter to commands that create nothing.
     var checksCloud: Bool { ![.create(isNew: true), .patch, .stop, .delete, .keeper(.shrink)].contains(self) }
 

@@ -124,6 +124,7 @@ struct Phases {
         if command.appliesSpec { try await AppliedSpec.finish(on: try await session.known(), in: open.context.store) }
         if command.finishesRestore { try await open.finishRestore() }
         if command.permissions.contains(.introduceRelease) { try await open.finishUpgrade() }
+        guard command.awaitsApplications else { return results }
         await open.awaitUnwatchedApplications(after: results.map(\.plan), isResumed: isResumed)
         try await open.verifyApplications(after: results.map(\.plan))
         return results
