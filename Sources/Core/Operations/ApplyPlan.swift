@@ -51,7 +51,9 @@ public struct ApplyPlan: Sendable {
         let now = try await planned(
             towards: file.desired, by: open, drain: file.drain ?? DrainOverrides(), advice: .some(file.facts.cluster.workload))
         let isBegun = try await open.session.known().begunPlan == file.digest
-        let losses = Self.unreviewedLosses(of: now.plan, since: file, seen: try await open.lastObservation())
+        // Without a consent, the run refuses a loss anyway.
+        let losses = ConsentedLosses(of: now.plan, seen: try await open.lastObservation())
+            .added(since: ConsentedLosses(of: file.plan, seen: file.facts), under: file.drain?.consents ?? [])
         guard losses.isEmpty else {
             throw refusal(of: file, "the plan would cause losses that it didn't show: \(losses.joined(separator: "; "))", isBegun: isBegun)
         }
@@ -68,24 +70,6 @@ public struct ApplyPlan: Sendable {
         var plan = file.plan
         (plan.outages, plan.consents) = (now.plan.outages, now.plan.consents)
         return plan
-    }
-
-    /// Returns what the plan's consents would cover although its reviewer never saw it. Without a consent, the run refuses these anyway.
-    private static func unreviewedLosses(of plan: Plan, since file: PlanFile, seen: Observation) -> [String] {
-        var losses: [String] = []
-        if file.plan.allows(.skipPodWait) {
-            let shown = Set((file.plan.outages ?? []).filter { $0.cause != .singleReplica }.map(\.application))
-            losses += (plan.outages ?? []).filter { $0.cause != .singleReplica && !shown.contains($0.application) }
-                .map { "\($0.application): \($0.explanation)" }
-        }
-        if file.plan.allows(.deleteUnmanagedPods) {
-            let drained = plan.targets(of: .drainNode)
-            let shown = Set((file.facts.cluster.workload?.pods ?? []).map(\.title))
-            losses += (seen.cluster.workload?.pods ?? [])
-                .filter { $0.controller == nil && !$0.isFinished && drained.contains($0.node ?? "") && !shown.contains($0.title) }
-                .map { "the pod \($0.title) has no controller that re-creates it" }
-        }
-        return losses
     }
 
     private func refusal(of file: PlanFile, _ cause: String, isBegun: Bool = false) -> SlipwayError {

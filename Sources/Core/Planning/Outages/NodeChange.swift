@@ -30,13 +30,20 @@ public struct NodeChange: Sendable {
     }
 }
 
+extension Plan {
+    /// Returns the change of each of these nodes that the plan admits, by name.
+    func nodeChanges(of nodes: [NodeObservation]) -> [String: NodeChange] {
+        let designs = admissions
+        return Dictionary(
+            nodes.compactMap { node in designs[node.name].map { (node.name, NodeChange(of: node, to: $0)) } },
+            uniquingKeysWith: { first, _ in first })
+    }
+}
+
 extension Planner {
     /// Returns the pods that the plan's new taints would end, and that would be lost without the user's permission.
     public static func refusedPods(taintedBy plan: Plan, seen: Observation, drain: DrainOverrides) -> [Drain.Refused] {
-        let designs = plan.admissions
-        let changes = Dictionary(
-            seen.cluster.nodes.compactMap { node in designs[node.name].map { (node.name, NodeChange(of: node, to: $0)) } },
-            uniquingKeysWith: { first, _ in first })
+        let changes = plan.nodeChanges(of: seen.cluster.nodes)
         let drained = plan.targets(of: .drainNode)
         return (seen.cluster.workload?.pods ?? []).compactMap { pod in
             guard let node = pod.node, !drained.contains(node), changes[node]?.evictingTaint(of: pod) != nil,

@@ -234,10 +234,14 @@ extension Planner {
 }
 
 extension Planner {
-    /// Returns the volumes that the plan would delete with their machines without the user's permission. Omits those of already lost
-    /// machines.
+    /// Returns the volumes that the plan would delete with their machines without the user's permission.
     public static func refusedVolumes(_ plan: Plan, seen: Observation) -> [BoundVolume] {
-        guard plan.deletesVolumes != true, let volumes = seen.cluster.workload?.boundVolumes else { return [] }
+        plan.deletesVolumes == true ? [] : deletedVolumes(plan, seen: seen)
+    }
+
+    /// Returns the volumes that the plan deletes with their machines. Omits those of already lost machines.
+    static func deletedVolumes(_ plan: Plan, seen: Observation) -> [BoundVolume] {
+        guard let volumes = seen.cluster.workload?.boundVolumes else { return [] }
         let there = Set(seen.cloud.machines.filter { $0.status != .terminated }.map(\.name))
         let going = plan.targets(of: .deleteMachine).intersection(there)
         return volumes.filter { $0.isOfMachine && !$0.nodes.isEmpty && going.isSuperset(of: $0.nodes) }

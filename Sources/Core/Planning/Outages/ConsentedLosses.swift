@@ -1,0 +1,85 @@
+public import ClusterModel
+
+/// What a plan may lose because of its consents, given the cluster's pods, budgets and volumes at one moment.
+public struct ConsentedLosses {
+    private struct Loss {
+        /// Identifies the loss between two observations. Pods go by their controller, because their own names change whenever they move.
+        let subject: String
+        let explanation: String
+    }
+
+    private let plan: Plan
+    private let seen: Observation
+    /// The pods that the plan's drains and taints evict.
+    private let evicted: [PodObservation]
+
+    public init(of plan: Plan, seen: Observation) {
+        (self.plan, self.seen) = (plan, seen)
+        let drained = plan.targets(of: .drainNode)
+        let changes = plan.nodeChanges(of: seen.cluster.nodes)
+        let lenient = DrainOptions(deletesEmptyDirData: true, deletesUnmanagedPods: true)
+        evicted = (seen.cluster.workload?.pods ?? []).filter { pod in
+            guard let node = pod.node, !pod.isFinished, !pod.isEnding, DrainVerdict(pod, options: lenient) == .evict else { return false }
+            return drained.contains(node) || changes[node]?.evictingTaint(of: pod) != nil
+        }
+    }
+
+    /// Describes each loss that one of the consents allows now, and didn't allow when the plan was reviewed.
+    public func added(since reviewed: ConsentedLosses, under consents: [Plan.Consent]) -> [String] {
+        consents.flatMap { consent in
+            var known = Set(reviewed.losses(under: consent).map(\.subject))
+            return losses(under: consent).filter { known.insert($0.subject).inserted }.map(\.explanation)
+        }
+    }
+
+    /// The switch has no default, so a new consent has to state what it covers.
+    private func losses(under consent: Plan.Consent) -> [Loss] {
+        switch consent {
+        case .skipPodWait: outages { $0 != .singleReplica }
+        case .forceDrain: budgets + lastPods + outages { $0 == .noOtherNode }
+        case .deleteEmptyDirData:
+            evicted.filter(\.usesEmptyDir).map { Loss(subject: $0.owner, explanation: "the pod \($0.title) has emptyDir volumes") }
+        case .deleteUnmanagedPods:
+            evicted.filter { $0.controller == nil }.map {
+                Loss(subject: $0.owner, explanation: "the pod \($0.title) has no controller that re-creates it")
+            }
+        case .deleteVolumes:
+            Planner.deletedVolumes(plan, seen: seen).map { volume in
+                let (claim, nodes) = ("\(volume.namespace)/\(volume.claim)", volume.nodes.joined(separator: ", "))
+                return Loss(subject: claim, explanation: "the volume of claim \(claim) is on the disk of \(nodes)")
+            }
+        // Each step lists the objects that it deletes, so another object makes it another plan.
+        case .deleteCustomObjects: []
+        }
+    }
+
+    private func outages(where matters: (Outage.Cause) -> Bool) -> [Loss] {
+        (plan.outages ?? []).filter { matters($0.cause) }.map {
+            Loss(subject: "outage of \($0.application)", explanation: "\($0.application): \($0.explanation)")
+        }
+    }
+
+    /// The budgets of the evicted pods. Those that allow evictions count too, because the drains may use that up.
+    private var budgets: [Loss] {
+        let pods = Dictionary(grouping: evicted, by: \.namespace)
+        return (seen.cluster.workload?.budgets ?? []).filter { pods[$0.namespace]?.contains(where: $0.covers) == true }.map { budget in
+            let title = "PodDisruptionBudget \(budget.namespace)/\(budget.name)"
+            return Loss(subject: title, explanation: "\(title) may be overridden")
+        }
+    }
+
+    /// The applications whose last ready pod a drain would otherwise keep.
+    private var lastPods: [Loss] {
+        let pods = (seen.cluster.workload?.pods ?? []).filter { !$0.isFinished }.byApplication
+        return evicted.byApplication.keys.filter { pods[$0]?.count ?? 0 > 1 }.sorted().map {
+            Loss(subject: $0.description, explanation: "\($0) may lose its last ready pod")
+        }
+    }
+}
+
+extension PodObservation {
+    /// The pod's application or other controller, or else the pod itself.
+    fileprivate var owner: String {
+        application?.description ?? controller.map { "\($0.kind) \(namespace)/\($0.name)" } ?? title
+    }
+}
