@@ -348,14 +348,67 @@ import Testing
         }
     }
 
-    @Test(arguments: [60, 600]) func startWaitsForApplications(startSeconds: Int) async throws {
+    private func stop(_ harness: Harness) async throws { _ = try await StopCluster(harness.context)("demo", yes: true) { _ in } }
+    private func start(_ harness: Harness) async throws { _ = try await StartCluster(harness.context)("demo", yes: true) { _ in } }
+
+    @Test(arguments: [60, 300]) func startWaitsForApplications(startSeconds: Int) async throws {
         try await Self.two.copy { harness in
             try await deploy(harness) { $0.startSeconds = startSeconds }
-            _ = try await StopCluster(harness.context)("demo", yes: true) { _ in }
-            _ = try await StartCluster(harness.context)("demo", yes: true) { _ in }
+            try await stop(harness)
+            try await start(harness)
+            // After the first two minutes, one ready pod ends the wait.
+            #expect(startSeconds == 60 ? readyPods(harness).count == 2 : !readyPods(harness).isEmpty)
+            #expect(!harness.events.all.contains { $0.message.contains("no ready pod") })
+        }
+    }
+
+    @Test func startFailsUntilApplicationsRunAgain() async throws {
+        try await Self.two.copy { harness in
+            try await deploy(harness) { $0.startSeconds = 3600 }
+            try await stop(harness)
+            for _ in 1...2 {
+                let error = try await expectError(.failed) { try await start(harness) }
+                #expect(error.cause.contains("running before, and 1 is not running now: Deployment default/web"), "\(error)")
+            }
+            try await harness.pass(3600)
+            try await start(harness)
+            #expect(readyPods(harness).count == 2)
+        }
+    }
+
+    @Test func startOnlyWarnsAboutAnApplicationThatWasAlreadyDown() async throws {
+        try await Self.two.copy { harness in
+            try await deploy(harness) { $0.neverReady = 2 }
+            try await stop(harness)
+            try await start(harness)
             let warning = "warning: the machines have started, but these applications have no ready pod: Deployment default/web"
-            #expect(readyPods(harness).count == (startSeconds == 60 ? 2 : 0))
-            #expect(harness.events.all.contains { $0.message == warning } == (startSeconds == 600))
+            #expect(harness.events.all.contains { $0.message == warning })
+        }
+    }
+
+    @Test func resumedStopKeepsTheApplicationsThatItTookDown() async throws {
+        try await Self.two.copy { harness in
+            try await deploy(harness) { $0.startSeconds = 3600 }
+            harness.simulator.fail { what, _ in
+                what == "stopMachine \(Harness.controlPlaneNode)" ? SlipwayError(.failed, doing: what, cause: "killed") : nil
+            }
+            await #expect(throws: RunFailure.self) { try await stop(harness) }
+            harness.simulator.fail(nil)
+            try await stop(harness)
+            try await expectError(.failed) { try await start(harness) }
+        }
+    }
+
+    @Test(arguments: ["start", "update"]) func stopIsForgottenOnceTheClusterIsBack(command: String) async throws {
+        try await Self.two.copy { harness in
+            try await deploy(harness)
+            try await stop(harness)
+            if command == "start" { try await start(harness) } else { try await harness.update() }
+            harness.simulator.network(try await harness.uid) { network in
+                for index in network.pods.indices { network.pods[index].isReady = false }
+            }
+            try await start(harness)
+            #expect(readyPods(harness).isEmpty)
         }
     }
 

@@ -14,6 +14,8 @@ struct ClusterMetadata: Codable, Equatable, Sendable {
     /// The release of an upgrade that hasn't finished. Without it, a run that was killed after the last machine would be followed by
     /// an upgrade to the next release.
     var upgradeTarget: KubernetesVersion?
+    /// The applications that `start` has to bring back. See `StoppedApplications`.
+    var stoppedApplications: [Application]?
     /// The store that the cluster was moved here from, and when. A cloud may show the previous tags for a while.
     var movedFrom: String?
     var movedAt: Date?

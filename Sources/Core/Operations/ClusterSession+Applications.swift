@@ -55,11 +55,13 @@ extension ClusterSession {
     }
 
     /// Checks that the applications which ran before the command run again, and reports their number after a rolling update.
-    /// - Parameter plans: the plans that the command has applied.
+    /// - Parameters:
+    ///   - plans: the plans that the command has applied.
+    ///   - stopped: the applications that ran before the cluster was stopped. They count even if the plans are empty, as in a rerun.
     /// - Throws: `.failed` if one is still down, unless the user knew that it would be.
-    func verifyApplications(after plans: [Plan]) async throws {
-        let before = await memory.runningApplications ?? []
-        guard !before.isEmpty, plans.contains(where: \.mayEndPods), !plans.contains(where: \.takesClusterDown) else { return }
+    func verifyApplications(after plans: [Plan], stopped: Set<Application>) async throws {
+        let before = stopped.union(plans.contains(where: \.mayEndPods) ? await memory.runningApplications ?? [] : [])
+        guard !before.isEmpty, !plans.contains(where: \.takesClusterDown) else { return }
         let isWaived = await memory.drain.skipsPodWait == true
         let given = plans.flatMap { $0.outages ?? [] }.filter { $0.cause == .nowhereToGo }.map(\.application)
         let state = try await session.known()
@@ -92,7 +94,8 @@ extension ClusterSession {
 
     /// Waits for pods that no guard was watching: those of a run that stopped early, and those on machines that had been stopped. Warns
     /// about applications that still have no ready pod. Nothing shows whether they ran before, so they don't fail the command.
-    func awaitUnwatchedApplications(after plans: [Plan], isResumed: Bool) async {
+    /// - Parameter stopped: the applications that are known to have run, which are left to `verifyApplications`.
+    func awaitUnwatchedApplications(after plans: [Plan], stopped: Set<Application>, isResumed: Bool) async {
         let started = Set(plans.flatMap { $0.targets(of: .startMachine).subtracting($0.targets(of: .stopMachine)) })
         let hadAPI = await memory.observation?.cluster.api.status == .ready
         guard isResumed && hadAPI || !started.isEmpty, !plans.contains(where: \.takesClusterDown), let state = await session.state,
@@ -115,7 +118,8 @@ extension ClusterSession {
             let all = try await cluster.pods(namespace: nil).filter { !$0.isFinished && !$0.isEnding }.byApplication
             return all.filter { application, pods in
                 let isOnStartedMachine = pods.contains { started.contains($0.node ?? "") }
-                return !pods.contains(where: \.isReady) && (isOnStartedMachine || isResumed && !watched.contains(application))
+                let isUnwatched = isOnStartedMachine || isResumed && !watched.contains(application)
+                return isUnwatched && !stopped.contains(application) && !pods.contains(where: \.isReady)
             }.keys.sorted()
         }
         guard let down, !down.isEmpty else { return }

@@ -124,10 +124,18 @@ struct Phases {
         if command.appliesSpec { try await AppliedSpec.finish(on: try await session.known(), in: open.context.store) }
         if command.finishesRestore { try await open.finishRestore() }
         if command.permissions.contains(.introduceRelease) { try await open.finishUpgrade() }
-        guard command.awaitsApplications else { return results }
-        await open.awaitUnwatchedApplications(after: results.map(\.plan), isResumed: isResumed)
-        try await open.verifyApplications(after: results.map(\.plan))
+        if command.awaitsApplications { try await awaitApplications(after: results.map(\.plan), isResumed: isResumed) }
         return results
+    }
+
+    private func awaitApplications(after plans: [Plan], isResumed: Bool) async throws {
+        let (state, store) = (try await session.known(), open.context.store)
+        let stopped = command == .start ? try await StoppedApplications.read(for: state, in: store) : []
+        await open.awaitUnwatchedApplications(after: plans, stopped: stopped, isResumed: isResumed)
+        try await open.verifyApplications(after: plans, stopped: stopped)
+        // Applying a spec starts a stopped cluster too.
+        let hasStarted = command.appliesSpec && plans.contains { !$0.targets(of: .startMachine).isEmpty }
+        if !stopped.isEmpty || hasStarted { try await StoppedApplications.forget(for: state, in: store) }
     }
 
     /// Returns the first plan of a phase, or nil if the phase is skipped.

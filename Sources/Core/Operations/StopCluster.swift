@@ -10,10 +10,12 @@ public struct StopCluster: Sendable {
 
     /// - Throws: `.notFound`; any error from planning or the run.
     public func callAsFunction(_ name: String, yes: Bool, preview: @Sendable (Plan) -> Void) async throws -> OperationResult {
-
-        let run = PlanRun(
-            command: .stop,
-            planners: [{ open, _, _ in try Planner.stop(try await open.session.known(), observation: try await open.observe()) }])
-        return try await context.execute(run, on: name, yes: yes, preview: preview).finalResult
+        let planner: PlanRun.PlanMaker = { open, _, _ in
+            let (state, seen) = (try await open.session.known(), try await open.observe())
+            let plan = try Planner.stop(state, observation: seen)
+            if yes, !plan.isEmpty { try await StoppedApplications.record(seen, for: state, in: context.store) }
+            return plan
+        }
+        return try await context.execute(PlanRun(command: .stop, planners: [planner]), on: name, yes: yes, preview: preview).finalResult
     }
 }
