@@ -3,6 +3,7 @@ import Drivers
 import Foundation
 import Planning
 import StateStore
+import Synchronization
 
 /// What a command says about applications before it starts, and checks when it is done.
 extension ClusterSession {
@@ -102,27 +103,32 @@ extension ClusterSession {
             let cluster = try? await clusterAccess(state)
         else { return }
         let watched = await memory.runningApplications ?? []
-        let down = try? await Interrupt.$current.withValue(context.interrupt) {
-            // Until kubelet has reported on its pods, they show the status that they had before the stop.
-            if !started.isEmpty { try await context.run.pause(.seconds(3)) }
-            _ = try await context.run.poll(every: .seconds(2), for: .seconds(Self.startTimeout)) {
-                let since = Int(context.run.now().timeIntervalSince1970) - Self.startTimeout
-                let unready = try await cluster.pods(namespace: nil).filter { $0.application != nil && !$0.isReady && !$0.isEnding }
-                let isPending = unready.contains { pod in
-                    started.contains(pod.node ?? "")
-                        ? !pod.isFinished && pod.waiting?.contains("BackOff") != true
-                        : isResumed && pod.isStarting && pod.traits?.created ?? 0 > since
+        let latest = Mutex<[PodObservation]>([])
+        do {
+            // The step that admitted each started node has waited for its kubelet's heartbeat, so no pause is needed here.
+            _ = try await Interrupt.$current.withValue(context.interrupt) {
+                try await context.run.poll(every: .seconds(2), for: .seconds(Self.startTimeout)) { () -> Bool? in
+                    let since = Int(context.run.now().timeIntervalSince1970) - Self.startTimeout
+                    let pods = try await cluster.pods(namespace: nil).filter { $0.application != nil && !$0.isFinished && !$0.isEnding }
+                    latest.withLock { $0 = pods }
+                    let isPending = pods.filter { !$0.isReady }.contains { pod in
+                        started.contains(pod.node ?? "")
+                            ? pod.waiting?.contains("BackOff") != true
+                            : isResumed && pod.isStarting && pod.traits?.created ?? 0 > since
+                    }
+                    return isPending ? nil : true
                 }
-                return isPending ? nil : true
             }
-            let all = try await cluster.pods(namespace: nil).filter { !$0.isFinished && !$0.isEnding }.byApplication
-            return all.filter { application, pods in
-                let isOnStartedMachine = pods.contains { started.contains($0.node ?? "") }
-                let isUnwatched = isOnStartedMachine || isResumed && !watched.contains(application)
-                return isUnwatched && !stopped.contains(application) && !pods.contains(where: \.isReady)
-            }.keys.sorted()
+        } catch {
+            // Only a warning depends on this wait, so neither an interrupt nor an API error fails the command.
+            return
         }
-        guard let down, !down.isEmpty else { return }
+        let down = latest.withLock { $0 }.byApplication.filter { application, pods in
+            let isOnStartedMachine = pods.contains { started.contains($0.node ?? "") }
+            let isUnwatched = isOnStartedMachine || isResumed && !watched.contains(application)
+            return isUnwatched && !stopped.contains(application) && !pods.contains(where: \.isReady)
+        }.keys.sorted()
+        guard !down.isEmpty else { return }
         let lead = started.isEmpty ? "the last run stopped early, and" : "the machines have started, but"
         context.say("warning: \(lead) these applications have no ready pod: \(Self.list(down))")
     }
