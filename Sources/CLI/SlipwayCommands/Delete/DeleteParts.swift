@@ -35,7 +35,8 @@ struct DeleteMachineCommand: AsyncParsableCommand {
         usage: "slipway delete machine <name> <machine> [--yes] [options]",
         discussion: """
             The pool keeps its size: a new machine joins, then this one is drained and deleted. To shrink a pool, lower its count with \
-            slipway set.
+            slipway set. A machine that is updated in place, because update.strategy is inPlace or its pool has no spare host, is refused \
+            with exit code 77.
             """)
 
     @Argument(help: "The cluster's name.", completion: NameCompletion.clusters) var name: String
