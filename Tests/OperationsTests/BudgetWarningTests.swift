@@ -25,6 +25,20 @@ import Testing
         }
     }
 
+    @Test func previewAnnouncesNoWaitOnAnUnreadyNode() async throws {
+        try await Self.created.copy { harness in
+            harness.simulator.network(try await harness.uid) {
+                $0.deploy(Simulator.Workload("web"), on: [Harness.worker, "demo-nodes-a-2"], minAvailable: 2)
+            }
+            harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = "failed" }
+            var spec = Fixtures.cluster(workers: 2)
+            spec.spec.pools[0].instanceType = "local.medium"
+            let plan = try await RollCluster(harness.context)("demo", spec: spec, yes: false) { _ in }.plan
+            let waits = plan.warnings.filter { $0.contains("would wait for it") }
+            #expect(waits.count == 1 && waits.allSatisfy { $0.contains("on demo-nodes-a-2") }, "\(plan.warnings)")
+        }
+    }
+
     @Test func unreadyPodIsNamedInsteadOfTheBudget() async throws {
         try await Self.created.copy { harness in
             var web = Simulator.Workload("web")

@@ -202,6 +202,8 @@ struct RollForecast {
         for job in jobs.sorted() {
             warnings.append("Job \(job) loses its pod on \(node), and fails if that exceeds its backoffLimit")
         }
+        // On a node that isn't ready, the drain neither waits for budgets nor gives up on a slow pod.
+        guard input.seen.nodes[node]?.isReady == true else { return }
         if let slow = moving.max(by: { $0.gracePeriod.value < $1.gracePeriod.value }), slow.gracePeriod.value > options.timeout.value,
             options.isForced != true
         {
