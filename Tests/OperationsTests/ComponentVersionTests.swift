@@ -89,6 +89,23 @@ import Testing
         }
     }
 
+    @Test(arguments: [false, true]) func etcdMinorReleaseWaitsUntilAStoppedClusterCanBeBackedUp(isStored: Bool) async throws {
+        try await withCluster { harness in
+            let pinned = pinning(etcd: "3.7.0")
+            _ = try await StopCluster(harness.context)("demo", yes: true) { _ in }
+            if isStored { _ = try await ReplaceSpec(harness.context)(pinned) }
+            harness.simulator.changes.clear()
+            let error = try await expectError(.refused) { try await harness.update(isStored ? nil : pinned) }
+            #expect(error.hint?.contains("slipway start cluster demo --yes") == true && harness.simulator.changes.all.isEmpty)
+
+            _ = try await StartCluster(harness.context)("demo", yes: true) { _ in }
+            #expect(versionFile(harness).contains("etcd 3.6."))
+            try await harness.update(isStored ? nil : pinned)
+            #expect(versionFile(harness).contains("etcd 3.7.0\n"))
+            #expect(try await BackupStore("demo", in: harness.store).records(uid: try await harness.uid).count == 1)
+        }
+    }
+
     @Test(arguments: ["3.5.35", "3.8.0", "4.0.0"]) func etcdDowngradeAndMinorSkipAreRefused(version: String) async throws {
         try await withCluster { harness in
             harness.simulator.changes.clear()

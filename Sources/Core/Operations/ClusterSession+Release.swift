@@ -29,6 +29,17 @@ extension ClusterSession {
         context.say("backup \(try await takeBackup().id) has the data of etcd \(upgrade.from)")
     }
 
+    /// - Throws: `.refused` if the spec moves etcd to another minor release while `prepareEtcdUpgrade` has no member to back up.
+    func refuseEtcdUpgradeWhileStopped(to desired: Cluster) async throws {
+        let (state, seen) = (try await session.known(), try await lastObservation())
+        let members = Set(state.machines.controlPlane.map(\.name))
+        guard state.etcd.isInitialised, members.allSatisfy({ seen.hosts[$0]?.facts == nil }),
+            seen.cloud.machines.contains(where: { $0.status == .stopped && members.contains($0.name) })
+        else { return }
+        let applied = try await AppliedSpec.read(for: state, in: context.store)
+        try EtcdUpgradeRules.checkStopped(state.showing(desired), applied: applied.cluster.spec)
+    }
+
     private func takeBackup() async throws -> BackupSummary {
         var context = context
         // The recovery is already done, and another one would wait for this run's lock.

@@ -142,6 +142,8 @@ struct Phases {
     func firstPlan(ofPhase index: Int, isFirstShown: Bool) async throws -> Plan? {
         var plan = try await run.planners[index](open, desired, nil)
         let state = try await session.known()
+        // A restore begins with a backup, and the members that it replaces may be unable to start.
+        if index == 0, command.appliesSpec, command != .restore { try await open.refuseEtcdUpgradeWhileStopped(to: desired) }
         if index == 0, state.network == nil, state.machines.isEmpty, !plan.newMachines.isEmpty {
             plan.warnings += try await open.cloud.checkPermissions(toCreate: desired, as: state.identity)
         }

@@ -35,6 +35,22 @@ public enum EtcdUpgradeRules {
         return nil
     }
 
+    /// Refuses a newer minor release for stopped members, which would get it as they start, before a backup could be taken.
+    /// - Parameters:
+    ///   - state: the state with the spec that is about to be applied.
+    ///   - applied: the spec that was applied last. It stands in for the versions that stopped machines can't report.
+    public static func checkStopped(_ state: ClusterState, applied: ClusterSpec) throws {
+        for entry in state.machines.controlPlane {
+            guard let release = state.version(of: entry), let running = try applied.companions(for: release)?.etcd,
+                let wanted = try state.desired.spec.companions(for: release)?.etcd, wanted.minor > running.minor
+            else { continue }
+            throw SlipwayError(
+                .refused, at: Address(.etcd, state.name), doing: "changing etcd from \(running) to \(wanted)",
+                cause: "this can't be undone, and no backup can be taken while the control plane is stopped",
+                hint: "start it with its current versions: slipway start cluster \(state.name) --yes; then run the same command again")
+        }
+    }
+
     static func warnings(_ input: PlanningInput) throws -> [String] {
         var state = input.state
         state.desired = input.desired
