@@ -47,10 +47,10 @@ struct AddonRepairTests {
     }
 
     /// Returns the nodes of the DNS pods that are ready and not terminating.
-    private func dnsNodes(_ store: Store) async throws -> Set<String> {
+    private func dnsNodes(_ store: Store, of cluster: String = Self.name) async throws -> Set<String> {
         let columns = #"{.spec.nodeName} {.status.conditions[?(@.type=="Ready")].status}{.metadata.deletionTimestamp}"#
         let lines = try await store.kubectl(
-            Self.name, "-n", "kube-system", "get", "pods", "-l", "k8s-app=kube-dns", "-o",
+            cluster, "-n", "kube-system", "get", "pods", "-l", "k8s-app=kube-dns", "-o",
             #"jsonpath={range .items[*]}\#(columns){"\n"}{end}"#)
         return Set(lines.split(separator: "\n").filter { $0.hasSuffix(" True") }.map { String($0.prefix { $0 != " " }) })
     }
@@ -102,31 +102,76 @@ struct AddonRepairTests {
         }
     }
 
+    /// Kills a machine, and checks that DNS queries from another one stop failing within a minute.
+    private func expectShortOutage(losing lost: String, seenFrom witness: String, of cluster: String, _ store: Store) async throws {
+        let host = try await HostMachines(cluster, of: store)
+        kill(try unwrap(host.leaders()[lost], "\(lost) has no process 1"), SIGKILL)
+        let killed = Int(Date().timeIntervalSince1970)
+        // Each query uses a new source port, so it may reach either DNS pod. The script prints the time of the last failed query. Local
+        // machines share the host's clock.
+        let script = #"""
+            last=0
+            while now=$(($(date +%s) - \#(killed))); [ "$now" -lt 90 ]; do
+              bytes=$(printf '\121\035\001\000\000\001\000\000\000\000\000\000\012kubernetes\007default\003svc\007cluster\005local\000\000\001\000\001' |
+                socat -t 0.5 - UDP4:10.96.0.10:53 2>/dev/null | wc -c)
+              [ "$bytes" -gt 0 ] || { last=$now; sleep 0.2; }
+            done
+            echo "$last"
+            """#
+        let output = try await store.on(witness, of: cluster, script)
+        let outage = try unwrap(Int(output.trimmingCharacters(in: .whitespacesAndNewlines)), "the script printed: \(output)")
+        store.harness.say("the last DNS query failed \(outage) s after the loss of \(lost)")
+        try check(outage > 0, "no query went to the lost DNS pod")
+        try check(outage <= 60, "DNS queries failed for \(outage) s")
+    }
+
     @Test func losingANodeInterruptsDNSForAtMostAMinute() async throws {
         try await withHarness { harness in
             let store = try await cluster(harness)
             try await store.slipway("update", "cluster", Self.name, "--yes").expect(0)
             let workers = try await store.machines(Self.name).filter { $0.role == "worker" }.map(\.name)
-            let host = try await HostMachines(Self.name, of: store)
-            kill(try unwrap(host.leaders()[workers[0]], "\(workers[0]) has no process 1"), SIGKILL)
-            // Each query uses a new source port, so it may reach either DNS pod. The script prints the time of the last failed query.
-            let script = #"""
-                start=$(date +%s); last=0
-                while now=$(($(date +%s) - start)); [ "$now" -lt 80 ]; do
-                  bytes=$(printf '\121\035\001\000\000\001\000\000\000\000\000\000\012kubernetes\007default\003svc\007cluster\005local\000\000\001\000\001' |
-                    socat -t 0.5 - UDP4:10.96.0.10:53 2>/dev/null | wc -c)
-                  [ "$bytes" -gt 0 ] || { last=$now; sleep 0.2; }
-                done
-                echo "$last"
-                """#
-            let output = try await store.on(workers[1], of: Self.name, script)
-            let outage = try unwrap(Int(output.trimmingCharacters(in: .whitespacesAndNewlines)), "the script printed: \(output)")
-            harness.say("the last DNS query failed \(outage) s after the loss of a node")
-            try check(outage <= 60, "DNS queries failed for \(outage) s")
+            try await expectShortOutage(losing: workers[0], seenFrom: workers[1], of: Self.name, store)
 
             try await store.slipway("update", "cluster", Self.name, "--yes").expect(0)
             try await store.expectHealthy(Self.name, wait: "2m")
             try check(try await dnsNodes(store).count == 2, "the pods share a node after the repair")
+        }
+    }
+
+    /// The worst case: the next controller manager has to take over before it can notice the loss.
+    @Test func losingTheActiveControllerManagerTooInterruptsDNSForAtMostAMinute() async throws {
+        try await withHarness { harness in
+            let name = "trio"
+            let store = harness.store(name)
+            try await store.slipway(
+                "create", "cluster", name, "--cloud", "local", "--zones", "local-a", "--control-plane-count", "3", "--node-count", "1",
+                "--assets", try await PodImage.mirrorWithAddons(harness)
+            ).expect(0)
+            for setting in ["controlPlane.taints=[]", "pools.nodes.count=0", "addons=[{name: dns}]"] {
+                try await store.slipway("set", "cluster", name, setting).expect(0)
+            }
+            try await store.slipway("update", "cluster", name, "--yes").expect(0)
+            try await store.slipway("export", "kubeconfig", name).expect(0)
+            try await store.expectHealthy(name, wait: "2m")
+            let serving = try await dnsNodes(store, of: name)
+            try check(serving.count == 2, "the DNS pods run on \(serving)")
+
+            // Leave the lease to the nodes with a DNS pod.
+            let witness = try unwrap(try await store.machines(name).first { !serving.contains($0.name) }, "all nodes serve DNS").name
+            try await store.on(witness, of: name, "systemctl stop kube-controller-manager")
+            let leader = try await until("a node with a DNS pod runs the active controller manager") { () async throws -> String? in
+                let holder = try await store.kubectl(
+                    name, "-n", "kube-system", "get", "lease/kube-controller-manager", "-o", "jsonpath={.spec.holderIdentity}")
+                return serving.first { holder.hasPrefix("\($0)_") }
+            }
+            try await store.on(witness, of: name, "systemctl start kube-controller-manager")
+            try await expectShortOutage(losing: leader, seenFrom: witness, of: name, store)
+
+            let silent = try await store.kubectl(
+                name, "get", "events", "--all-namespaces", "--field-selector", "reason=NodeNotReady,involvedObject.kind=Node", "-o",
+                "jsonpath={.items[*].involvedObject.name}")
+            try check(silent.split(separator: " ").allSatisfy { $0 == leader }, "these nodes were marked as not ready: \(silent)")
+            try await store.slipway("delete", "cluster", name, "--yes").expect(0)
         }
     }
 }

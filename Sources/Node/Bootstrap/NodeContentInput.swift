@@ -39,6 +39,8 @@ public struct NodeContentInput: Sendable, Hashable {
     public var podMTU: Int?
     /// Whether the cloud can reclaim the machine.
     public var isSpot = false
+    /// Whether the controller manager gives up on a silent node sooner than by default.
+    public var shortensNodeGracePeriod = false
     public var settings = NodeSettings()
     /// A value that changes whenever the cluster's secrets do.
     public var secretsVersion: String
@@ -92,6 +94,7 @@ public struct NodeContentInput: Sendable, Hashable {
         region = spec.cloud.place.region
         oidc = spec.access.oidc
         isSpot = machine.market == .spot
+        shortensNodeGracePeriod = machine.role == .controlPlane && spec.shortensNodeGracePeriod
         settings = NodeSettings(of: machine, in: spec)
     }
 

@@ -1,8 +1,22 @@
 import ClusterModel
 import Templates
 
+extension ClusterSpec {
+    /// Whether lost nodes must be noticed sooner than by default, and safely can be.
+    ///
+    /// If the control plane runs workloads, one machine can take a DNS pod and the active controller manager with it. The next leader needs
+    /// about 20 seconds to take over, and then starts every node's grace period anew. A shorter leader lease isn't an option, because it
+    /// would restart the controllers whenever etcd is slow.
+    var shortensNodeGracePeriod: Bool {
+        // Behind a cloud's load balancer, a healthy kubelet may need 45 seconds to notice that its API server is gone.
+        let failsOverQuickly = cloud.provider.traits.sharesAPIAddress || cloud.provider.traits.usesExistingHosts
+        // Kubelet renews its lease after a quarter of the duration, so a longer lease means fewer heartbeats.
+        let setsNodeLease = ([controlPlane.kubelet] + pools.map(\.kubelet)).contains { $0?["nodeLeaseDurationSeconds"] != nil }
+        return controlPlane.runsWorkloads && failsOverQuickly && !setsNodeLease
+    }
+}
+
 extension NodeRenderer {
-    /// Adds the controller manager. The timeouts for lost nodes keep their Kubernetes defaults.
     mutating func addControllerManager() throws {
         let kubeconfig = "\(NodePaths.kubernetes)/controller-manager.kubeconfig"
         var command = CommandText("\(NodePaths.binaries)/kube-controller-manager")
@@ -20,6 +34,8 @@ extension NodeRenderer {
         command.flag("kube-api-qps", 100)
         command.flag("kubeconfig", kubeconfig)
         command.flag("leader-elect", true)
+        // The time of three heartbeats. With a change of leader, that still fits into a minute.
+        if input.shortensNodeGracePeriod { command.flag("node-monitor-grace-period", "30s") }
         if gates.isLegacy { command.flag("port", 0) }
         command.flag("profiling", false)
         command.flag("requestheader-client-ca-file", NodePaths.authority(.frontProxy))
