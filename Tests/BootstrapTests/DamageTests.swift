@@ -80,6 +80,35 @@ import Testing
         #expect(try await observe().damagedFiles == [])
     }
 
+    /// Runs the part of a delivery's last script that records the binaries.
+    private func recordBinaries() async throws {
+        let manifest = ContentManifest(content, delivered: [], keeping: [], certificatesUntil: nil, secrets: nil)
+        try await run(manifest.finishScript.split(separator: "\n").filter { $0.contains("/opt/slipway") }.joined(separator: "\n"))
+    }
+
+    @Test func binaryThatWasReplacedByAnOlderFileIsReported() async throws {
+        defer { root.remove() }
+        try await install()
+        try await recordBinaries()
+        #expect(try await observe().damagedFiles == [])
+        let (kubelet, proxy) = ("\(NodePaths.binaries)/kubelet", "\(NodePaths.binaries)/kube-proxy")
+        // One keeps its size, and the other its date.
+        try await run("echo another >\(proxy); truncate -s 7 \(proxy); touch -d yesterday \(proxy)")
+        try await run("cp -p \(kubelet) \(kubelet).old; echo >>\(kubelet); touch -r \(kubelet).old \(kubelet)")
+        #expect(try await observe().damaged(.binary) == [proxy, kubelet])
+        try await run(RepairScript.afterTransfer(of: [proxy, kubelet]))
+        try await recordBinaries()
+        #expect(try await observe().damagedFiles == [])
+    }
+
+    @Test func newReleaseIsNotComparedWithTheRecordOfTheLast() async throws {
+        defer { root.remove() }
+        try await install()
+        try await recordBinaries()
+        try await run("echo >>\(NodePaths.binaries)/kubelet; touch -d tomorrow \(NodePaths.binariesVersion)")
+        #expect(try await observe().damagedFiles == [])
+    }
+
     @Test func kernelSettingsAndStrayNetworksAreRepaired() async throws {
         defer { root.remove() }
         try await install()

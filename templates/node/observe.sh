@@ -156,18 +156,32 @@ check_scripts() {
     done
 }
 
-# Digests would take seconds. The version file is written last, so a binary that is newer than it was changed afterwards.
+# Prints the files whose size or date isn't the one that the last delivery recorded.
+replaced_binaries() {
+    [ -s /opt/slipway/bin/.record ] || return
+    find /opt/slipway -type f \( -perm -100 -o -name .version \) -printf '%p %s %T@\n' 2>/dev/null | grep -vxFf /opt/slipway/bin/.record
+}
+
+# Digests would take seconds. The version file is written last, so a binary that is newer than it was changed afterwards. The record
+# also shows a replacement with an older date, as mv and cp -p leave it.
 check_binaries() {
     binaries=$WORKER_BINARIES
     if is_delivered /etc/systemd/system/kube-apiserver.service; then binaries=$CONTROL_PLANE_BINARIES; fi
     [ -e /opt/slipway/bin/.version ] || return
+    replaced=$(replaced_binaries)
+    # The record is of an earlier installation.
+    case $replaced in *"/opt/slipway/bin/.version "*) replaced= ;; esac
     while read -r upstream number; do
         folder=/opt/slipway/$upstream/$number
         if [ -z "$number" ]; then upstream=kubernetes folder=/opt/slipway/bin; fi
         for binary in $binaries; do
             [ "${binary%/*}" = "$upstream" ] || continue
             path=$folder/${binary#*/}
-            if [ ! -s "$path" ] || [ ! -x "$path" ] || [ "$path" -nt /opt/slipway/bin/.version ]; then echo "binary $path"; fi
+            case $replaced in
+            *"$path "*) ;;
+            *) if [ -s "$path" ] && [ -x "$path" ] && ! [ "$path" -nt /opt/slipway/bin/.version ]; then continue; fi ;;
+            esac
+            echo "binary $path"
         done
     done </opt/slipway/bin/.version
 }

@@ -25,7 +25,7 @@ extension Store {
             return try await each(files) { isWorker && $0 != NodePaths.authorizedKeys ? "rm \($0)" : "echo >>\($0)" }
         case .binary:
             return try await each("find /opt/slipway -type f -perm -100 ! -path '\(NodePaths.scripts)/*'") {
-                isWorker ? "rm \($0)" : "cp \($0) \($0).new; echo >>\($0).new; mv \($0).new \($0)"
+                isWorker ? "rm \($0)" : "cp \($0) \($0).new; echo >>\($0).new; touch -r \($0) \($0).new; mv \($0).new \($0)"
             }
         case .image:
             return try await each("echo \(NodeImages.pause)") { "ctr --namespace k8s.io images rm \($0)" }
