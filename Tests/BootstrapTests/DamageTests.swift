@@ -20,7 +20,9 @@ import Testing
 
     @discardableResult
     private func run(_ script: String) async throws -> String {
-        let moved = ["/etc/", "/opt/slipway", "/proc/sys/", "/var/lib/"].reduce(script) { $0.replacing($1, with: root.path + $1) }
+        let moved = ["/etc/", "/opt/slipway", "/proc/sys/", "/sys/module/", "/var/lib/"].reduce(script) {
+            $0.replacing($1, with: root.path + $1)
+        }
         let result = try await Shell.run("PATH=\(root.path)/bin:$PATH\n" + moved)
         #expect(result.status == 0, "\(result.errors)")
         return result.output.replacing(root.path, with: "")
@@ -45,7 +47,7 @@ import Testing
         try root.write(binaries.versionFileText, to: String(NodePaths.binariesVersion.dropFirst()))
         try root.write(Self.certificate, to: "var/lib/kubelet/pki/kubelet-client-current.pem")
         try root.write("{}", to: "etc/slipway/content.json")
-        try root.write("#!/bin/sh\necho image\n", to: "bin/ctr", mode: 0o755)
+        try root.write("#!/bin/sh\necho \(NodeImages.pause)\necho docker.io/library/web:12\n", to: "bin/ctr", mode: 0o755)
         try root.write(
             "#!/bin/sh\n[ $1 = show ] && printf 'Id=%s\\nActiveState=active\\n\\n' containerd.service kubelet.service\n",
             to: "bin/systemctl", mode: 0o755)
@@ -133,6 +135,24 @@ import Testing
             DamagedItem(.image, NodeImages.pause),
         ]
         #expect(try await observe().damagedItems == expected)
+    }
+
+    @Test func recordedImageThatIsMissingIsReported() async throws {
+        defer { root.remove() }
+        try await install()
+        for tag in ["1", "12"] { try root.write("docker.io/library/web:\(tag)\n", to: "\(NodePaths.imageRecords.dropFirst())/\(tag)") }
+        #expect(try await observe().damagedItems == [DamagedItem(.addonImage, "docker.io/library/web:1")])
+    }
+
+    @Test func unloadedBridgeModuleIsReportedAndLoaded() async throws {
+        defer { root.remove() }
+        try await install()
+        try await run("rm -r /proc/sys/net/bridge")
+        let items = try await observe().damagedItems
+        #expect(items == [DamagedItem(.module, "br_netfilter")])
+        try root.write("#!/bin/sh\nmkdir -p \(root.path)/sys/module/$2\n", to: "bin/modprobe", mode: 0o755)
+        try await run(try #require(RepairScript.commands(for: items)))
+        #expect(try await observe().damagedFiles == [])
     }
 
     @Test func everyKernelSettingOfTheScriptsIsListed() {

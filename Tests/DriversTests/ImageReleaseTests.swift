@@ -35,14 +35,18 @@ import Testing
         try ExecutableFile.finish(folder.appending(path: "ctr").path)
         let shell = Process()
         shell.executableURL = URL(filePath: "/bin/sh")
-        let wanted = ["slipway.dev/pause:1", "docker.io/library/web:12"]
-        shell.arguments = ["-c", "PATH=$PWD:$PATH\n" + ImageImport.releaseScript(keeping: wanted)]
+        let wanted = ["slipway.dev/pause:1", "docker.io/library/web:12", "docker.io/library/missing:1"]
+        let earlier = "mkdir records; echo docker.io/library/missing:1 >records/a; echo docker.io/library/unwanted:1 >records/b\n"
+        shell.arguments = ["-c", "PATH=$PWD:$PATH\n" + earlier + ImageImport.releaseScript(keeping: wanted, records: "records")]
         shell.currentDirectoryURL = folder
         try shell.run()
         shell.waitUntilExit()
         #expect(shell.terminationStatus == 0)
         let released = try String(contentsOf: folder.appending(path: "released"), encoding: .utf8).split(separator: "\n").map(String.init)
         #expect(released == ["docker.io/library/web:1", "docker.io/library/web:2", "registry.k8s.io/coredns/coredns:v1"])
+        let records = try FileManager.default.contentsOfDirectory(at: folder.appending(path: "records"), includingPropertiesForKeys: nil)
+        let recorded = try records.map { try String(contentsOf: $0, encoding: .utf8) }
+        #expect(recorded.sorted() == ["docker.io/library/missing:1\n", "docker.io/library/web:12\n"])
     }
 
     @Test func importingAnImageUnpinsUnwantedOnes() async throws {

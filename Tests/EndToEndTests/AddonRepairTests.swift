@@ -78,6 +78,16 @@ struct AddonRepairTests {
         }
     }
 
+    @Test func everyDeletedImageIsNamedAndImportedAgain() async throws {
+        try await withHarness { harness in
+            let store = try await cluster(harness)
+            let worker = try unwrap(try await store.machines(Self.name).first { $0.role == "worker" }, "there is no worker")
+            let images = try await store.breakages(.addonImage, on: worker, of: Self.name)
+            try check(images.contains { $0.item.name.contains("coredns") }, "the recorded images are: \(images.map(\.item))")
+            try await store.expectRepair(of: [worker.name: images], in: Self.name)
+        }
+    }
+
     @Test func restartsAndAnnotationsAreNotEdits() async throws {
         try await withHarness { harness in
             let store = try await cluster(harness)

@@ -212,14 +212,30 @@ check_networks() {
     done
 }
 
-# The name is the one that this machine was installed with.
-check_pause_image() {
+# The pause image has the name that this machine was installed with. Each import records the other images.
+check_images() {
     is_running containerd.service || return
     image=$(sed -n 's/^ *sandbox_image = "\(.*\)"$/\1/p' /etc/containerd/config.toml 2>/dev/null)
-    [ -n "$image" ] || return
     # Other checks report a containerd that doesn't respond.
-    found=$(timeout 2 ctr --namespace k8s.io images list --quiet "name==\"$image\"" 2>/dev/null) || return
-    [ -n "$found" ] || echo "image $image"
+    found=$(timeout 2 ctr --namespace k8s.io images list --quiet 2>/dev/null) || return
+    [ -z "$image" ] || has_image "$image" || echo "image $image"
+    for record in /opt/slipway/images/*; do
+        if [ -f "$record" ] && read -r image <"$record" && ! has_image "$image"; then echo "addon-image $image"; fi
+    done
+}
+has_image() {
+    case "
+$found
+" in *"
+$1
+"*) return 0 ;; esac
+    return 1
+}
+
+# The module may be built into the kernel, and an old kernel has its settings only in the first network namespace.
+check_modules() {
+    is_delivered /etc/cni/net.d/10-slipway.conflist || return
+    [ -e /proc/sys/net/bridge ] || [ -e /sys/module/br_netfilter ] || echo "module br_netfilter"
 }
 
 check_kernel() {
@@ -263,7 +279,8 @@ if [ -e /etc/slipway/content.json ] && is_delivered /etc/systemd/system/kubelet.
         check_networks
         # Starting a node puts these in place.
         if is_running kubelet.service; then
-            check_pause_image
+            check_images
+            check_modules
             check_kernel
             check_units "$@"
         fi

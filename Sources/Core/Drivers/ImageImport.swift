@@ -17,6 +17,13 @@ public struct ImageImport: Sendable {
         try await bring(try await addonImages(on: role, machine: machine, state: state), to: machine, state: state, progress: progress)
     }
 
+    /// Imports missing add-on images again, and forgets those that the machine no longer needs.
+    func restoreAddonImages(on machine: String, state: ClusterState) async throws {
+        guard let role = state.machines[machine]?.role else { return }
+        let images = try await addonImages(on: role, machine: machine, state: state)
+        if images.isEmpty { try await release(on: machine, state: state) } else { try await bring(images, to: machine, state: state) }
+    }
+
     func importPauseImage(to machine: String, state: ClusterState) async throws {
         try await bring(NodeImages.pause, formerly: NodeImages.formerPause, as: "pause", to: machine, state: state) { source in
             guard let version = state.machines[machine]?.version ?? state.desired.spec.kubernetesVersion else {
@@ -59,7 +66,8 @@ public struct ImageImport: Sendable {
         if !images.isEmpty { try await release(on: machine, state: state) }
     }
 
-    /// Unpins imported images that are no longer wanted, so that kubelet can remove them when the disk fills up.
+    /// Unpins imported images that are no longer wanted, so that kubelet can remove them when the disk fills up. Records the others, so
+    /// that an observation can tell when one is missing.
     func release(on machine: String, state: ClusterState) async throws {
         guard let role = state.machines[machine]?.role else { return }
         let spec = state.desired.spec
@@ -70,13 +78,24 @@ public struct ImageImport: Sendable {
         _ = try await login.hosts.run(Self.releaseScript(keeping: wanted), on: login.endpoint(machine, state: state), timeout: .seconds(60))
     }
 
-    static func releaseScript(keeping wanted: [String]) -> String {
+    /// Each image has a record of its own, because several add-ons may run this script at once. The pause image has none, since
+    /// containerd's configuration names it.
+    static func releaseScript(keeping wanted: [String], records: String = NodePaths.imageRecords) -> String {
         """
+        is_wanted() {
+            case \(" \(wanted.joined(separator: " ")) ".shellWord) in *" $1 "*) return 0 ;; esac
+            return 1
+        }
+        mkdir -p \(records)
+        for record in \(records)/*; do
+            if [ -f "$record" ] && read -r name <"$record" && ! is_wanted "$name"; then rm -f "$record"; fi
+        done
         for name in $(ctr --namespace k8s.io images ls -q 'labels."\(archiveLabel)"' 'labels."\(broughtLabel)"'); do
-            case \(" \(wanted.joined(separator: " ")) ".shellWord) in
-            *" $name "*) ;;
-            *) ctr --namespace k8s.io images label "$name" \(pinLabel)= \(archiveLabel)= \(broughtLabel)= ;;
-            esac
+            if ! is_wanted "$name"; then
+                ctr --namespace k8s.io images label "$name" \(pinLabel)= \(archiveLabel)= \(broughtLabel)=
+            elif [ "$name" != \(NodeImages.pause) ] && [ "$name" != \(NodeImages.formerPause) ]; then
+                echo "$name" >"\(records)/$(echo "$name" | tr / %)"
+            fi
         done
         """
     }

@@ -1,22 +1,32 @@
 import Bootstrap
 import ClusterModel
 
-extension HostFacts {
-    /// A cause for each kind of damage on the machine. An update repairs all of them.
-    var damageCauses: [String] {
+extension Validation.View {
+    /// Returns a problem for each kind of damage on a machine.
+    func damage(_ facts: HostFacts, at address: Address) -> [ValidationReport.Problem] {
         DamagedItem.Kind.allCases.compactMap { kind in
-            let names = damaged(kind).joined(separator: ", ")
+            let names = facts.damaged(kind).joined(separator: ", ")
             guard !names.isEmpty else { return nil }
-            return switch kind {
-            case .file: "changed since they were delivered: \(names)"
-            case .binary: "binaries are missing or were changed: \(names)"
-            case .image: "the pause image \(names) is missing, so no pod can start"
-            case .sysctl: "kernel settings were changed: \(names)"
-            case .certificate: "kubelet's client certificate is missing or damaged: \(names)"
-            case .strayNetwork: "another network's configuration takes precedence over Slipway's: \(names)"
-            case .disabledUnit: "units are disabled, and won't start at the next boot: \(names)"
-            case .stoppedUnit: "units are stopped: \(names)"
-            }
+            // A machine that shares the host's kernel can't load modules.
+            let isOnHost = kind == .module && desired.spec.cloud.provider.traits.sharesHost
+            return problem(address, kind.cause(names), isOnHost ? "load it on this computer: sudo modprobe br_netfilter" : update)
+        }
+    }
+}
+
+extension DamagedItem.Kind {
+    fileprivate func cause(_ names: String) -> String {
+        switch self {
+        case .file: "changed since they were delivered: \(names)"
+        case .binary: "binaries are missing or were changed: \(names)"
+        case .image: "the pause image \(names) is missing, so no pod can start"
+        case .addonImage: "images that Slipway imported are missing: \(names)"
+        case .module: "the kernel module \(names) isn't loaded, so pods can't reach Services on their own node"
+        case .sysctl: "kernel settings were changed: \(names)"
+        case .certificate: "kubelet's client certificate is missing or damaged: \(names)"
+        case .strayNetwork: "another network's configuration takes precedence over Slipway's: \(names)"
+        case .disabledUnit: "units are disabled, and won't start at the next boot: \(names)"
+        case .stoppedUnit: "units are stopped: \(names)"
         }
     }
 }

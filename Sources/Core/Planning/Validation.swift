@@ -203,7 +203,7 @@ public enum Validation {
                     problems.append(unseen(address, of: entry))
                     continue
                 }
-                problems += facts.damageCauses.map { problem(address, $0, update) }
+                problems += damage(facts, at: address)
                 if let digest = try? content.specDigest(entry.design), facts.specDigest != digest {
                     problems.append(
                         problem(

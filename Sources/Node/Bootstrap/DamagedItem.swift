@@ -7,6 +7,10 @@ public import ClusterModel
 public struct DamagedItem: Sendable, Equatable, CustomStringConvertible {
     public enum Kind: String, Sendable, CaseIterable {
         case file, binary, image, sysctl
+        /// An image of an add-on or from the spec. The kind `image` is the pause image.
+        case addonImage = "addon-image"
+        /// A kernel module that isn't loaded.
+        case module
         /// Kubelet's client certificate. It has no checksum, because kubelet renews it.
         case certificate
         /// Another network's configuration, which containerd prefers to Slipway's.

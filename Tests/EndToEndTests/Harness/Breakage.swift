@@ -29,6 +29,11 @@ extension Store {
             }
         case .image:
             return try await each("echo \(NodeImages.pause)") { "ctr --namespace k8s.io images rm \($0)" }
+        case .addonImage:
+            return try await each("cat \(NodePaths.imageRecords)/* 2>/dev/null") { "ctr --namespace k8s.io images rm \($0)" }
+        case .module:
+            // Local machines share the host's kernel.
+            return []
         case .sysctl:
             // The minimums belong to the host's kernel. A local machine has its own copy of the others.
             let names = KernelSetting.all.filter { !$0.isMinimum }.map(\.name).joined(separator: " ")

@@ -13,9 +13,10 @@ public enum RepairScript {
             let name = item.name.shellWord
             return switch item.kind {
             case .sysctl: KernelSetting.all.first { $0.name == item.name }.map { "echo \($0.value) >\($0.path)" }
+            case .module: "modprobe -- \(name)"
             case .strayNetwork: "[ ! -e \(name) ] || mv -fT \(name) \((item.name + disabledSuffix).shellWord)"
             case .disabledUnit: "systemctl enable --no-reload --quiet \(name)"
-            case .file, .binary, .image, .certificate, .stoppedUnit: nil
+            case .file, .binary, .image, .addonImage, .certificate, .stoppedUnit: nil
             }
         }
         return lines.isEmpty ? nil : prefix + lines.joined(separator: "\n")
