@@ -91,12 +91,14 @@ import Testing
     @Test func binaryThatWasReplacedByAnOlderFileIsReported() async throws {
         defer { root.remove() }
         try await install()
-        try await recordBinaries()
+        try await run(BinaryRecord.firstScript)
         #expect(try await observe().damagedFiles == [])
         let (kubelet, proxy) = ("\(NodePaths.binaries)/kubelet", "\(NodePaths.binaries)/kube-proxy")
         // One keeps its size, and the other its date.
         try await run("echo another >\(proxy); truncate -s 7 \(proxy); touch -d yesterday \(proxy)")
         try await run("cp -p \(kubelet) \(kubelet).old; echo >>\(kubelet); touch -r \(kubelet).old \(kubelet)")
+        // A later start of kubelet must not accept them.
+        try await run(BinaryRecord.firstScript)
         #expect(try await observe().damaged(.binary) == [proxy, kubelet])
         try await run(RepairScript.afterTransfer(of: [proxy, kubelet]))
         try await recordBinaries()

@@ -81,7 +81,8 @@ struct ServiceStart {
         context.progress("starting \(names)")
         let begin = "systemctl reset-failed \(units) 2>/dev/null; \(Self.startScript(units))"
         try await login.run(begin, on: machine, state: state, doing: "starting \(names)", timeout: .seconds(60))
-        try await waitUntilHealthy(services, joining: Self.joinScript(units), on: machine, state: state, context: context)
+        let joining = (services.contains(.kubelet) ? BinaryRecord.firstScript : "") + Self.joinScript(units)
+        try await waitUntilHealthy(services, joining: joining, on: machine, state: state, context: context)
     }
 
     /// - Parameters:

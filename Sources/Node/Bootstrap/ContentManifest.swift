@@ -66,8 +66,7 @@ public struct ContentManifest: Codable, Sendable, Equatable {
             [ ! -e "$record" ] || cut -c 67- \(Self.checksumsPath) | grep -qxFf "$record" || mv -T "${record%/*}" "$(mktemp -d /etc/slipway/originals/.old.XXXXXX)"
         done
         rm -rf /etc/slipway/originals/.old.*
-        [ ! -e \(NodePaths.binariesVersion) ] ||
-            find /opt/slipway -type f \\( -perm -100 -o -name .version \\) -printf '%p %s %T@\\n' >\(NodePaths.binariesRecord) || true
+        \(BinaryRecord.script)
         mv -f \(Self.path).new \(Self.path)
         rm -f \(Self.pendingPath)
 

@@ -6,8 +6,6 @@ public enum NodePaths {
     public static let binaries = "/opt/slipway/bin"
     /// The file that lists the installed versions (see `NodeBinaries`). It is written last, so it also marks a complete installation.
     public static let binariesVersion = "/opt/slipway/bin/.version"
-    /// The size and date of each binary and of the version file, as the last delivery found them.
-    static let binariesRecord = "/opt/slipway/bin/.record"
     /// The folder with a file for each add-on image that Slipway imported. The file contains the image's name.
     public static let imageRecords = "/opt/slipway/images"
     public static let scripts = "/opt/slipway/libexec"
