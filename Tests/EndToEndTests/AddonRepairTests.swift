@@ -1,3 +1,4 @@
+import Bootstrap
 import Foundation
 import Glibc
 import TestSupport
@@ -75,6 +76,29 @@ struct AddonRepairTests {
             try await store.expectHealthy(Self.name, wait: "2m")
             let left = try await warnings("edited", store)
             try check(left.isEmpty, "after the reset: \(left)")
+        }
+    }
+
+    /// The objects come from the add-ons' own records, so a new one needs no new test.
+    @Test(arguments: ["dns", "storage"]) func everyDeletedObjectIsNamedAndCreatedAgain(addon: String) async throws {
+        try await withHarness { harness in
+            let store = try await cluster(harness)
+            let record = try await store.kubectl(
+                Self.name, "-n", "kube-system", "get", "configmap/slipway-addon-\(addon)", "-o", "jsonpath={.data.objects}")
+            // Each line is `API_VERSION KIND NAMESPACE NAME`.
+            let objects = record.split(separator: "\n").map { $0.split(separator: " ", omittingEmptySubsequences: false).map(String.init) }
+            try check(!objects.isEmpty && objects.allSatisfy { $0.count == 4 }, "the record is: \(record)")
+            for object in objects {
+                let (kind, namespace, name) = (object[1], object[2], object[3])
+                try await store.kubectl(Self.name, "-n", namespace.isEmpty ? "default" : namespace, "delete", kind, name)
+                let title = "\(kind) \(namespace.isEmpty ? "" : "\(namespace)/")\(name)"
+                let report = try await store.validate(Self.name)
+                let problem = report.problems.first { $0.address == "addon/\(addon)" && $0.cause.contains(title) }
+                let command = try unwrap(problem?.command, "validate has no command for \(title):\(report.text)")
+                try await store.run(harness.binary, command).expect(0)
+                try await store.expectHealthy(Self.name, wait: "3m")
+            }
+            harness.say("repaired \(objects.count) objects")
         }
     }
 

@@ -37,6 +37,7 @@ private struct HostsMaintenance {
         let found = try await HostsBaseline(mock)
         try await timed("create") { try await create() }
         try await part("pods") { try await traffic.expectPodsReachEachOther(on: .w1, .w2) }
+        try await part("repair") { try await cluster.expectRepairOfOwnItems(on: .w1, spare: .w3) }
         try await part("upgrade") { try await upgrade() }
         try await part("spare") { try await rollThroughTheSpare(found) }
         try await part("restore") { try await restore() }

@@ -1,5 +1,6 @@
 import Bootstrap
 import ClusterModel
+import Planning
 import SimulatedCloud
 import TestSupport
 import Testing

@@ -7,6 +7,11 @@ struct Breakage: Sendable {
     var script: String
 }
 
+extension Store.Report.Problem {
+    /// The arguments of the Slipway command that the remedy says to run.
+    var command: [String]? { remedy.firstMatch(of: /run: slipway ([^;]+)/).map { $0.1.split(separator: " ").map(String.init) } }
+}
+
 extension Store {
     /// Returns a breakage for each installed item of this kind. The items are read from the machine, so a new one needs no new test.
     /// Workers lose their files. On the only control plane node they are changed instead, so that the API stays up.
@@ -69,21 +74,21 @@ extension Store {
             try await on(machine, of: cluster, "set -e\n" + list.map(\.script).joined(separator: "\n"))
         }
         let report = try await validate(cluster)
-        var commands: Set<String> = []
+        var commands: Set<[String]> = []
         var missed: [String] = []
         for (machine, list) in breakages {
             for item in list.map(\.item) {
                 let problem = report.problems.first { $0.address.hasSuffix("/\(machine)") && $0.cause.contains(item.name) }
-                if let command = problem?.remedy.firstMatch(of: /run: slipway ([^;]+)/) {
-                    commands.insert(String(command.1))
+                if let command = problem?.command {
+                    commands.insert(command)
                 } else {
                     missed.append("\(item) on \(machine)")
                 }
             }
         }
         try check(missed.isEmpty, "validate has no command for \(missed.joined(separator: ", ")):\(report.text)")
-        for command in commands.sorted() {
-            try await run(harness.binary, command.split(separator: " ").map(String.init)).expect(0)
+        for command in commands.sorted(by: { $0.lexicographicallyPrecedes($1) }) {
+            try await run(harness.binary, command).expect(0)
         }
         try await expectHealthy(cluster, wait: "3m")
         harness.say("repaired \(breakages.values.joined().count) items")
