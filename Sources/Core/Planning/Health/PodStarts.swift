@@ -28,7 +28,7 @@ public enum PodStarts {
     }
 
     public static func isAnySlow(among pods: [PodObservation], now: Date) -> Bool {
-        pods.contains { $0.isStarting && now.timeIntervalSince1970 - Double($0.traits?.created ?? 0) >= minimumDuration }
+        pods.contains { $0.isWaitingForSandbox && now.timeIntervalSince1970 - Double($0.traits?.created ?? 0) >= minimumDuration }
     }
 
     /// Returns one failure for each such node.
@@ -37,7 +37,7 @@ public enum PodStarts {
         let started = pods.filter { $0.podIP != nil && $0.details?.usesHostNetwork != true }
         let lastSuccess = Dictionary(started.map { ($0.node ?? "", Double($0.traits?.created ?? 0)) }, uniquingKeysWith: max)
         var failures: [String: Failure] = [:]
-        for pod in pods where pod.isStarting {
+        for pod in pods where pod.isWaitingForSandbox {
             guard let node = pod.node, failures[node] == nil, let history = histories[pod.uid] else { continue }
             // Kubelet's summary of all unmounted volumes has no cause.
             let errors = history.filter { !message(of: $0).hasPrefix("Unable to attach or mount volumes") }
@@ -78,7 +78,7 @@ public enum PodStarts {
 
 extension PodObservation {
     /// Whether the pod has a node, but no sandbox yet.
-    fileprivate var isStarting: Bool {
+    fileprivate var isWaitingForSandbox: Bool {
         node != nil && phase == "Pending" && !isEnding && waiting == nil && podIP == nil
     }
 }
