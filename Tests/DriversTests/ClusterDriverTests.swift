@@ -144,10 +144,13 @@ import Testing
         #expect(scenario.nodes.all.withLock { $0[0].taints.contains(DesiredNode.startupTaint) } == !isOpened)
     }
 
-    @Test func startupTaintIsRemovedAfterNotReadyTaint() async throws {
+    @Test(arguments: [
+        Taint(key: "node.kubernetes.io/not-ready", effect: .noSchedule), Taint(key: "node.kubernetes.io/unreachable", effect: .noSchedule),
+        Taint(key: "node.kubernetes.io/unreachable", effect: .noExecute),
+    ])
+    func startupTaintIsRemovedAfterKubernetesOwnTaint(_ own: Taint) async throws {
         let scenario = Scenario([ClusterDriverTests.registered()])
         scenario.hosts.on("ping -c 1")
-        let own = Taint(key: "node.kubernetes.io/not-ready", effect: .noSchedule)
         scenario.nodes.all.withLock { $0[0].taints.append(own) }
         let (start, nodes, clock) = (scenario.harness.clock.now, scenario.nodes, scenario.harness.clock)
         let driver = try scenario.driver { stubs in

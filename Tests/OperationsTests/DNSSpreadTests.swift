@@ -73,6 +73,18 @@ import Testing
         }
     }
 
+    @Test func nodeThatHasJustBecomeReadyIsATarget() async throws {
+        try await Self.two.copy { harness in
+            try await crowd(harness)
+            harness.simulator.network(try await harness.uid) { network in
+                for index in network.nodes.indices where network.nodes[index].name == Self.second {
+                    network.nodes[index].taints.append(Taint(key: "node.kubernetes.io/not-ready", value: nil, effect: .noExecute))
+                }
+            }
+            #expect(try await harness.update(yes: false).plan.steps.last?.id == Self.step)
+        }
+    }
+
     @Test func lastReadyPodStays() async throws {
         try await Self.two.copy { harness in
             try await crowd(harness, ready: 1)

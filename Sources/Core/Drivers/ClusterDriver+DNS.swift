@@ -18,12 +18,7 @@ extension ClusterDriver {
                 lines.report("waiting until the DNS pods are ready")
                 return nil
             }
-            let nodes = try await cluster.nodes()
-            guard let pod = try await dns.podToMove(among: nodes) else {
-                // Kubernetes removes these taints some seconds after a node is ready again.
-                let taints = ["node.kubernetes.io/unreachable", "node.kubernetes.io/not-ready"]
-                return nodes.contains { $0.isReady && $0.taints.contains { taints.contains($0.key) } } ? nil : 0
-            }
+            guard let pod = try await dns.podToMove(among: try await cluster.nodes()) else { return 0 }
             switch try await cluster.evict(pod) {
             case .accepted:
                 lines.report("moving \(pod.title) to another node")

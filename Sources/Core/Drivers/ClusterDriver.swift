@@ -183,12 +183,14 @@ public struct ClusterDriver: Driver {
         }
     }
 
-    /// Waits for Kubernetes to remove its not-ready taint, which in a new cluster happens once the controllers run. Before 1.26 it writes
-    /// back a stale taint list, restoring a taint that was removed concurrently. No pod could be scheduled earlier anyway.
+    /// Waits for Kubernetes to remove the taints that keep pods off a ready node. That takes some seconds for a node that has come back,
+    /// and until the controllers run in a new cluster. Before 1.26 it writes back a stale taint list, restoring a taint that was removed
+    /// concurrently.
     private func waitForOwnTaint(_ name: String, cluster: any ClusterAccess, context: StepContext) async throws {
         _ = try await context.run.poll(every: .milliseconds(250), for: .seconds(60), onTransientError: { _ in }) {
             let taints = try await find(name, cluster)?.taints ?? []
-            return taints.contains { $0.key == "node.kubernetes.io/not-ready" && $0.effect == .noSchedule } ? nil : true
+            return taints.contains { $0.key == Taint.unreachableKey || $0.key == Taint.notReadyKey && $0.effect == .noSchedule }
+                ? nil : true
         }
     }
 
@@ -262,4 +264,9 @@ private actor PodNetworkCheck {
         last = (isInstalled, now)
         return isInstalled
     }
+}
+
+extension Taint {
+    static let notReadyKey = "node.kubernetes.io/not-ready"
+    static let unreachableKey = "node.kubernetes.io/unreachable"
 }

@@ -29,7 +29,10 @@ public struct DNSPods: Sendable {
             // The pods of a node that isn't ready don't serve, whatever their status. Those of a cordoned one are left to its drain.
             all.contains(where: { $0.name == pod.node && $0.takesPods })
         else { return nil }
-        for node in all where node.name != pod.node && node.takesPods && pod.placement.allows(labels: node.labels, taints: node.taints) {
+        for node in all where node.name != pod.node && node.takesPods {
+            // A ready node loses this taint within seconds, and DNS pods tolerate it for longer.
+            let taints = node.taints.filter { $0.key != Taint.notReadyKey || $0.effect != .noExecute }
+            guard pod.placement.allows(labels: node.labels, taints: taints) else { continue }
             // The scheduler would put the pod back on its old node, and every update would evict it again.
             if !node.taints.contains(where: { $0.effect == .preferNoSchedule }), try await hasRoom(for: pod, on: node.name) { return pod }
         }
