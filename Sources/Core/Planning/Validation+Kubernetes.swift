@@ -114,7 +114,8 @@ extension Validation.View {
         }
         if node.unschedulable {
             problems.append(
-                problem(address, Validation.cordonedNode, "when maintenance is finished: \(state.kubectl) uncordon \(node.name)"))
+                problem(address, "the node is cordoned", "when maintenance is finished: \(state.kubectl) uncordon \(node.name)")
+                    .marked(.cordonedNode))
         }
         if let version = entry.version ?? desired.spec.kubernetesVersion, node.kubeletVersion != version.tag {
             let isInstalled = observation.hosts[entry.name]?.facts?.binaries == version

@@ -8,11 +8,7 @@ public enum Validation {
     /// The namespace of system pods such as DNS and network policy, regardless of who installed them.
     public static let systemNamespace = "kube-system"
 
-    // `RootCauses` recognizes these causes.
-    static let stoppedCluster = "the cluster is stopped"
     static let unseenMachine = "not known: the machine does not run or does not answer"
-    static let cordonedNode = "the node is cordoned"
-    static let outdatedContent = "its content is not what the spec asks for"
 
     /// - Parameter changedFields: the spec's fields that have changed since it was last applied.
     public static func report(
@@ -79,8 +75,9 @@ public enum Validation {
                 ? condition.problems.map { problem(Address(.network, state.name), $0.cause, remedy) }
                 : [
                     problem(
-                        Address(.cluster, state.name), "\(Validation.stoppedCluster): none of its \(entries.count) machines is running",
-                        remedy)
+                        Address(.cluster, state.name), "the cluster is stopped: none of its \(entries.count) machines is running",
+                        remedy
+                    ).marked(.stoppedCluster)
                 ]
             return condition
         }
@@ -206,11 +203,10 @@ public enum Validation {
                 problems += damage(facts, at: address)
                 if let digest = try? content.specDigest(entry.design), facts.specDigest != digest {
                     problems.append(
-                        problem(
-                            address,
-                            facts.specDigest == nil
-                                ? "its content was not delivered yet" : "\(Validation.outdatedContent): \(difference(facts, of: entry))",
-                            update))
+                        facts.specDigest == nil
+                            ? problem(address, "its content was not delivered yet", update)
+                            : problem(address, "its content is not what the spec asks for: \(difference(facts, of: entry))", update)
+                                .marked(.outdatedContent))
                 }
                 guard let version = entry.version ?? desired.spec.kubernetesVersion else { continue }
                 if facts.binaries != version {

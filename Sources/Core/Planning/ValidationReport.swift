@@ -20,9 +20,34 @@ public struct ValidationReport: Codable, Sendable, Equatable {
     }
 
     public struct Problem: Codable, Sendable, Hashable {
+        /// The causes that `RootCauses` has a rule of their own for.
+        public enum Kind: Sendable, Equatable {
+            case stoppedCluster, cordonedNode
+            /// The spec has changed since the machine got its files.
+            case outdatedContent
+            /// A node keeps failing to start pods.
+            case podStarts
+            /// The scheduler or the controller manager doesn't work.
+            case controller(NodeService)
+            /// The keeper leaves the other problems to the operator.
+            case heldKeeper
+        }
+
+        private enum CodingKeys: CodingKey { case address, cause, remedy }
+
         public var address: String
         public var cause: String
         public var remedy: String
+        /// It only classifies the cause, so it is neither encoded nor compared.
+        public var kind: Kind?
+
+        public static func == (left: Self, right: Self) -> Bool {
+            (left.address, left.cause, left.remedy) == (right.address, right.cause, right.remedy)
+        }
+
+        public func hash(into hasher: inout Hasher) { hasher.combine([address, cause, remedy]) }
+
+        func marked(_ kind: Kind) -> Self { Self(address: address, cause: cause, remedy: remedy, kind: kind) }
     }
 
     /// An issue that needs attention although the cluster works.

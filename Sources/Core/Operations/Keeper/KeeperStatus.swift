@@ -53,6 +53,7 @@ extension ValidationReport {
                 condition: "keeper", summary: "none", problem: (cause: "the spec has a keeper, but none is running", remedy: remedy))
         }
         var problem: (cause: String, remedy: String)?
+        var kind: Problem.Kind?
         if status.isSilent(at: now) {
             problem = (
                 "its keeper \(status.who) has been silent since \(status.time.formatted(.iso8601))",
@@ -65,6 +66,7 @@ extension ValidationReport {
         } else if let cause = status.listenerProblem {
             problem = ("its keeper cannot scale pools: \(cause)", "fix that, and the keeper continues by itself")
         } else if !isHealthy, status.phase == .held || status.phase == .needsPerson {
+            kind = .heldKeeper
             // The reader is already looking at what the keeper refers to.
             let cause = status.detail.replacing("; see: slipway validate cluster \(cluster)", with: "")
             problem = (
@@ -72,7 +74,7 @@ extension ValidationReport {
                 "fix the other problems in this report yourself; the keeper resumes afterwards"
             )
         }
-        return with(condition: "keeper", summary: "\(status.keeper.who): \(status.phase.rawValue)", problem: problem)
+        return with(condition: "keeper", summary: "\(status.keeper.who): \(status.phase.rawValue)", problem: problem, kind: kind)
     }
 
     /// Adds the `autoscaler` condition if a pool can scale. It fails unless an autoscaler is calling a keeper.

@@ -7,6 +7,7 @@ extension ProbeRules {
     public func adding(to report: ValidationReport) -> ValidationReport {
         var report = report.adding(conditions)
         let controllers = Set(report.conditions.filter { $0.name == "controllers" }.flatMap(\.problems).map(\.address))
+        let podStarts = podStarts.map { $0.marked(.podStarts) }
         let symptoms = ["services": restartLoops.filter { !controllers.contains($0.address) }, "api": apiAddress, "nodes": podStarts]
         for index in report.conditions.indices {
             guard var found = symptoms[report.conditions[index].name], !found.isEmpty else { continue }

@@ -21,7 +21,9 @@ public struct ProbeRules: Sendable {
     public var conditions: [ValidationReport.Condition] {
         var all: [(name: String, summary: String, problems: [Problem])] = []
         if probes.api != nil {
-            let controllers = Self.components.flatMap(problems(of:)) + [permissionProblem(of: .proxy)].compactMap(\.self)
+            let controllers =
+                Self.components.flatMap { unit in problems(of: unit).map { $0.marked(.controller(unit)) } }
+                + [permissionProblem(of: .proxy)].compactMap(\.self)
             all += [
                 ("controllers", "the scheduler and the controllers have a leader", controllers),
                 ("extensions", "webhooks and aggregated APIs answer", extensions()),

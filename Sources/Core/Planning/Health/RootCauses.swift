@@ -136,7 +136,7 @@ struct RootCauses {
 
     private func cause(of index: Int, at address: Address, on machine: MachineEntry) -> Int? {
         let (name, finding) = (machine.name, findings[index])
-        guard finding.problem.cause != Validation.cordonedNode else { return nil }
+        guard finding.problem.kind != .cordonedNode else { return nil }
         if let death = death(of: name) {
             if death == index { return state.bastion(to: machine).flatMap { self.death(of: $0.name) } ?? find("logins", cluster) }
             // A machine that only refuses logins still has a working node and route.
@@ -149,7 +149,7 @@ struct RootCauses {
             return unit.flatMap { dependencyFault(of: $0, on: name) } ?? damage(on: name) ?? (finding.condition == "api" ? apiFault : nil)
         case .etcd: return stoppedEtcd(on: name) ?? apiFault
         // The first problem of a node that is down says so. Later ones, such as a full disk, may be the reason.
-        case .node where finding.condition == "nodes" && !finding.problem.cause.hasPrefix("it keeps failing to"):
+        case .node where finding.condition == "nodes" && finding.problem.kind != .podStarts:
             return find("nodes", address) == index ? outage(of: name) : nil
         case .node:
             let service = fault(of: .kubelet, on: name) ?? dependencyFault(of: .kubelet, on: name)
@@ -175,7 +175,7 @@ struct RootCauses {
         if let apiFault { return apiFault }
         if finding.condition == "api" { return networkFault }
         let (cause, words) = (finding.problem.cause, finding.problem.remedy.split(separator: " "))
-        if let unit = ProbeRules.components.first(where: { cause.hasPrefix($0.rawValue) }) {
+        if case .controller(let unit) = finding.problem.kind {
             return state.machines.controlPlane.compactMap { death(of: $0.name) ?? fault(of: unit, on: $0.name) }.min()
         }
         // The cluster's DNS is queried through a login.
@@ -197,12 +197,12 @@ struct RootCauses {
         byAddress["\(Address(.service, "\(machine)/\(unit.rawValue)"))"]
     }
 
-    private func isHeldKeeper(_ index: Int) -> Bool { findings[index].problem.cause.hasPrefix("its keeper is not making repairs") }
+    private func isHeldKeeper(_ index: Int) -> Bool { findings[index].problem.kind == .heldKeeper }
 
     /// The network being down, or all machines being stopped.
     private var totalOutage: Int? {
         guard observation.cloud.network?.isUp == true else { return networkFault }
-        return find("machines", cluster).flatMap { findings[$0].problem.cause.hasPrefix(Validation.stoppedCluster) ? $0 : nil }
+        return find("machines", cluster).flatMap { findings[$0].problem.kind == .stoppedCluster ? $0 : nil }
     }
 
     /// Returns the problem that says that a machine is gone, stopped or unreachable.
@@ -222,7 +222,7 @@ struct RootCauses {
 
     /// Returns the problem that says that something installed on a machine is broken. A pending change of the spec breaks nothing.
     private func damage(on machine: String) -> Int? {
-        find("content", Address(.host, machine)).flatMap { findings[$0].problem.cause.hasPrefix(Validation.outdatedContent) ? nil : $0 }
+        find("content", Address(.host, machine)).flatMap { findings[$0].problem.kind == .outdatedContent ? nil : $0 }
             ?? expiry(on: machine)
     }
 
