@@ -1,6 +1,7 @@
 import ClusterModel
 import Planning
 import SimulatedCloud
+import StateStore
 import TestSupport
 import Testing
 
@@ -82,6 +83,16 @@ import Testing
                 }
             }
             #expect(try await harness.update(yes: false).plan.steps.last?.id == Self.step)
+        }
+    }
+
+    @Test func podsAreReadOnlyForCallersThatNeedThem() async throws {
+        try await Self.two.copy { harness in
+            try await crowd(harness)
+            let (state, secrets) = (try await harness.state(), try await harness.store.readSecrets("demo"))
+            let clients = ClusterClients(try harness.context.infrastructure(state.place), secrets: secrets, run: harness.context.run)
+            #expect(try await clients.observe(state).cluster.dnsPlacement == nil)
+            #expect(try await clients.observe(state, .dnsPlacement).cluster.dnsPlacement?.sharedNode == Harness.worker)
         }
     }
 

@@ -78,7 +78,7 @@ struct ClusterSession: Sendable {
 
     private func observeWithoutWorkload() async throws -> Observation {
         let state = try await session.known()
-        let observation = try await clients.observe(state)
+        let observation = try await clients.observe(state, .dnsPlacement)
         try await AccountCheck.check(state, seen: observation.cloud, by: cloud, doing: "inspecting the cluster")
         try await Admission(context).check(state, secrets: try await secretsCache.existing()?.mark, seen: observation, in: cloud)
         await memory.recordAdmitted()

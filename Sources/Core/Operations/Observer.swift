@@ -20,6 +20,8 @@ package struct Observer: Sendable {
     /// How much of the workload to read.
     package enum Reading {
         case nothing
+        /// Only where the DNS pods run, which a plan needs in order to spread them.
+        case dnsPlacement
         /// All pods, and the other things that only a validation reads.
         case health
     }
@@ -111,7 +113,7 @@ package struct Observer: Sendable {
                     manifestsDigest: ClusterManifests.digest(in: try await marker.value, cluster: state.identity), names: await names.value,
                     workload: try await workload.value)
                 (seen.addons, seen.lostObjects, seen.addonNeeds, seen.idleObjects) = try await addons.value
-                if seen.addons?[AddonSpec.dns] != nil {
+                if self.workload != .nothing, seen.addons?[AddonSpec.dns] != nil {
                     seen.dnsPlacement = try? await DNSPods(in: access).placement(among: seen.nodes)
                 }
                 if self.workload == .health, let installed = seen.addons {
@@ -143,7 +145,7 @@ package struct Observer: Sendable {
 
     private func workload(_ access: any ClusterAccess) async throws -> ClusterObservation.Workload? {
         switch workload {
-        case .nothing: return nil
+        case .nothing, .dnsPlacement: return nil
         case .health:
             let pods = try await access.explainedPods(namespace: nil)
             return ClusterObservation.Workload(pods: pods, budgets: [])
