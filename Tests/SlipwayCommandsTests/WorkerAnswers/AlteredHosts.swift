@@ -1,0 +1,29 @@
+import ClusterModel
+import SimulatedCloud
+
+/// Simulated machines whose responses pass through a closure, which may replace them.
+struct AlteredHosts: HostAccess {
+    struct Request: Sendable {
+        var machine: String
+        /// The script, or the path of an upload.
+        var script: String
+        /// The script's input, or the content of an upload.
+        var input: [UInt8]
+    }
+
+    let simulator: Simulator
+    let alter: @Sendable (Request, HostResult) -> HostResult
+
+    func run(_ script: String, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
+        let result = try await simulator.run(script, on: host, input: input, timeout: timeout)
+        return alter(Request(machine: host.machine, script: script, input: input), result)
+    }
+
+    func upload(_ content: HostFileContent, to path: String, mode: UInt16, on host: HostEndpoint, timeout: Duration) async throws {
+        try await simulator.upload(content, to: path, mode: mode, on: host, timeout: timeout)
+        let bytes: [UInt8] = if case .bytes(let bytes) = content { bytes } else { [] }
+        _ = alter(Request(machine: host.machine, script: path, input: bytes), HostResult(printing: ""))
+    }
+
+    func close() async {}
+}
