@@ -72,7 +72,7 @@ extension ClusterDriver {
         throw SlipwayError(
             .failed, doing: "waiting for the pods of \(workload.title) to terminate", cause: "\(pod.title) still existed after \(timeout)",
             hint: "find out what is blocking it, then run the same command again: "
-                + "\(state.kubectl) describe pod --namespace \(pod.namespace) \(pod.name)")
+                + "\(command: "\(state.kubectl) describe pod --namespace \(pod.namespace) \(pod.name)")")
     }
 }
 

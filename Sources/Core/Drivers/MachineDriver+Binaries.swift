@@ -113,7 +113,9 @@ extension MachineDriver {
         let result = try await login.hosts.run(script, on: login.endpoint(machine, state: state), timeout: .seconds(120))
         guard result.exitStatus != 0 else { return nil }
         let lines = result.text.split(separator: "\n").map { TerminalText.clean(String($0)) }
-        guard result.exitStatus == BinaryCheck.rejected, let name = lines.first, let reason = lines.last else {
+        // The name becomes part of a suggested command.
+        let names = try NodeBinaries(for: input.role, input.version, of: state.desired.spec).all.map(\.name)
+        guard result.exitStatus == BinaryCheck.rejected, let name = lines.first, names.contains(name), let reason = lines.last else {
             throw SlipwayError(
                 .failed, doing: "checking the new binaries", cause: "the check ended with status \(result.exitStatus)",
                 hint: "run the same command again", retry: .transient)

@@ -110,7 +110,9 @@ extension MachineDriver {
                 change: SettingsChange(on: applied, to: previous.settings, role: input.role), delivery, context: context)
             failure.hint = "the machine has its previous settings again; \(correct)"
         } catch {
-            failure.hint = "restoring the previous settings failed too (\(error)); \(correct)"
+            // The error may quote the machine, so it stays out of the advice.
+            failure.cause += "; restoring the previous settings failed too (\(error))"
+            failure.hint = correct
         }
         return failure
     }

@@ -9,8 +9,9 @@ extension SlipwayError {
         // The exit code still helps if kubelet can't be reached.
         error.log = (try? await cluster.log(of: pod, container: crash.container, lines: 15)) ?? []
         // A container that is never restarted has no previous run.
-        let previous = pod.isFinished ? "" : " --previous"
-        error.hint = "\(state.kubectl) logs\(previous) --namespace \(pod.namespace) \(pod.name) --container \(crash.container)"
+        let logs: ShellCommand = pod.isFinished ? "logs" : "logs --previous"
+        let command: ShellCommand = "\(state.kubectl) \(logs) --namespace \(pod.namespace) \(pod.name) --container \(crash.container)"
+        error.hint = command.description
         return error
     }
 }

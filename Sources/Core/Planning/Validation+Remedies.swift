@@ -23,7 +23,7 @@ extension Validation.View {
     var update: String { "run: slipway update cluster \(state.name) --yes" }
     var checkAgain: String { "check again: slipway validate cluster \(state.name) --wait 5m" }
 
-    func ssh(_ machine: String, _ command: String) -> String { "slipway ssh \(state.name) \(machine) -- \(command)" }
+    func ssh(_ machine: String, _ command: ShellCommand) -> String { state.ssh(machine, command).description }
 
     /// Returns the remedy for a service that doesn't work.
     func repair(_ service: NodeService, on machine: String) -> String {

@@ -186,7 +186,7 @@ struct HostRules {
             Finding(
                 .warning, "firewall",
                 "Kubernetes needs br_netfilter, with which the firewall also filters traffic on the bridge \(bridge)",
-                remedy: "iptables -I FORWARD -i \(bridge) -o \(bridge) -j ACCEPT")
+                remedy: "\(command: "iptables -I FORWARD -i \(bridge) -o \(bridge) -j ACCEPT")")
         }
         guard inventory.network.connectsPods else { return bridges }
         return bridges
@@ -213,7 +213,7 @@ struct HostRules {
     }
 
     private var cgroups: [Finding] {
-        let lacking = facts.lines.all("cgroup")
+        let lacking = facts.lines.all("cgroup").filter(\.isShortWord)
         guard !lacking.isEmpty else { return [] }
         let options = lacking.map { "cgroup_enable=\($0)" }.joined(separator: " ")
         return [
@@ -252,7 +252,7 @@ struct HostRules {
     /// containerd 2 dropped the interface that kubelet 1.20 uses.
     private var versions: [Finding] {
         facts.lines.rows("version").compactMap { row -> Finding? in
-            guard row.count == 2 else { return nil }
+            guard row.count == 2, row[0].isShortWord else { return nil }
             let numbers: [Int] = row[1].split(whereSeparator: { !$0.isNumber }).compactMap { Int($0) }
             guard numbers.count >= 2 else { return nil }
             let isEtcd = row[0] == "etcd"

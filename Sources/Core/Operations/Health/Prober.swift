@@ -97,6 +97,6 @@ struct Prober: Sendable {
         guard answer.exitStatus == 0 else {
             throw SlipwayError(.failed, doing: "checking", cause: "the script ended with status \(answer.exitStatus): \(answer.errorText)")
         }
-        return Probes.Machine(MachineProbe.Result(answer.text), sent: sent, received: run.now())
+        return Probes.Machine(probe.result(from: answer.text), sent: sent, received: run.now())
     }
 }

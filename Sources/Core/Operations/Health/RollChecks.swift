@@ -57,7 +57,7 @@ struct RollChecks: Sendable {
             let reason = pod.waiting ?? pod.details?.unschedulable
             return ValidationReport.Problem(
                 Address(.pod, pod.title), "this DaemonSet pod isn't ready on \(successor)\(reason.map { ": \($0)" } ?? "")",
-                "see why: \(state.kubectl) describe pod --namespace \(pod.namespace) \(pod.name)")
+                "see why: \(command: "\(state.kubectl) describe pod --namespace \(pod.namespace) \(pod.name)")")
         }
     }
 }

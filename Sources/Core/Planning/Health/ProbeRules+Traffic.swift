@@ -99,17 +99,17 @@ extension ProbeRules {
             return broken.map { pod in
                 Problem(
                     Address(.pod, pod.title), "this DNS pod doesn't resolve the cluster's names",
-                    "read its log: \(state.kubectl) logs --namespace \(pod.namespace) \(pod.name)")
+                    "read its log: \(command: "\(state.kubectl) logs --namespace \(pod.namespace) \(pod.name)")")
             }
         }
         let asked = results.filter { $0.result.dns[service] != nil && !faulty.contains($0.machine) }
         let readDNSLog = "read its log: \(state.kubectl) logs --namespace \(Validation.systemNamespace) --selector k8s-app=kube-dns"
         // A response proves that the network works.
-        if let code = asked.lazy.compactMap({ $0.result.dnsErrors[service] }).first {
+        if let (machine, result) = asked.first(where: { $0.result.dnsErrors[service] != nil }), let code = result.dnsErrors[service] {
             return [
                 Problem(
                     Address(.addon, AddonSpec.dns),
-                    "the DNS Service answers, but doesn't resolve the cluster's names (response code \(code))",
+                    "the DNS Service answers, but doesn't resolve the cluster's names (response code \(code) on \(machine))",
                     readDNSLog)
             ]
         }
@@ -135,9 +135,9 @@ extension ProbeRules {
                     "look for a DNS pod that is overloaded, or on a broken node: "
                         + "\(state.kubectl) get pods --namespace \(Validation.systemNamespace) --selector k8s-app=kube-dns --output wide"))
         }
-        if failed.isEmpty, asked.contains(where: { !$0.result.resolvesOutside }) {
+        if failed.isEmpty, let machine = asked.first(where: { !$0.result.resolvesOutside })?.machine {
             problems.append(
-                Problem(Address(.addon, AddonSpec.dns), "names outside the cluster resolve on the machines, but not in pods", readDNSLog))
+                Problem(Address(.addon, AddonSpec.dns), "names outside the cluster resolve on \(machine), but not in pods", readDNSLog))
         }
         return problems
     }

@@ -60,13 +60,13 @@ public struct ProbeRules: Sendable {
         probes.machines.sorted { $0.key < $1.key }.map { ($0.key, $0.value.result) }
     }
 
-    func ssh(_ machine: String, _ command: String) -> String { "slipway ssh \(state.name) \(machine) -- \(command)" }
+    func ssh(_ machine: String, _ command: ShellCommand) -> String { state.ssh(machine, command).description }
 
     func restart(_ service: NodeService, on machine: String) -> String {
         "restart it: \(ssh(machine, "systemctl restart \(service.rawValue)"))"
     }
 
-    func readLog(of unit: String, on machine: String) -> String { "read its log: \(ssh(machine, "journalctl -u \(unit.shellWord) -n 50"))" }
+    func readLog(of unit: String, on machine: String) -> String { "read its log: \(ssh(machine, "journalctl -u \(unit) -n 50"))" }
 
     func restartLoop(of unit: String, on machine: String, count: Int) -> Problem {
         Problem(Address(.service, "\(machine)/\(unit)"), "it keeps restarting (\(count) times)", readLog(of: unit, on: machine))

@@ -44,7 +44,6 @@ public struct MachineProbe: Sendable {
 
     public var script: String {
         let ports: [NodeService: Int] = [.scheduler: NodePorts.scheduler, .controllerManager: NodePorts.controllerManager]
-        let disks = ["/var/lib/kubelet", "/var/lib/containerd", "/var/log"] + (role == .controlPlane ? [NodePaths.etcdData] : [])
         let variables: [(String, String?)] = [
             ("SOURCE", source?.description), ("MTU", mtu?.description),
             ("PEERS", peers.map { ([$0.name] + ([$0.bridge] + $0.pods).map(\.description)).joined(separator: ",") }.joined(separator: " ")),
@@ -58,6 +57,29 @@ public struct MachineProbe: Sendable {
             ("DISKS", disks.joined(separator: " ")),
         ]
         return Self.marker + variables.map { "\($0)=\(($1 ?? "").shellQuoted)\n" }.joined() + Self.template
+    }
+
+    /// Parses the script's output, and keeps only the results of tests that this probe asked for. The machine can print anything, but
+    /// the names in a result end up in suggested commands.
+    public func result(from output: String) -> Result {
+        var result = Result(output)
+        let servers = Set((dnsPods + [dnsService].compactMap(\.self)).map(\.description))
+        result.peers = result.peers.filter { reach in peers.contains { $0.name == reach.key } }
+        result.dns = result.dns.filter { servers.contains($0.key) }
+        result.dnsErrors = result.dnsErrors.filter { servers.contains($0.key) }
+        result.components = result.components.filter { components.contains($0.key) }
+        result.disks = disks.compactMap { folder in result.disks.first { $0.folder == folder } }
+        result.restarting = result.restarting.filter { Self.isWatched($0.key) }
+        if floatingAddress == nil { result.holdsFloatingAddress = nil }
+        return result
+    }
+
+    private var disks: [String] {
+        ["/var/lib/kubelet", "/var/lib/containerd", "/var/log"] + (role == .controlPlane ? [NodePaths.etcdData] : [])
+    }
+
+    private static func isWatched(_ unit: String) -> Bool {
+        NodeService(rawValue: unit) != nil || unit.hasPrefix("slipway-") && unit.isShortWord
     }
 
     /// The pattern also covers the units that providers and optional features install.
@@ -125,7 +147,7 @@ extension MachineProbe {
         public var disks: [Disk] = []
         public var usedAddresses = 0
 
-        /// Ignores lines that it doesn't know, such as a login banner.
+        /// Ignores lines that it doesn't know, such as a login banner. Use `result(from:)` for a real machine's output.
         public init(_ output: String) {
             for line in output.split(separator: "\n") {
                 let words = line.split(separator: " ").map(String.init)

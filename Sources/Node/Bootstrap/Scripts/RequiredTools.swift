@@ -31,11 +31,12 @@ public enum RequiredTools {
     /// Returns whether `check` produced the script.
     public static func isCheck(_ script: String) -> Bool { script.hasSuffix(NodeTemplates.requiredToolsScript) }
 
-    /// Parses the script's output.
+    /// Parses the script's output. Skips anything but plain names, because they become the arguments of apt-get.
     public static func missing(in output: String) -> [Missing] {
         output.split(separator: "\n").compactMap { line in
-            let words = line.split(separator: " ")
-            return words.count == 2 ? Missing(program: String(words[0]), package: String(words[1])) : nil
+            let words = line.split(separator: " ").map(String.init)
+            guard words.count == 2, words.allSatisfy({ $0.isShortWord && !$0.hasPrefix("-") }) else { return nil }
+            return Missing(program: words[0], package: words[1])
         }
     }
 
