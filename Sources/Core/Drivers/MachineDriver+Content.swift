@@ -22,7 +22,7 @@ extension MachineDriver {
         let content = try NodeContent.render(input, digests: digests)
         let asked = context.run.now()
         let observed = try await login.run(ObservationScript.text, on: machine, state: state, doing: "reading its facts")
-        let facts = try ObservationScript.facts(from: observed.text)
+        let facts = try ObservationScript.facts(from: observed.text, role: input.role)
         let isDue = CertificateRenewal.isDue(
             facts.certificatesUntil, authorityUntil: secrets.caExpiry, now: context.run.now())
         if facts.specDigest == content.specDigest, facts.damagedFiles.isEmpty, !isDue, facts.certificatesFrom == nil { return .unchanged }

@@ -38,7 +38,8 @@ extension MachineDriver {
 
     func rebootIfNeeded(_ machine: String, state: ClusterState, context: StepContext) async throws -> StepOutcome {
         let facts = try ObservationScript.facts(
-            from: try await login.run(ObservationScript.text, on: machine, state: state, doing: "checking whether it needs a reboot").text)
+            from: try await login.run(ObservationScript.text, on: machine, state: state, doing: "checking whether it needs a reboot").text,
+            role: state.machines[machine]?.role)
         guard facts.needsReboot == true else { return .unchanged }
         if let endpoint = try await endpointToLeave(restarting: [.apiserver], on: machine, facts: facts, state: state) {
             try await outside(endpoint, machine: machine, state: state, context: context) {

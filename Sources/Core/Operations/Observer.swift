@@ -84,7 +84,7 @@ package struct Observer: Sendable {
             let endpoint = try await login.endpoint(name, state: state)
             let result = try await hosts.run(ObservationScript.text, on: endpoint, timeout: timeout)
             guard result.exitStatus == 0 else { return .unreachable(reason: "its facts could not be read: \(result.errorText)") }
-            return .reached(try ObservationScript.facts(from: result.text))
+            return .reached(try ObservationScript.facts(from: result.text, role: state.machines[name]?.role))
         } catch {
             return .unreachable(reason: SlipwayError(wrapping: error, doing: "observing").cause)
         }

@@ -96,7 +96,8 @@ public struct PatchCluster: Sendable {
             var facts = facts
             if facts == nil {
                 facts = try ObservationScript.facts(
-                    from: try await hosts.run(ObservationScript.text, on: endpoint, timeout: .seconds(15)).text)
+                    from: try await hosts.run(ObservationScript.text, on: endpoint, timeout: .seconds(15)).text,
+                    role: state.machines[machine]?.role)
             }
             let result = try await hosts.run(SystemPatch.checkScript, on: endpoint, timeout: checkTimeout)
             var pending = SystemPatch.Pending(result.text, needsReboot: facts?.needsReboot == true)

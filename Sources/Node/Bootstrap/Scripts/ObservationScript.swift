@@ -25,9 +25,36 @@ public enum ObservationScript {
     /// The prefix of the entry in etcd's errors that warns of a nearly full database.
     public static let etcdNearlyFullPrefix = "its data takes"
 
-    /// Parses the script's output.
+    /// The facts of every machine are kept in memory, in saved plans and in reports. Real ones take a few kilobytes.
+    private static let maximumBytes = 256 << 10
+    /// The end of the year 9999. Later times overflow in date calculations.
+    private static let latestTime = 253_402_300_799
+
+    /// Parses the script's output, and drops what only a control plane machine may report. Otherwise a worker could name etcd's members.
+    /// - Parameter role: The machine's role according to the state, or nil if it isn't there.
+    /// - Throws: `SlipwayError` if the output is malformed.
+    public static func facts(from output: String, role: MachineRole?) throws -> HostFacts {
+        var facts = try Self.facts(from: output)
+        guard role != .controlPlane else { return facts }
+        facts.services = facts.services.filter { !NodeService.controlPlane.contains($0.key) }
+        facts.etcd = nil
+        facts.hasEtcdData = false
+        facts.isFormingEtcd = false
+        facts.issuers = nil
+        facts.recoveryKit = nil
+        facts.backupAge = nil
+        facts.unsentBackupAge = nil
+        return facts
+    }
+
+    /// Parses a control plane machine's output. A field with an impossible value counts as missing, so that an update can repair it.
     /// - Throws: `SlipwayError` if the output is malformed.
     public static func facts(from output: String) throws -> HostFacts {
+        func word(_ text: String?) -> String? { text?.isShortWord == true ? text : nil }
+        func time(_ seconds: Int?) -> Int? { seconds.map { min(max($0, 0), latestTime) } }
+        guard output.utf8.count <= maximumBytes else {
+            throw SlipwayError(.failed, doing: "reading the machine's status", cause: "its output is larger than \(maximumBytes >> 10) KiB")
+        }
         let printed: ScriptOutput
         do {
             printed = try JSONDecoder().decode(ScriptOutput.self, from: Data(output.utf8))
@@ -38,25 +65,26 @@ public enum ObservationScript {
         }
         var services: [NodeService: String] = [:]
         for (unit, state) in printed.services {
-            if let service = NodeService.allCases.first(where: { $0.unit == unit }) { services[service] = state }
+            if let service = NodeService.allCases.first(where: { $0.unit == unit }) { services[service] = word(state) ?? "unknown" }
         }
         var facts = HostFacts(
-            specDigest: printed.specDigest.isEmpty ? nil : printed.specDigest, damagedFiles: Set(printed.damagedFiles).sorted(),
+            specDigest: word(printed.specDigest), damagedFiles: Set(printed.damagedFiles).sorted(),
             binaries: KubernetesVersion(printed.binaries),
-            companions: printed.companions.flatMap { $0.isEmpty ? nil : $0 }, services: services, hasEtcdData: printed.hasEtcdData,
-            isFormingEtcd: printed.isFormingEtcd ?? false, bootID: printed.bootID,
-            certificatesUntil: printed.certificatesUntil, etcd: printed.etcd.flatMap(EtcdFacts.init),
-            recoveryKit: printed.recoveryKit.flatMap { $0.isEmpty ? nil : $0 }, backupAge: printed.backupAge.map { Seconds($0) },
+            companions: printed.companions.flatMap { $0.isEmpty ? nil : $0.map { TerminalText.clean($0) } }, services: services,
+            hasEtcdData: printed.hasEtcdData,
+            isFormingEtcd: printed.isFormingEtcd ?? false, bootID: word(printed.bootID) ?? "",
+            certificatesUntil: time(printed.certificatesUntil), etcd: printed.etcd.flatMap(EtcdFacts.init),
+            recoveryKit: word(printed.recoveryKit), backupAge: printed.backupAge.map { Seconds($0) },
             unsentBackupAge: printed.unsentBackupAge.map { Seconds($0) })
-        facts.diskUsed = printed.diskUsed
+        facts.diskUsed = printed.diskUsed.map { min(max($0, 0), 100) }
         if printed.needsReboot == true { facts.needsReboot = true }
-        facts.certificatesFrom = printed.certificatesFrom
-        facts.time = printed.time
+        facts.certificatesFrom = time(printed.certificatesFrom)
+        facts.time = time(printed.time)
         // Ignore the issuers in a unit file that was edited by hand.
         let isUnitWhole: Bool = !printed.damagedFiles.contains(NodePaths.unit(NodeService.apiserver.unit))
         if isUnitWhole, let issuers = printed.issuers, !issuers.isEmpty { facts.issuers = issuers }
-        facts.secrets = printed.secrets.flatMap { SecretsMark(text: $0) }
-        facts.release = printed.release.flatMap { $0.isEmpty ? nil : $0 }
+        facts.secrets = word(printed.secrets).flatMap { SecretsMark(text: $0) }.flatMap { $0.generation < Int(Int32.max) ? $0 : nil }
+        facts.release = word(printed.release)
         facts.settings = printed.settings.flatMap(NodeSettings.summary(encoded:))
         return facts
     }
@@ -135,7 +163,9 @@ private struct EtcdctlOutput: Decodable {
     var warning: String? {
         // etcd's default quota is 2 GiB.
         let quota = quota ?? 2 << 30
-        guard let size = status?.first?.Status.dbSize, size / 4 >= quota / 5 else { return nil }
+        guard let size = status?.first?.Status.dbSize, quota > 0, (0..<Int.max / 100).contains(size), size / 4 >= quota / 5 else {
+            return nil
+        }
         return "\(ObservationScript.etcdNearlyFullPrefix) \(size * 100 / quota) % of its \(quota >> 30) GiB quota"
     }
 }
