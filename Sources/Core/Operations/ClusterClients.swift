@@ -13,6 +13,8 @@ package struct ClusterClients: Sendable {
     private let run: RunContext
 
     init(_ infrastructure: Infrastructure, secretsCache: SecretsCache, run: RunContext) {
+        var infrastructure = infrastructure
+        infrastructure.hosts = LimitedHosts(base: infrastructure.hosts)
         self.infrastructure = infrastructure
         self.secretsCache = secretsCache
         self.run = run

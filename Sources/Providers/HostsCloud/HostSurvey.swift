@@ -1,9 +1,12 @@
+import Bootstrap
 import ClusterModel
 import Foundation
 
 /// The facts that every observation of a cluster reads from a host (`templates/host/survey.sh`).
 struct HostSurvey: Sendable, Equatable {
     static let readingClaimFile = "reading its claim file"
+    /// A control plane host prints about 100 bytes for each host of the cluster.
+    private static let maximumBytes = 2 << 20
 
     /// The condition of the files and units that `PeerTable` installs.
     struct Installation: Sendable, Equatable {
@@ -37,10 +40,13 @@ struct HostSurvey: Sendable, Equatable {
 
     /// - Throws: `.refused` if the claim file is unreadable, since such a host is neither free nor identifiable.
     init(_ output: String) throws {
+        guard output.utf8.count <= Self.maximumBytes else {
+            throw SlipwayError(.refused, doing: Self.readingClaimFile, cause: "the host printed more than \(Self.maximumBytes >> 20) MiB")
+        }
         let facts = HostLines(output)
         if let text = facts.first("receipt") {
             claimFile = try? JSONDecoder().decode(HostClaimFile.self, from: Data(text.utf8))
-            guard claimFile?.formatVersion == HostClaimFile.currentFormatVersion else {
+            guard claimFile?.formatVersion == HostClaimFile.currentFormatVersion, claimFile?.hasPlainNames == true else {
                 throw SlipwayError(
                     .refused, doing: Self.readingClaimFile, cause: "\(HostClaimFile.path) is damaged, or a later Slipway has written it",
                     hint: "use the newest version that has worked on the host")
@@ -68,6 +74,11 @@ struct HostSurvey: Sendable, Equatable {
             if row.last == "dynamic" { dynamicAddresses.append(address) }
         }
     }
+}
+
+extension HostClaimFile {
+    /// Whether its names are ones that Slipway could have written. They end up in suggested commands.
+    fileprivate var hasPlainNames: Bool { [cluster.name, cluster.uid, machine].allSatisfy(\.isShortWord) }
 }
 
 /// A WireGuard public key. It comes from one host and goes into the configuration of all others, so its form is checked.

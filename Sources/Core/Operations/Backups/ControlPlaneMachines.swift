@@ -11,12 +11,15 @@ struct ControlPlaneMachines: Sendable {
     /// Control plane machines that are stopped. Excludes machines whose creation was never recorded, because they have no data yet.
     let stopped: [String]
     private let clients: ClusterClients
+    /// Snapshots are larger than the output that `clients` accepts.
+    private let hosts: any HostAccess
     private let seen: CloudObservation
 
     /// - Parameter secrets: the cluster's secrets, which are needed to log in.
     init(_ state: ClusterState, secrets: [String: Secret]?, context: OperationContext) async throws {
         let infrastructure = try context.infrastructure(state.place)
         clients = ClusterClients(infrastructure, secrets: secrets, run: context.run)
+        hosts = infrastructure.hosts
         let seen = try await infrastructure.cloud.observe(state.identity)
         self.seen = seen
         self.state = state.refreshed(by: seen)
@@ -46,7 +49,7 @@ struct ControlPlaneMachines: Sendable {
 
     /// - Throws: `Failure` for a nonzero exit status, as well as connection errors.
     func run(_ script: String, on machine: String, timeout: Duration = .seconds(60)) async throws -> HostResult {
-        let result = try await clients.infrastructure.hosts.run(script, on: clients.login.endpoint(machine, state: state), timeout: timeout)
+        let result = try await hosts.run(script, on: clients.login.endpoint(machine, state: state), timeout: timeout)
         guard result.exitStatus == 0 else { throw Failure(result: result) }
         return result
     }
