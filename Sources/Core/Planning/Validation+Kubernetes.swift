@@ -57,9 +57,10 @@ extension Validation.View {
                 ])
         }
         var problems: [ValidationReport.Problem] = []
-        let nodes = Dictionary(
-            observation.cluster.nodes.compactMap { node in node.providerID.map { ($0, node) } }, uniquingKeysWith: { first, _ in first }
-        )
+        // A kubelet chooses its node's providerID, but not its name.
+        let nodes = Dictionary(observation.cluster.nodes.compactMap { node in node.providerID.map { ($0, node) } }) { first, second in
+            state.machines[second.name]?.providerID == second.providerID ? second : first
+        }
         for entry in nodeEntries {
             let address = Address(.node, entry.name)
             guard let node = entry.providerID.flatMap({ nodes[$0] }) else {
