@@ -30,6 +30,14 @@ import Testing
         expect(HostSpecs.text(more: "addons: [{name: load-balancer}]"), at: "addons[0].name", "needs addresses")
     }
 
+    @Test func routerIDCanBeChosen() {
+        #expect(Specs.findings(HostSpecs.text(settings: "{floatingAddress: 10.0.0.10, vrrpRouterID: 255}")).isEmpty)
+        for id in [0, 256] {
+            expect(HostSpecs.text(settings: "{floatingAddress: 10.0.0.10, vrrpRouterID: \(id)}"), at: "cloud.hosts.vrrpRouterID", "range")
+        }
+        #expect(Specs.findings(HostSpecs.text(settings: "{vrrpRouterID: 7}")).map(\.severity) == [.warning])
+    }
+
     @Test func publicAddressesWithoutEncryptionGetAWarning() throws {
         func warns(_ settings: String, _ host: String = "203.0.113.7") -> Bool {
             Specs.findings(HostSpecs.text(settings: settings, pool: "hosts: [\(host)]")).contains { $0.message.contains("not encrypted") }

@@ -80,4 +80,17 @@ import Testing
         let folder: [String] = errors(aws) { $0.kmsKey = Self.key }
         #expect(folder == ["the keeper cannot read the folder of assets.source"])
     }
+
+    @Test func keeperOnAWSBesideWorkloadsGetsAWarning() {
+        var aws = Fixtures.cluster(zones: ["eu-central-1a"])
+        aws.spec.cloud = CloudSpec(provider: .aws, aws: AWSCloudSpec(region: "eu-central-1"))
+        aws.spec.keeper = KeeperSpec(package: "/srv/slipway.deb", sha256: Self.digest, store: "s3://all", kmsKey: Self.key)
+        #expect(!warnsAboutRole(aws))
+        aws.spec.controlPlane.taints = []
+        #expect(warnsAboutRole(aws))
+    }
+
+    private func warnsAboutRole(_ cluster: Cluster) -> Bool {
+        SpecValidation.diagnostics(for: cluster).contains { $0.severity == .warning && $0.message.contains("the keeper's IAM role") }
+    }
 }
