@@ -65,6 +65,16 @@ struct AddonCase: CustomStringConvertible, Sendable {
         #expect(Array(rendered.utf8) == Array(wanted.utf8), "differs from Golden/\(name)-\(version).json")
     }
 
+    @Test(arguments: AddonCase.all) func podsAreAcceptedAtAnyPodSecurityLevel(_ name: AddonCase) throws {
+        let objects = try name.addon.objects(try input("1.36.3"))
+        let privileged = objects.filter { $0["metadata"]?["labels"]?["pod-security.kubernetes.io/enforce"]?.text == "privileged" }
+        let open: [String] = PodSecurityLevel.exemptNamespaces + privileged.compactMap { $0["metadata"]?["name"]?.text }
+        for workload in objects where workload["spec"]?["template"] != nil {
+            let namespace = workload["metadata"]?["namespace"]?.text ?? "default"
+            #expect(open.contains(namespace))
+        }
+    }
+
     @Test func autoscalerRunsOnTheControlPlaneWithTheUsersFlagsAsText() throws {
         var cluster = Fixtures.cluster()
         cluster.spec.kubernetesVersion = KubernetesVersion("1.34.3")

@@ -1,4 +1,3 @@
-import Addons
 import ClusterModel
 import SpecFormat
 import Testing
@@ -36,5 +35,32 @@ import Yams
     @Test(arguments: ["baseline", "restricted"]) func apiServersEnforceTheLevel(_ level: String) throws {
         #expect(try configuration("podSecurity: \(level)")?["defaults"]?["enforce"]?.string == level)
         #expect(try configuration("deletionProtection: false") == nil)
+    }
+
+    @Test func workersDoNotChange() throws {
+        #expect(try input("podSecurity: restricted", role: .worker) == input("deletionProtection: false", role: .worker))
+    }
+
+    private func errors(_ fields: String, version: String = "1.36.3") -> [String] {
+        guard case .failure(let failure) = decode(fields, version: version) else { return [] }
+        return failure.diagnostics.filter { $0.severity == .error }.map(\.message)
+    }
+
+    @Test func releaseWithoutPodSecurityIsRefused() throws {
+        #expect(errors("podSecurity: baseline", version: "1.20.2") == ["Kubernetes 1.20.2 has no Pod Security admission"])
+        // `create` may choose the release after the spec was read.
+        var cluster = try decode("podSecurity: baseline").get().cluster
+        cluster.spec.kubernetesVersion = KubernetesVersion("1.20.2")
+        #expect(throws: SlipwayError.self) { try SpecValidation.checkRelease(of: cluster) }
+    }
+
+    @Test(arguments: [
+        ("admission-control-config-file: /etc/admission.yaml", 1), ("disable-admission-plugins: 'LimitRanger,PodSecurity'", 1),
+        ("disable-admission-plugins: LimitRanger", 0),
+    ])
+    func flagsThatWouldTurnItOffAreRefused(flag: String, count: Int) {
+        let components = "components: {apiServer: {flags: {\(flag)}}}"
+        #expect(errors(components) == [])
+        #expect(errors("podSecurity: baseline, \(components)").count == count)
     }
 }

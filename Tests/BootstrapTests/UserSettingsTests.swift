@@ -55,7 +55,7 @@ import Yams
     }
 
     /// The plan predicts restarts from the names of the settings, and the driver derives them from the files that changed.
-    @Test(arguments: 0..<8) func planNamesExactlyTheServicesThatRestart(number: Int) throws {
+    @Test(arguments: 0..<9) func planNamesExactlyTheServicesThatRestart(number: Int) throws {
         var before = NodeSettings()
         before.flags[.scheduler] = ["config": "/etc/scheduler.yaml"]
         var after = before
@@ -63,6 +63,7 @@ import Yams
         case 0..<5: after.flags[FlagComponent.allCases[number], default: [:]]["v"] = "3"
         case 5: after.featureGates = ["A": true]
         case 6: after.kubelet = ["maxPods": 50]
+        case 7: after.podSecurity = .baseline
         default: after.files = [FileSpec(path: "/etc/scheduler.yaml", content: "x"), FileSpec(path: "/etc/other", content: "x")]
         }
         let (old, new) = (try render { $0 = before }, try render { $0 = after })

@@ -533,6 +533,7 @@ import Testing
         newer.desired.spec.controlPlane.volumeThroughput = 250
         newer.desired.spec.controlPlane.metadataHopLimit = 2
         newer.desired.spec.repair = RepairSpec()
+        newer.desired.spec.podSecurity = .baseline
         newer.desired.spec.assets.mirrorVersions = [
             "1.36.3": MirrorVersions(ReleaseTable.nearestRow(to: SupportedVersions.example).companions)
         ]

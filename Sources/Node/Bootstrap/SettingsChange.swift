@@ -29,7 +29,8 @@ public struct SettingsChange: Sendable {
 
     /// Whether a command line changes.
     public var changesFlags: Bool {
-        names.contains { $0 != NodeSettings.scriptName && !$0.hasPrefix(NodeSettings.filePrefix) && !$0.hasPrefix("kubelet.") }
+        let others = [NodeSettings.scriptName, NodeSettings.podSecurityName]
+        return names.contains { !others.contains($0) && !$0.hasPrefix(NodeSettings.filePrefix) && !$0.hasPrefix("kubelet.") }
     }
 
     /// The changed policies that kubelet records in a checkpoint, along with what it assigned to running pods. It doesn't start with others.
@@ -52,6 +53,7 @@ public struct SettingsChange: Sendable {
         switch name.prefix(while: { $0 != "." }) {
         case "featureGates": return [.apiserver, .controllerManager, .scheduler, .proxy, .kubelet]
         case "kubelet": return [.kubelet]
+        case NodeSettings.podSecurityName[...]: return [.apiserver]
         case let other: return FlagComponent(rawValue: String(other)).map { [$0.service] } ?? []
         }
     }
@@ -74,6 +76,7 @@ public struct SettingsChange: Sendable {
 
 extension NodeSettings {
     fileprivate static let scriptName = "setupScript"
+    fileprivate static let podSecurityName = "podSecurity"
     fileprivate static let filePrefix = "file "
 
     /// The settings by name, with digests in place of files and scripts. Machines report it as `HostFacts.settings`.
@@ -86,6 +89,7 @@ extension NodeSettings {
         for (name, value) in kubelet { summary["kubelet.\(name)"] = CanonicalJSON.text(value) }
         for file in files { summary[Self.filePrefix + file.path] = Self.digest("\(file.permissions ?? 0) \(file.content)") }
         summary[Self.scriptName] = setupScript.map(Self.digest)
+        summary[Self.podSecurityName] = podSecurity?.rawValue
         return summary
     }
 

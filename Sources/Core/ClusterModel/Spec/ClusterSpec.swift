@@ -48,6 +48,8 @@ public struct ClusterSpec: Codable, Sendable, Equatable {
     @Boxed public var keeper: KeeperSpec?
     /// If nil, the defaults of `RepairSpec` apply.
     public var repair: RepairSpec?
+    /// If nil, namespaces without a level of their own accept privileged pods.
+    public var podSecurity: PodSecurityLevel?
 
     public init(
         kubernetesVersion: KubernetesVersion?, cloud: CloudSpec, access: AccessSpec, controlPlane: ControlPlaneSpec, pools: [PoolSpec],

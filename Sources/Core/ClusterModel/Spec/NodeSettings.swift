@@ -7,6 +7,8 @@ public struct NodeSettings: Codable, Sendable, Hashable {
     /// The files, sorted by path.
     public var files: [FileSpec] = []
     public var setupScript: String?
+    /// Nil on machines without an API server.
+    public var podSecurity: PodSecurityLevel?
 
     public init() {}
 
@@ -20,6 +22,7 @@ public struct NodeSettings: Codable, Sendable, Hashable {
         kubelet = group?.kubelet ?? [:]
         files = (group?.files ?? []).sorted { $0.path < $1.path }
         setupScript = group?.setupScript
+        if machine.role == .controlPlane { podSecurity = spec.podSecurity }
     }
 
     public var isEmpty: Bool { self == NodeSettings() }

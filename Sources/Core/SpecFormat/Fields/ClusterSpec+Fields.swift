@@ -37,6 +37,9 @@ extension ClusterSpec {
         SpecField("backups", \.backups, blank: BackupSpec(), BackupSpec.fields, example: "{every: 1h, keep: 24}"),
         SpecField("keeper", \.keeper, blank: KeeperSpec(), KeeperSpec.fields, example: "{store: s3://BUCKET}"),
         SpecField("repair", \.repair, blank: RepairSpec(), RepairSpec.fields, example: "{wait: 10m}"),
+        SpecField(
+            "podSecurity", \.podSecurity, .choice("Pod Security level"),
+            "The Pod Security level of namespaces without one of their own. Absent: they accept privileged pods."),
         SpecField("deletionProtection", \.deletionProtection, .flag, "While true, delete refuses."),
     ]
 }
@@ -47,6 +50,7 @@ extension FieldPath {
     static let manifests = spec.field("manifests")
     static let registries = spec.field("registries")
     static let images = spec.field("images")
+    static let podSecurity = spec.field("podSecurity")
     static let deletionProtection = spec.field("deletionProtection")
 }
 

@@ -11,6 +11,11 @@ extension ComponentsSpec {
 extension SpecRules {
     mutating func checkVersions() {
         if let version = spec.kubernetesVersion { error(.kubernetesVersion, problem(with: version)) }
+        if spec.podSecurity != nil, let release = spec.kubernetesVersion, !release.isAtLeast(1, 25) {
+            error(
+                .podSecurity, "Kubernetes \(release) has no Pod Security admission",
+                "leave it out, or create the cluster with a release such as \(SupportedVersions.example)", related: [.kubernetesVersion])
+        }
         for (name, path) in ComponentsSpec.all {
             guard let pinned = spec.components?[keyPath: path]?.version else { continue }
             let field = FieldPath.components.field(name).field("version")

@@ -50,6 +50,15 @@ extension SpecRules {
                     path, "\(name) would change the kernel that local machines share with this host", "leave it out", related: [.provider])
             } else if name == "authentication-config", spec.access.oidc != nil {
                 error(path, "the API server takes either \(name) or OIDC flags", "remove it or access.oidc", related: [.oidc])
+            } else if spec.podSecurity != nil, name == "admission-control-config-file" {
+                error(
+                    path, "\(name) replaces the file that holds podSecurity",
+                    "remove podSecurity, and configure the plugin PodSecurity in your file", related: [.podSecurity])
+            } else if spec.podSecurity != nil, name == "disable-admission-plugins", value.split(separator: ",").contains("PodSecurity") {
+                error(
+                    path, "podSecurity has no effect without the plugin PodSecurity",
+                    "remove podSecurity, or take the plugin off this list",
+                    related: [.podSecurity])
             }
         }
     }

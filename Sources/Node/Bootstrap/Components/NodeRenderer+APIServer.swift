@@ -16,7 +16,8 @@ extension NodeRenderer {
         commands.append(command)
         addUnit(.apiserver, part: .machine, try unitText(NodeTemplates.apiserverUnit, values: ["command": command.text]))
         if let authority = input.oidc?.certificateAuthority { addAuthority(issuerAuthority, authority, effect: .restart([.apiserver])) }
-        addConfiguration(admission, try YAMLText.text(Admission.configuration), part: .pool, effect: .restart([.apiserver]))
+        let plugins = Admission.configuration(podSecurity: input.settings.podSecurity)
+        addConfiguration(admission, try YAMLText.text(plugins), part: .pool, effect: .restart([.apiserver]))
         addConfiguration(auditPolicy, try YAMLText.text(AuditPolicy.object(gates)), part: .pool, effect: .restart([.apiserver]))
         add(
             NodeFile(
