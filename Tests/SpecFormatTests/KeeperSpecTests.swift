@@ -88,6 +88,10 @@ import Testing
         #expect(!warnsAboutRole(aws))
         aws.spec.controlPlane.taints = []
         #expect(warnsAboutRole(aws))
+        aws.spec.podSecurity = .baseline
+        #expect(!warnsAboutRole(aws))
+        aws.spec.controlPlane.metadataHopLimit = 2
+        #expect(warnsAboutRole(aws))
     }
 
     private func warnsAboutRole(_ cluster: Cluster) -> Bool {

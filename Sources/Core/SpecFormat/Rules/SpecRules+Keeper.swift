@@ -82,6 +82,13 @@ extension SpecRules {
         if spec.assets.isFolder {
             error(.keeper, "the keeper cannot read the folder of assets.source", "official, or a mirror's URL", related: [.assetsSource])
         }
+        // Both levels refuse `hostNetwork`, and other pods need a second hop to reach the metadata service.
+        let hidesRole = spec.podSecurity != nil && (spec.controlPlane.metadataHopLimit ?? 1) == 1
+        if spec.controlPlane.runsWorkloads, !hidesRole {
+            warning(
+                .controlPlane.field("taints"), "workloads on the control plane can use the keeper's IAM role to read the cluster's secrets",
+                "leave out taints, or set podSecurity: baseline and keep the control plane's metadataHopLimit at 1", related: [.keeper])
+        }
     }
 
     /// Whether the text is a URL or a path, without parts that could hold a secret or that curl would expand as a pattern.
