@@ -557,6 +557,7 @@ import Testing
         let schemas = named(StateJSONSchema.document).union(named(StateJSONSchema.journalLine))
         var lab = try Self.stateOnHosts()
         lab.desired.spec.cloud.hosts?.floatingAddress = Fixtures.address("10.0.0.10")
+        lab.desired.spec.cloud.hosts?.vrrpRouterID = 7
         lab.desired.spec.cloud.hosts?.loadBalancerAddresses = IPv4Range("10.0.0.240/28")
         lab.desired.spec.cloud.hosts?.tunnel.encryption = .wireguard
         lab.desired.spec.backups = BackupSpec(store: "s3://all")

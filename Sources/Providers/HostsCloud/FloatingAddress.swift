@@ -15,8 +15,9 @@ struct FloatingAddress {
         guard member.design.role == .controlPlane, let floating = inventory.settings.floatingAddress, let own = member.address else {
             return nil
         }
-        settings = APIAddress.environment(machine: "\(own)", api: "\(floating)", cluster: cluster).map { "\($0)=\($1)" }.joined(
-            separator: "\n")
+        let environment = APIAddress.environment(
+            machine: "\(own)", api: "\(floating)", cluster: cluster, routerID: inventory.settings.vrrpRouterID)
+        settings = environment.map { "\($0)=\($1)" }.joined(separator: "\n")
     }
 
     var files: [PeerTable.File] { Self.files(settings: settings) }

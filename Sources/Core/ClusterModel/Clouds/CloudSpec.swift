@@ -44,6 +44,7 @@ public struct CloudSpec: Codable, Sendable, Equatable {
         case .hosts:
             copy.hosts?.apiAddress = nil
             copy.hosts?.floatingAddress = nil
+            copy.hosts?.vrrpRouterID = nil
         case .local, .simulated, .simulatedHosts: break
         }
         return copy

@@ -14,6 +14,9 @@ extension HostsCloudSpec {
             "floatingAddress", \.floatingAddress, .address,
             "A free address on the control plane's LAN, which moves to a host whose API server is ready."),
         SpecField(
+            "vrrpRouterID", \.vrrpRouterID, .integer(from: 1),
+            "The VRRP router ID of floatingAddress, 1 to 255 and unique on the LAN. Absent: derived from the cluster's uid."),
+        SpecField(
             "loadBalancerAddresses", \.loadBalancerAddresses, .addressRange,
             "Free addresses on the hosts' LAN for the add-on load-balancer, for example 192.168.1.240-192.168.1.250."),
         SpecField("tunnel", \.tunnel, TunnelSpec.fields, example: "{port: 8472, mtu: 1450}"),

@@ -5,6 +5,7 @@ extension SpecRules {
     mutating func checkHostNetwork() {
         guard let settings = spec.cloud.hosts else { return }
         checkFloatingAddress(settings)
+        checkRouterID(settings)
         checkLoadBalancerAddresses(settings)
         checkEncryption(settings)
     }
@@ -18,6 +19,16 @@ extension SpecRules {
         if hostAddresses.contains(address) { error(path, "\(address) is the address of a host", advice) }
         for own in clusterRanges where own.range.contains(address) {
             error(path, "\(address) is in the range for \(own.what), \(own.range)", advice, related: [own.path])
+        }
+    }
+
+    private mutating func checkRouterID(_ settings: HostsCloudSpec) {
+        guard let id = settings.vrrpRouterID else { return }
+        let path = FieldPath.hostsSettings.field("vrrpRouterID")
+        if !(1...255).contains(id) {
+            error(path, "the router ID \(id) is out of range", "1 to 255")
+        } else if settings.floatingAddress == nil {
+            warning(path, "nothing uses this router ID", "set floatingAddress, or leave it out")
         }
     }
 

@@ -20,14 +20,14 @@ extension NodeRenderer {
 
 /// The settings of the script that holds the API's virtual address.
 public enum APIAddress {
-    public static func environment(machine: String, api: String, cluster: ClusterIdentity) -> [(String, String)] {
+    public static func environment(machine: String, api: String, cluster: ClusterIdentity, routerID: Int? = nil) -> [(String, String)] {
         let client = "\(NodePaths.pki)/apiserver-kubelet-client"
         let probe = [
             NodePaths.script("slipway-api-probe"), NodePaths.authority(.kubernetes), client + ".crt", client + ".key",
             "https://127.0.0.1:\(NodePorts.api)/readyz",
         ].joined(separator: " ")
-        // The VRRP router ID is derived from the cluster UID, so clusters that share a network usually differ.
-        let router = (Int(cluster.uid.prefix(4), radix: 16) ?? 0) % 255 + 1
-        return [("MACHINE_ADDRESS", machine), ("API_ADDRESS", api), ("VRRP_ID", String(router)), ("PROBE", probe)]
+        // The default router ID is derived from the cluster UID, so clusters that share a network usually differ.
+        let derived: Int = (Int(cluster.uid.prefix(4), radix: 16) ?? 0) % 255 + 1
+        return [("MACHINE_ADDRESS", machine), ("API_ADDRESS", api), ("VRRP_ID", String(routerID ?? derived)), ("PROBE", probe)]
     }
 }

@@ -9,6 +9,8 @@ public struct HostsCloudSpec: Codable, Sendable, Hashable {
     public var apiAddress: String?
     /// A free address on the control plane's LAN, which a control plane host with a ready API server holds.
     public var floatingAddress: IPv4Address?
+    /// The VRRP router ID of the floating address. If nil, it is derived from the cluster's uid.
+    public var vrrpRouterID: Int?
     /// Free addresses on the hosts' LAN for Services of type LoadBalancer.
     public var loadBalancerAddresses: IPv4Range?
     public var tunnel: TunnelSpec
