@@ -1,0 +1,124 @@
+import ClusterModel
+import Foundation
+import TestSupport
+import Testing
+
+@testable import HostsCloud
+
+/// A worker can write anything into its own files. Host 1 is the control plane, and the others are workers.
+@Suite struct HostTrustTests {
+    private let controlPlane = Sample.design(1, .controlPlane).name
+    private let worker = Sample.design(2, .worker).name
+
+    private var cluster: Cluster {
+        var cluster = Sample.cluster(workers: [2, 3])
+        cluster.spec.cloud.hosts?.tunnel.encryption = .wireguard
+        return cluster
+    }
+
+    private func claimedHosts() async throws -> HostsHarness {
+        let harness = HostsHarness(cluster)
+        let cloud = try harness.cloud()
+        for number in 1...3 { try await harness.claim(Sample.design(number, number == 1 ? .controlPlane : .worker), in: cloud) }
+        return harness
+    }
+
+    private func editClaim(_ number: Int, in harness: HostsHarness, _ edit: (inout HostClaimFile) -> Void) throws {
+        var claimFile = try JSONDecoder().decode(HostClaimFile.self, from: Data((harness.hosts.host(number).claimFile ?? "").utf8))
+        edit(&claimFile)
+        claimFile.token = claimFile.cluster.token(of: claimFile.machine)
+        let line = try claimFile.line
+        harness.hosts.change(number) { $0.claimFile = line }
+    }
+
+    private func observe(_ harness: HostsHarness, hasState: Bool) async throws -> CloudObservation {
+        try await (hasState ? harness.cloud() : harness.cloud(forNew: cluster)).observe(Sample.identity)
+    }
+
+    /// Returns the script that gives the control plane its table.
+    private func publish(_ harness: HostsHarness) async throws -> String {
+        try await harness.cloud().setRoute(Sample.identity, podCIDR: Fixtures.cidr("10.244.1.0/24"), machine: "")
+        return harness.hosts.host(1).tableScript
+    }
+
+    private func peerKey(of number: Int, _ key: Int) -> String {
+        "peer-key 10.244.\(number).0/24 192.0.2.\(number) \(MockHosts.wireGuardKey(key))\n"
+    }
+
+    // MARK: Names and roles
+
+    @Test(arguments: [true, false]) func workerCannotJoinTheControlPlane(hasState: Bool) async throws {
+        let harness = try await claimedHosts()
+        try editClaim(2, in: harness) { $0.role = .controlPlane }
+        try editClaim(3, in: harness) { ($0.role, $0.machine) = (.controlPlane, "demo-control-plane-a-9") }
+        let seen = try await observe(harness, hasState: hasState)
+        #expect(seen.machines.filter { $0.role == .controlPlane }.map(\.name) == [controlPlane])
+        #expect(seen.endpointMachines == [controlPlane])
+    }
+
+    @Test func workerCannotTakeTheControlPlanesNameWithoutAState() async throws {
+        let harness = try await claimedHosts()
+        try editClaim(2, in: harness) { ($0.role, $0.machine) = (.controlPlane, controlPlane) }
+        let seen = try await observe(harness, hasState: false)
+        #expect(seen.machines.first { $0.name == controlPlane }?.loginAddress == Sample.address(1))
+    }
+
+    @Test func twoWorkersWithOneNameAreRefusedWithoutAState() async throws {
+        let harness = try await claimedHosts()
+        try editClaim(3, in: harness) { $0.machine = worker }
+        let error = await #expect(throws: SlipwayError.self) { try await observe(harness, hasState: false) }
+        #expect(error?.cause.contains("192.0.2.2 and 192.0.2.3") == true)
+    }
+
+    @Test func workersAddressZoneAndRangeComeFromTheState() async throws {
+        let harness = try await claimedHosts()
+        try editClaim(2, in: harness) { ($0.address, $0.zone, $0.tags[Tag.podCIDR]) = (Sample.address(1), "b", "10.244.1.0/24") }
+        let record = try #require(try await observe(harness, hasState: true).machines.first { $0.name == worker })
+        #expect(record.address == Sample.address(2) && record.zone == "a" && record.tags[Tag.podCIDR] == "10.244.2.0/24")
+    }
+
+    @Test(arguments: ["other-7", "demo-nodes-a-$(id)-7", "demo-nodes-a-\(Int.max)"])
+    func nameThatSlipwayNeverGivesIsIgnored(_ name: String) async throws {
+        let harness = try await claimedHosts()
+        try editClaim(3, in: harness) { $0.machine = name }
+        #expect(try await observe(harness, hasState: true).machines.map(\.name) == [controlPlane, worker])
+    }
+
+    // MARK: Tags
+
+    @Test(arguments: [true, false]) func networkTagsComeOnlyFromTheControlPlane(hasState: Bool) async throws {
+        let harness = try await claimedHosts()
+        let real = try NetworkTags(serial: 1, tags: [Tag.appliedSerial: "5"]).line
+        let forged = try NetworkTags(serial: 99, tags: [Tag.appliedSerial: "9999", Tag.store: "file:///elsewhere"]).line
+        harness.hosts.change(1) { $0.survey += "tags \(real)\n" }
+        harness.hosts.change(2) { $0.survey += "tags \(forged)\n" }
+        try editClaim(2, in: harness) { $0.role = .controlPlane }
+        let tags = try await observe(harness, hasState: hasState).network?.tags
+        #expect(tags?[Tag.appliedSerial] == "5" && tags?[Tag.store] == nil)
+    }
+
+    // MARK: WireGuard keys
+
+    @Test func workerCannotUseAnotherHostsKey() async throws {
+        let harness = try await claimedHosts()
+        harness.hosts.change(2) { $0.survey = "wireguard-key \(MockHosts.wireGuardKey(1))\n" }
+        let table = try await publish(harness)
+        #expect(table.contains("192.0.2.1 control-plane \(MockHosts.wireGuardKey(1))"))
+        #expect(!table.contains("192.0.2.2 worker \(MockHosts.wireGuardKey(1))"))
+    }
+
+    @Test func workerCannotChangeItsKey() async throws {
+        let harness = try await claimedHosts()
+        harness.hosts.change(1) { $0.survey += peerKey(of: 2, 2) }
+        harness.hosts.change(2) { $0.survey = "wireguard-key \(MockHosts.wireGuardKey(9))\n" }
+        #expect(try await publish(harness).contains("192.0.2.2 worker \(MockHosts.wireGuardKey(2))"))
+        #expect(harness.messages.contains { $0.contains(worker) && $0.contains("WireGuard") })
+    }
+
+    @Test func workerCannotSupplyTheKeyOfASilentHost() async throws {
+        let harness = try await claimedHosts()
+        harness.hosts.change(2) { $0.survey += peerKey(of: 3, 9) }
+        harness.hosts.change(3) { $0.isSilent = true }
+        #expect(try await !publish(harness).contains(MockHosts.wireGuardKey(9)))
+    }
+}
