@@ -81,7 +81,9 @@ import Testing
     func nameThatSlipwayNeverGivesIsIgnored(_ name: String) async throws {
         let harness = try await claimedHosts()
         try editClaim(3, in: harness) { $0.machine = name }
-        #expect(try await observe(harness, hasState: true).machines.map(\.name) == [controlPlane, worker])
+        // A claim file with shell syntax counts as damaged, and its host keeps the name that the state has for it.
+        let names = try await observe(harness, hasState: true).machines.map(\.name)
+        #expect(names.filter { $0 != Sample.design(3, .worker).name } == [controlPlane, worker])
     }
 
     // MARK: Tags
@@ -120,5 +122,25 @@ import Testing
         harness.hosts.change(2) { $0.survey += peerKey(of: 3, 9) }
         harness.hosts.change(3) { $0.isSilent = true }
         #expect(try await !publish(harness).contains(MockHosts.wireGuardKey(9)))
+    }
+
+    @Test func hostGetsANewKeyWhenItIsClaimedAgain() async throws {
+        let harness = try await claimedHosts()
+        harness.hosts.change(1) { $0.survey += peerKey(of: 2, 9) }
+        let cloud = try harness.cloud()
+        try await cloud.deleteMachine(Sample.identity, name: worker)
+        try await harness.claim(Sample.design(2, .worker), in: cloud)
+        try await cloud.setRoute(Sample.identity, podCIDR: Fixtures.cidr("10.244.2.0/24"), machine: worker)
+        #expect(harness.hosts.host(1).tableScript.contains("192.0.2.2 worker \(MockHosts.wireGuardKey(2))"))
+    }
+
+    // MARK: A lost control plane
+
+    @Test func newControlPlaneGetsTheOrdinalsFromTheState() async throws {
+        let harness = try await claimedHosts()
+        harness.hosts.change(1) { $0 = MockHosts.Host() }
+        let cloud = try harness.cloud()
+        try await harness.claim(Sample.design(4, .controlPlane), in: cloud)
+        #expect(await cloud.storedTags(of: Sample.identity).tags[Tag.highWaterPrefix + "nodes"] == "3")
     }
 }

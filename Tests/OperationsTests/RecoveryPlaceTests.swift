@@ -26,6 +26,15 @@ import Testing
         #expect(hosts(place.strict) == ["192.0.2.2"])
     }
 
+    @Test func controlPlaneComesFromTheSpecsAndTheOlderCopy() {
+        var leaving = Fixtures.machine(.controlPlane)
+        leaving.host = HostSpec(address: Fixtures.address("192.0.2.1"))
+        var state = old
+        state.machines[leaving.name] = leaving
+        let place = RecoveryPlace(state, given: cluster(on: "192.0.2.2")).widened(by: cluster(on: "192.0.2.3"))
+        #expect(place?.inventory?.controlPlane == Set((1...3).map { Fixtures.address("192.0.2.\($0)") }))
+    }
+
     @Test func specFileForAnotherCloudIsIgnored() {
         let place = RecoveryPlace(old, given: Fixtures.cluster())
         for candidate in [place.first, place.widened(by: old.desired), place.strict] as [CloudLocation?] {

@@ -18,7 +18,7 @@ extension HostsCloud {
             if let own = claimFile(on: host, of: design.name, in: request.cluster) { own } else {
                 try await newClaimFile(for: request, on: host, found)
             }
-        let tags = mergedTags(of: request.cluster)
+        let tags = initialTags(for: request)
         let values = [
             ("RECEIPT", try claimFile.line), ("TAGS", try tags.line),
             ("MISSING", inventory.toolsCheck(request.toolsCheck, for: design.role)), ("ENCRYPTION", inventory.usesWireGuard ? "yes" : ""),
@@ -35,6 +35,7 @@ extension HostsCloud {
             survey.tags = tags
             survey.wireGuardKey = HostLines(result.text).first("wireguard-key").flatMap(WireGuardKey.init)
         }
+        if members[design.name]?.address == nil || found.claimFile == nil { newMembers.insert(design.name) }
         members[design.name] = HostInventory.Member(
             design: design, host: host, address: claimFile.address, hostKey: claimFile.tags[Tag.hostKey])
         isPublished = false

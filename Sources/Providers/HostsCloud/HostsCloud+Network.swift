@@ -45,17 +45,14 @@ extension HostsCloud {
         PeerTable(routed, keys: inventory.usesWireGuard ? wireGuardKeys(in: cluster) : [:], of: cluster, inventory: inventory)
     }
 
-    /// Returns the members' public keys by machine name. An unreachable host keeps the key that the control plane has for it.
+    /// Returns the members' public keys by machine name, and reports those that are refused.
     private func wireGuardKeys(in cluster: ClusterIdentity) -> [String: WireGuardKey] {
-        func survey(of member: HostInventory.Member) -> HostSurvey? {
+        let responses = members.compactMapValues { member -> HostSurvey? in
             claimFile(on: member.host, of: member.design.name, in: cluster).flatMap { _ in try? surveys[member.host.address]?.get() }
         }
-        let members = routed.sorted { $0.design.name < $1.design.name }
-        let known = members.compactMap(survey).reduce(into: [String: WireGuardKey]()) { $0.merge($1.peerKeys) { first, _ in first } }
-        return members.reduce(into: [:]) { keys, member in
-            keys[member.design.name] =
-                survey(of: member)?.wireGuardKey ?? member.address.flatMap { known["\(member.design.podCIDR) \($0)"] }
-        }
+        let keys = PeerKeys(routed, surveys: responses, new: newMembers)
+        for refusal in keys.refusals.sorted() where refusedKeys.insert(refusal).inserted { say(refusal) }
+        return keys.byMachine
     }
 
     /// Returns the reachable hosts whose table is outdated or damaged. An unreachable host is updated by the first run after it returns.
@@ -134,6 +131,15 @@ extension HostsCloud {
 
     func mergedTags(of cluster: ClusterIdentity) -> NetworkTags { networkTags.merged(with: storedTags(of: cluster)) }
 
+    /// Returns the tags for a host that is being claimed. If the whole control plane was lost, the state supplies the owner and the
+    /// ordinals, because the workers' copies don't count.
+    func initialTags(for request: MachineRequest) -> NetworkTags {
+        var known = request.tags.filter { [Tag.cluster, Tag.clusterUID, Tag.store, Tag.storeID].contains($0.key) }
+        for (pool, ordinal) in inventory.highWater { known[Tag.highWaterPrefix + pool] = "\(ordinal)" }
+        let current = mergedTags(of: request.cluster)
+        return request.role == .controlPlane ? current.merged(with: NetworkTags(serial: -1, tags: known)) : current
+    }
+
     func storedTags(of cluster: ClusterIdentity) -> NetworkTags {
         surveys.sorted { $0.key < $1.key }.compactMap { try? $0.value.get() }.filter { $0.claimFile?.cluster == cluster }.compactMap(\.tags)
             .reduce(NetworkTags()) { $0.merged(with: $1) }
@@ -149,7 +155,7 @@ extension HostsCloud {
         networkTags = next
         let keepers = surveys.compactMap { address, answer -> (host: HostSpec, token: String, tags: NetworkTags?)? in
             guard let survey = try? answer.get(), let claimFile = survey.claimFile, claimFile.cluster == cluster,
-                claimFile.role == .controlPlane,
+                trust.isControlPlane(claimFile, at: address),
                 // A host with an unfinished claim has no folder for the tags.
                 inventory.cluster == nil || members[claimFile.machine]?.address != nil,
                 let host = members[claimFile.machine]?.host ?? inventory.listed[address]

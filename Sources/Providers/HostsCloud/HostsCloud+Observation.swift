@@ -13,7 +13,7 @@ extension HostsCloud {
                 hint: (error.hint.map { "\($0); " } ?? "") + "if the host is gone for good, remove its line from the spec")
         }
         try reportRefusedLogins()
-        return observation(of: cluster)
+        return try observation(of: cluster)
     }
 
     /// Keeps a refused login from passing for an outage. Throws if every machine refuses, because then the problem is the operator's login.
@@ -31,13 +31,13 @@ extension HostsCloud {
     public func observe(_ cluster: ClusterIdentity, only machines: Set<String>) async throws -> CloudObservation {
         try await surveyOnce()
         try await survey(machines.compactMap { members[$0]?.host })
-        return observation(of: cluster)
+        return try observation(of: cluster)
     }
 
     public func tags(_ cluster: ClusterIdentity, machine: String?) async throws -> [String: String]? {
         guard let machine else {
             try await surveyOnce()
-            return observation(of: cluster).network?.tags
+            return try observation(of: cluster).network?.tags
         }
         guard let host = try await host(of: machine, in: cluster) else { return nil }
         try await survey([host])
@@ -46,12 +46,14 @@ extension HostsCloud {
 
     public func clusters() async throws -> [ClusterFootprint] {
         try await surveyOnce()
-        let claimFiles = surveys.values.compactMap { try? $0.get().claimFile }.sorted { $0.machine < $1.machine }
-        return Dictionary(grouping: claimFiles, by: \.cluster).map { cluster, claimFiles in
+        let claims = surveys.compactMap { address, answer in (try? answer.get().claimFile).map { (host: address, file: $0) } }
+        return Dictionary(grouping: claims.sorted { $0.file.machine < $1.file.machine }, by: \.file.cluster).map { cluster, claims in
+            // A worker's tags count only if nothing else is left of the cluster, so that it can still be deleted.
+            let source = claims.first { trust.isControlPlane($0.file, at: $0.host) } ?? claims.first
             // A host that was unreachable when the state moved still names the old store.
-            let tags = (claimFiles.first?.tags ?? [:]).merging(storedTags(of: cluster).tags) { _, network in network }
+            let tags = (source?.file.tags ?? [:]).merging(storedTags(of: cluster).tags) { _, network in network }
             return ClusterFootprint(
-                identity: cluster, store: tags[Tag.store], storeID: tags[Tag.storeID], machines: claimFiles.map(\.machine))
+                identity: cluster, store: tags[Tag.store], storeID: tags[Tag.storeID], machines: claims.map(\.file.machine))
         }.sorted { $0.identity.uid < $1.identity.uid }
     }
 
@@ -69,7 +71,7 @@ extension HostsCloud {
     /// Surveys the hosts concurrently. A failure is stored as the host's result.
     func survey(_ hosts: [HostSpec]) async throws {
         for (address, answer) in try await hosts.concurrentMap(atOnce: Self.atOnce, { ($0.address, try await self.answer(of: $0)) }) {
-            surveys[address] = answer
+            surveys[address] = answer.map { trust.admit($0, from: address) }
             if case .success = answer { responsiveHosts.insert(address) }
         }
     }
@@ -109,20 +111,14 @@ extension HostsCloud {
     /// Returns the host's claim file, or nil unless its survey identified it as this machine.
     func claimFile(on host: HostSpec, of machine: String, in cluster: ClusterIdentity) -> HostClaimFile? {
         guard let claimFile = try? surveys[host.address]?.get().claimFile else { return nil }
-        return claimFile.token == cluster.token(of: machine) ? claimFile : nil
+        return claimFile.token == cluster.token(of: machine) && claimFile.machine == machine && claimFile.cluster == cluster
+            ? claimFile : nil
     }
 
     // MARK: Building the observation
 
-    private func observation(of cluster: ClusterIdentity) -> CloudObservation {
-        var records: [String: MachineRecord] = [:]
-        for (address, answer) in surveys.sorted(by: { $0.key < $1.key }) {
-            // A machine's host may be listed a second time, under another address.
-            guard let survey = try? answer.get(), let claimFile = survey.claimFile, claimFile.cluster == cluster,
-                (members[claimFile.machine]?.host.address ?? address) == address
-            else { continue }
-            records[claimFile.machine] = MachineRecord(claimFile, at: address, isStopped: survey.isStopped)
-        }
+    private func observation(of cluster: ClusterIdentity) throws -> CloudObservation {
+        var records = try trust.machines(of: cluster, in: surveys.compactMapValues { try? $0.get() })
         let silent = unreachableHosts
         for member in members.values where silent[member.host.address] != nil {
             records[member.design.name] = record(ofSilent: member, in: cluster)
@@ -130,9 +126,11 @@ extension HostsCloud {
         guard !records.isEmpty else { return CloudObservation() }
         let peers = peersStatus(of: cluster)
         let machines = records.values.sorted { $0.name < $1.name }
+        // The network is the cluster's even while no control plane host is there to keep its tags.
+        let tags = mergedTags(of: cluster).tags.merging([Tag.clusterUID: cluster.uid]) { stored, _ in stored }
         return CloudObservation(
             network: CloudObservation.Network(
-                record: network(of: cluster), isUp: true, tags: mergedTags(of: cluster).tags, parts: [HostsCloudSpec.peersPart: peers]),
+                record: network(of: cluster), isUp: true, tags: tags, parts: [HostsCloudSpec.peersPart: peers]),
             machines: machines,
             routes: Dictionary(routed.map { ("\($0.design.podCIDR)", $0.design.name) }, uniquingKeysWith: max),
             endpointMachines: machines.filter { $0.role == .controlPlane }.map(\.name))

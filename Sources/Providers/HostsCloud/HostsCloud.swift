@@ -22,7 +22,7 @@ public actor HostsCloud: CloudWithDefaults {
     var members: [String: HostInventory.Member]
     /// The host keys that the members were claimed with.
     var claimedKeys: [IPv4Address: String] = [:]
-    /// Each host's latest survey, by login address.
+    /// Each host's latest survey, by login address, as far as `HostTrust` admits it.
     var surveys: [IPv4Address: Result<HostSurvey, SlipwayError>] = [:]
     var isSurveyed = false
     var hasReportedRefusals = false
@@ -30,6 +30,10 @@ public actor HostsCloud: CloudWithDefaults {
     var preflighted: (hosts: Set<IPv4Address>, until: ContinuousClock.Instant)?
     /// The hosts that have responded at least once.
     var responsiveHosts: Set<IPv4Address> = []
+    /// The machines that were claimed in this run.
+    var newMembers: Set<String> = []
+    /// The messages about refused WireGuard keys that were already printed.
+    var refusedKeys: Set<String> = []
     /// Members that are being removed and are no longer in the peer table.
     var unrouted: Set<String> = []
     /// True if the current peer table has been sent to the hosts.
@@ -49,6 +53,8 @@ public actor HostsCloud: CloudWithDefaults {
             if let key = member.hostKey { claimedKeys[member.host.address] = key }
         }
     }
+
+    var trust: HostTrust { HostTrust(inventory: inventory, members: members) }
 
     public nonisolated var provider: CloudProvider { .hosts }
     /// Access to this provider's machines.

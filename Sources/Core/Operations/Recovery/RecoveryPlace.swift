@@ -22,20 +22,23 @@ struct RecoveryPlace {
     }
 
     /// The location for the first search.
-    var first: CloudLocation { place(adding: [:], requiresAllHosts: false) }
+    var first: CloudLocation { place(adding: nil, requiresAllHosts: false) }
 
     /// Returns the location with the additional hosts in the control plane's spec, or nil on other clouds.
     func widened(by known: Cluster) -> CloudLocation? {
-        spec.place.inventory == nil ? nil : place(adding: known.spec.listedHosts, requiresAllHosts: false)
+        spec.place.inventory == nil ? nil : place(adding: known.spec, requiresAllHosts: false)
     }
 
     /// The location for a search that fails if a listed host is unreachable. Nil on other clouds.
-    var strict: CloudLocation? { spec.place.inventory == nil ? nil : place(adding: [:], requiresAllHosts: true) }
+    var strict: CloudLocation? { spec.place.inventory == nil ? nil : place(adding: nil, requiresAllHosts: true) }
 
-    private func place(adding more: [IPv4Address: HostSpec], requiresAllHosts: Bool) -> CloudLocation {
+    private func place(adding more: ClusterSpec?, requiresAllHosts: Bool) -> CloudLocation {
         var place = spec.place
         guard var inventory = place.inventory else { return place }
-        inventory.listed.merge(more) { first, _ in first }
+        inventory.listed.merge(more?.listedHosts ?? [:]) { first, _ in first }
+        // A host that is leaving the control plane may be listed elsewhere already.
+        inventory.controlPlane.formUnion((more?.controlPlane.hosts ?? []).map(\.address))
+        inventory.controlPlane.formUnion(old?.machines.controlPlane.compactMap { $0.host?.address } ?? [])
         for entry in (old?.machines ?? [:]).values {
             guard let address = entry.host?.address, inventory.listed[address]?.hostKey == nil else { continue }
             inventory.listed[address]?.hostKey = entry.hostKeyFingerprint

@@ -22,6 +22,10 @@ public struct HostInventory: Sendable, Hashable {
     public var network: NetworkSpec
     /// The hosts in the spec by address, with login defaults filled in.
     public var listed: [IPv4Address: HostSpec]
+    /// The addresses of the hosts that the spec lists for the control plane.
+    public var controlPlane: Set<IPv4Address> = []
+    /// The state's highest ordinals, by pool.
+    public var highWater: [String: Int] = [:]
     /// The cluster, or nil if there is no state. Only the hosts themselves then record which cluster they belong to.
     public var cluster: ClusterIdentity?
     /// The members by machine name.
@@ -47,6 +51,8 @@ public struct HostInventory: Sendable, Hashable {
         self.settings = settings
         network = spec.network
         listed = spec.listedHosts
+        controlPlane = Set((spec.controlPlane.hosts ?? []).map(\.address))
+        highWater = state?.highWater ?? [:]
         cluster = state?.identity
         for entry in (state?.followingHosts(of: spec).machines ?? [:]).values {
             guard var member = Member(entry) else { continue }
