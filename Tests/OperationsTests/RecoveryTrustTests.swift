@@ -79,4 +79,16 @@ import Testing
             #expect(try await harness.state().desired == before)
         }
     }
+
+    @Test func scriptsAreShownForNewPoolsAndWithoutASpecToCompare() {
+        var recovered = Self.spec
+        var pool = PoolSpec(name: "extra", zones: ["local-a"], count: 1, instanceType: "local.small")
+        pool.setupScript = Self.script
+        recovered.spec.pools.append(pool)
+        for stored in [nil, Self.spec] {
+            let lines = RecoveredSpec.review(recovered, stored: stored, given: nil)
+            #expect(lines.dropFirst().first == "  spec.pools[extra].setupScript: \(Self.script)")
+        }
+        #expect(RecoveredSpec.review(Self.spec, stored: nil, given: nil).isEmpty)
+    }
 }

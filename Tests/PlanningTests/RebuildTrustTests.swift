@@ -48,4 +48,50 @@ import Testing
         state.highWater = ["control-plane": 1, "nodes": 1]
         try RollbackGuard.check(state, secrets: nil, seen: Observation(cloud: cloud([controlPlane, Fixtures.machine(.worker, 9)])))
     }
+
+    /// Returns a rebuild on existing hosts, where the second worker describes itself as `edit` says.
+    private func rebuildHosts(_ edit: (inout MachineRecord) -> Void) throws -> StateRebuild {
+        let entries = [controlPlane, worker, Fixtures.machine(.worker, 2)]
+        let hosts: [HostSpec] = entries.compactMap(\.address).map { HostSpec(address: $0) }
+        var desired = Fixtures.cluster(workers: 2)
+        desired.spec.cloud = CloudSpec(provider: .hosts, hosts: HostsCloudSpec())
+        desired.spec.controlPlane.hosts = [hosts[0]]
+        desired.spec.pools[0].hosts = [hosts[1], hosts[2]]
+        var seen = cloud(entries)
+        seen.machines[2].accessAddress = hosts[2].address
+        edit(&seen.machines[2])
+        return try rebuild(seen, desired: desired)
+    }
+
+    @Test func hostThatContradictsTheClusterIsNamed() throws {
+        try rebuildHosts { _ in }.checkWorkers()
+        let edits: [(inout MachineRecord) -> Void] = [
+            { ($0.name, $0.tags[Tag.pool]) = ("demo-control-plane-a-2", "control-plane") },
+            { ($0.name, $0.tags[Tag.pool]) = ("demo-billing-a-1", "billing") },
+            { $0.name = "demo-control-plane-a-2" },
+            { $0.tags[Tag.podCIDR] = "10.244.0.0/16" },
+            { $0.tags[Tag.podCIDR] = "10.244.21.0/24" },
+            { $0.address = Fixtures.address("100.96.8.11") },
+        ]
+        for edit in edits {
+            let error = #expect(throws: SlipwayError.self) { try rebuildHosts(edit).checkWorkers() }
+            #expect(error?.description.contains("100.96.8.22") == true)
+        }
+    }
+
+    @Test func hostCannotTakeTheNameOfASilentNode() throws {
+        var rebuilt = try rebuildHosts { $0.name = "demo-nodes-a-3" }
+        rebuilt.add([NodeObservation(name: "demo-nodes-a-3", addresses: ["100.96.8.23"])])
+        #expect(throws: SlipwayError.self) { try rebuilt.checkWorkers() }
+    }
+
+    @Test func marksOutliveTheControlPlaneHosts() throws {
+        var seen = cloud([worker])
+        seen.network?.tags = [:]
+        var old = Fixtures.state([controlPlane, worker])
+        old.highWater = ["control-plane": 4]
+        var rebuilt = try rebuild(seen)
+        rebuilt.keepMarks(of: old)
+        #expect(rebuilt.state.etcd == old.etcd && rebuilt.state.highWater == ["control-plane": 4, "nodes": 1])
+    }
 }

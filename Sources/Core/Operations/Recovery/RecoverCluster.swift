@@ -95,7 +95,7 @@ public struct RecoverCluster: Sendable {
             throw Self.noKey(
                 name, on: infrastructure.cloud, "the state and the secrets are lost, and there is no SSH key that its machines accept")
         }
-        var survey = try await surveyControlPlane(cluster, infrastructure, identities: identities)
+        var survey = try await surveyControlPlane(cluster, infrastructure, identities: identities, known: stored)
         let bundle = newest(survey.answers)
         // If no control plane machine is left, the outdated state stands in for its bundle.
         let isAlone = old != nil && !survey.hasControlPlane
@@ -129,8 +129,10 @@ public struct RecoverCluster: Sendable {
             cluster, lineage: old?.lineage ?? bundle?.lineage ?? UUID().uuidString.lowercased(),
             serial: max(bundle?.serial ?? 0, old?.serial ?? 0, survey.seen.appliedSerial ?? 0) + Self.serialGap, desired: desired,
             cloud: survey.seen)
+        if let old, !survey.hasMarks(on: infrastructure.cloud) { rebuilt.keepMarks(of: old) }
         let warning = try await addLost(to: &rebuilt, infrastructure: infrastructure, secrets: &secrets, survey)
-        if warning != nil, let strict = place.strict {
+        try rebuilt.checkWorkers()
+        if warning != nil || isAlone, let strict = place.strict {
             // A machine on an unreachable host is known only by its node. Without the API, every listed host must therefore respond.
             _ = try await context.infrastructure(strict).cloud.observe(cluster)
         }
@@ -160,6 +162,8 @@ public struct RecoverCluster: Sendable {
         if !rebuilt.lost.isEmpty { text += "; gone from the cloud, and to be replaced by update: \(rebuilt.lost.joined(separator: ", "))" }
         let rotation = secrets.rotation == nil ? nil : "a key rotation was under way: slipway rotate cluster \(name) --yes finishes it"
         await say([text] + rebuilt.warnings + [warning, rotation].compactMap(\.self), log: session)
+        // These lines stay out of the run log, because scripts and files may hold credentials.
+        if isBundleNewer { for line in RecoveredSpec.review(desired, stored: old?.desired, given: spec) { context.say(line) } }
     }
 
     /// Adds the machines that survive only as nodes or etcd members.
@@ -264,7 +268,7 @@ public struct RecoverCluster: Sendable {
         guard !identities.isEmpty else {
             throw Self.noKey(state.name, on: infrastructure.cloud, "the secrets are lost, and there is no SSH key that its machines accept")
         }
-        let survey = try await surveyControlPlane(state.identity, infrastructure, identities: identities)
+        let survey = try await surveyControlPlane(state.identity, infrastructure, identities: identities, known: known)
         // Without a control plane, there is nothing newer to find, and a restore needs these secrets.
         if let known, !survey.hasControlPlane {
             context.reportIfCreated(try await session.saveSecrets(try follow(known, [:], survey).encoded()))
@@ -323,11 +327,17 @@ public struct RecoverCluster: Sendable {
         var isWaking: Bool
 
         var hasControlPlane: Bool { seen.machines.contains { $0.role == .controlPlane && $0.status != .terminated } }
+
+        /// Whether the network's marks could be read. Existing hosts keep them on the control plane.
+        func hasMarks(on cloud: any Cloud) -> Bool { hasControlPlane || !cloud.provider.traits.listsHosts }
     }
 
     /// Reads the bundle of every running control plane node. Starts stopped ones first, if that is allowed.
     /// - Parameter identities: the SSH keys to try in order, because a rotation may have invalidated the first.
-    private func surveyControlPlane(_ cluster: ClusterIdentity, _ infrastructure: Infrastructure, identities: [Secret]) async throws
+    /// - Parameter known: the store's secrets, which the bundles are verified with.
+    private func surveyControlPlane(
+        _ cluster: ClusterIdentity, _ infrastructure: Infrastructure, identities: [Secret], known: ClusterSecrets?
+    ) async throws
         -> ControlPlaneSurvey
     {
         var seen = try await infrastructure.cloud.observe(cluster)
@@ -337,7 +347,7 @@ public struct RecoverCluster: Sendable {
         let reading = RecoveryBundleReader(
             cluster: cluster, hosts: infrastructure.hosts, identities: identities,
             hasOwnHostKeys: infrastructure.cloud.hostKeysAreSeeds || infrastructure.cloud.provider.traits.usesExistingHosts,
-            bastion: seen.machines.first { $0.role == .bastion && $0.status == .running })
+            known: known, bastion: seen.machines.first { $0.role == .bastion && $0.status == .running })
         var answers: [String: RecoveryBundleReader.ReadResult]?
         if isWaking {
             answers = try await context.run.poll(every: .seconds(2), for: Self.startupTimeout) {
@@ -348,6 +358,9 @@ public struct RecoverCluster: Sendable {
             }
         }
         if answers == nil { answers = try await RunContext.waiting { await reading.answers(of: controlPlane) } }
+        for (name, answer) in (answers ?? [:]).sorted(by: { $0.key < $1.key }) {
+            if case .without(let why) = answer, why == RecoveryBundleReader.unverified { context.say("ignoring \(name): \(why)") }
+        }
         return ControlPlaneSurvey(cluster: cluster, seen: seen, answers: answers ?? [:], isWaking: isWaking)
     }
 
@@ -388,7 +401,7 @@ public struct RecoverCluster: Sendable {
         let controlPlane = seen.machines.filter { $0.role == .controlPlane }
         let isInitialised = try NetworkMarks.etcd(seen.network?.tags ?? [:], of: cluster.name).isInitialised
         let isReached = answers.values.contains { if case .without = $0 { true } else { false } }
-        if hasSecrets, spec != nil, isReached || !isInitialised { return }
+        if hasSecrets, spec != nil, isReached || !isInitialised && survey.hasMarks(on: cloud) { return }
         let each = controlPlane.map { controlPlaneNode in
             let why =
                 switch answers[controlPlaneNode.name] {

@@ -6,12 +6,16 @@ import PKI
 
 /// Reads the recovery bundles on control plane nodes. Each login verifies the host key in the machine's tag.
 struct RecoveryBundleReader: Sendable {
+    static let unverified = "its recovery bundle has other secrets than the store"
+
     let cluster: ClusterIdentity
     let hosts: any HostAccess
     /// The login keys, tried in order until a machine accepts one.
     let identities: [Secret]
     /// Whether machines generate their own host keys, instead of using keys derived from the secrets.
     let hasOwnHostKeys: Bool
+    /// The store's secrets, or nil if they are lost.
+    let known: ClusterSecrets?
     /// The jump host for logins, or nil if control plane nodes are reached directly.
     var bastion: MachineRecord?
     /// How long one machine may take to respond.
@@ -69,6 +73,9 @@ struct RecoveryBundleReader: Sendable {
     }
 
     /// Accepts a bundle only if it belongs to this cluster and, where host keys are derived, its secrets yield this machine's host key.
+    ///
+    /// If the store has secrets, the bundle must also have their host key seed. The seed is never rotated and no worker gets it, so it
+    /// authenticates a bundle of any age.
     private func checked(_ bundle: RecoveryBundle, from controlPlaneNode: MachineRecord, pin: String) throws -> ReadResult {
         guard bundle.cluster == cluster else {
             return .without(why: "its recovery bundle belongs to cluster \(bundle.cluster.name) (\(bundle.cluster.uid))")
@@ -77,6 +84,10 @@ struct RecoveryBundleReader: Sendable {
             hasOwnHostKeys || secrets.hostKey(for: controlPlaneNode.name).fingerprint == pin
         else {
             return .without(why: "the secrets in its recovery bundle do not match its host key")
+        }
+        let name = controlPlaneNode.name
+        if let known, known.hostKey(for: name).fingerprint != secrets.hostKey(for: name).fingerprint {
+            return .without(why: Self.unverified)
         }
         return .bundle(bundle)
     }

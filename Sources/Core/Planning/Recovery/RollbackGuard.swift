@@ -10,7 +10,9 @@ public enum RollbackGuard {
     public static func check(_ state: ClusterState, secrets: SecretsMark?, seen: Observation) throws {
         // A cluster that is being deleted only needs the delete finished, which doesn't require a current state.
         guard !state.deleting else { return }
-        let later = seen.cloud.machines.filter { $0.status != .terminated && isLater($0, than: state) }.map(\.name).sorted()
+        let counted = try highWaterOfHosts(state, seen: seen)
+        let later = seen.cloud.machines.filter { $0.status != .terminated && isLater($0, than: state, counted: counted) }.map(\.name)
+            .sorted()
         guard later.isEmpty else {
             throw SlipwayError(
                 .refused, at: Address(.state, state.name), doing: doing,
@@ -19,7 +21,7 @@ public enum RollbackGuard {
                     + "\(later.count == 1 ? "was" : "were") created after it",
                 hint: recovery(of: state.name, seen))
         }
-        try checkHosts(state, seen: seen)
+        try checkHosts(state, counted: counted)
         for (name, host) in seen.hosts.sorted(by: { $0.key < $1.key }) {
             try checkUpgrade(of: name, to: host.facts?.binaries, state: state)
             try checkIssuers(of: name, host.facts, state: state)
@@ -33,11 +35,15 @@ public enum RollbackGuard {
         }
     }
 
+    /// Returns the high-water marks that the control plane keeps on existing hosts. Empty on other clouds.
+    private static func highWaterOfHosts(_ state: ClusterState, seen: Observation) throws -> [String: Int] {
+        guard state.desired.spec.cloud.provider.traits.usesExistingHosts else { return [:] }
+        return try NetworkMarks.highWater(seen.cloud.network?.tags ?? [:], of: state.name)
+    }
+
     /// Compares the high-water marks on the control plane with the state's. A stale copy doesn't list newer hosts, so they were never
     /// contacted.
-    private static func checkHosts(_ state: ClusterState, seen: Observation) throws {
-        guard state.desired.spec.cloud.provider.traits.usesExistingHosts else { return }
-        let counted = try NetworkMarks.highWater(seen.cloud.network?.tags ?? [:], of: state.name)
+    private static func checkHosts(_ state: ClusterState, counted: [String: Int]) throws {
         guard let pool = counted.filter({ $0.value > state.highWater[$0.key] ?? 0 }).keys.min() else { return }
         throw SlipwayError(
             .refused, at: Address(.state, state.name), doing: doing,
@@ -61,8 +67,8 @@ public enum RollbackGuard {
     /// tokens.
     /// - Throws: `.refused` if the machine's API server has settled on an issuer that isn't in the state.
     public static func checkIssuers(of machine: String, _ facts: HostFacts?, state: ClusterState) throws {
-        // Before etcd is initialised there are no tokens, and a recovery reads no issuers.
-        guard state.etcd.isInitialised else { return }
+        // Before etcd is initialised there are no tokens, and a recovery reads no issuers. Workers have no API server.
+        guard state.etcd.isInitialised, state.machines[machine]?.role != .worker else { return }
         let known: [String] = state.issuerRecord.accepted
         guard let issuer = facts?.settledIssuers.first(where: { !known.contains($0) }) else { return }
         throw SlipwayError(
@@ -72,11 +78,13 @@ public enum RollbackGuard {
     }
 
     /// Returns whether the machine is newer than the state. A deleted machine that the cloud still lists isn't above the high-water mark.
-    private static func isLater(_ machine: MachineRecord, than state: ClusterState) -> Bool {
+    private static func isLater(_ machine: MachineRecord, than state: ClusterState, counted: [String: Int]) -> Bool {
         guard state.machines[machine.name] == nil, let pool = machine.tags[Tag.pool], let ordinal = StateRebuild.ordinal(machine.name)
         else {
             return false
         }
+        // An existing host can give itself any name. A real one is counted on the control plane before it is claimed.
+        if machine.role == .worker, !counted.isEmpty, ordinal > counted[pool] ?? 0 { return false }
         return ordinal > state.highWater[pool] ?? 0
     }
 

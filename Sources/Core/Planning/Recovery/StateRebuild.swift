@@ -8,6 +8,8 @@ public struct StateRebuild: Sendable {
     public private(set) var lost: [String] = []
     /// Warnings about anything that couldn't be recovered.
     public private(set) var warnings: [String] = []
+    /// The cluster's nodes, if they could be listed.
+    private(set) var nodes: [NodeObservation] = []
 
     /// Creates a state from the cloud's tags alone.
     /// - Parameter serial: A serial higher than that of any earlier state.
@@ -56,6 +58,18 @@ public struct StateRebuild: Sendable {
 
     static func ordinal(_ name: String) -> Int? { name.split(separator: "-").last.flatMap { Int($0) } }
 
+    /// Returns the pool in a name of the form `CLUSTER-POOL-ZONE-ORDINAL`.
+    static func pool(inName name: String, cluster: String) -> String? {
+        guard name.hasPrefix("\(cluster)-") else { return nil }
+        return name.dropFirst(cluster.count + 1).split(separator: "-", omittingEmptySubsequences: false).dropLast(2).joined(separator: "-")
+    }
+
+    /// Keeps an outdated state's marks, for when the network's are lost with the control plane.
+    public mutating func keepMarks(of old: ClusterState) {
+        if state.etcd.isBehind(old.etcd) { state.etcd = old.etcd }
+        state.highWater.merge(old.highWater) { max($0, $1) }
+    }
+
     private mutating func enter(_ entry: MachineEntry) {
         state.machines[entry.name] = entry
         state.highWater[entry.pool] = max(state.highWater[entry.pool] ?? 0, entry.ordinal)
@@ -74,11 +88,14 @@ public struct StateRebuild: Sendable {
 
     /// Adds entries for nodes whose machines the cloud no longer has.
     mutating func add(_ nodes: [NodeObservation]) {
+        self.nodes = nodes
         let taken = Set(state.machines.values.compactMap(\.providerID))
         for node in nodes.sorted(by: { $0.name < $1.name }) where state.machines[node.name] == nil {
             // Skip nodes that were joined manually.
             guard let pool = node.labels[DesiredNodes.poolLabel] else { continue }
-            guard let ordinal = Self.ordinal(node.name), let zone = node.labels[DesiredNodes.zoneLabel],
+            // A kubelet can change its node's labels, but not its name.
+            guard pool == Self.pool(inName: node.name, cluster: state.name), let ordinal = Self.ordinal(node.name),
+                let zone = node.labels[DesiredNodes.zoneLabel],
                 let podCIDR = node.podCIDR.flatMap({ IPv4CIDR($0) }), let providerID = node.providerID, !taken.contains(providerID)
             else {
                 // The next update deletes a node that was never admitted.
@@ -112,8 +129,10 @@ public struct StateRebuild: Sendable {
         for node in nodes where hosts[node.name]?.facts == nil && !lost.contains(node.name) {
             versions[node.name] = KubernetesVersion(node.kubeletVersion)
         }
-        // A spec from before an upgrade would ask for a downgrade, which isn't possible.
-        let newest = versions.filter { state.machines[$0.key] != nil }.values.max()
+        // A spec from before an upgrade would ask for a downgrade, which isn't possible. The control plane is upgraded first, so the
+        // workers' releases count only if none of its own is known.
+        let known = versions.filter { state.machines[$0.key] != nil }
+        let newest = known.filter { state.machines[$0.key]?.role == .controlPlane }.values.max() ?? known.values.max()
         if let newest, let asked = state.desired.spec.kubernetesVersion, asked < newest {
             state.desired.spec.kubernetesVersion = newest
             warnings.append("machines have Kubernetes \(newest) already: the spec now names it instead of \(asked)")
@@ -126,7 +145,8 @@ public struct StateRebuild: Sendable {
 
     /// Recovers earlier issuers and the progress of a switch from the API servers, because the spec names only one issuer.
     private mutating func addIssuers(_ hosts: [String: HostObservation]) {
-        let servers: [HostFacts] = hosts.keys.sorted().compactMap { hosts[$0]?.facts }.filter { $0.issuers != nil }
+        let controlPlane: [String] = hosts.keys.sorted().filter { state.machines[$0]?.role == .controlPlane }
+        let servers: [HostFacts] = controlPlane.compactMap { hosts[$0]?.facts }.filter { $0.issuers != nil }
         guard let first = servers.first?.issuers else { return }
         let settled: [String] = servers.flatMap { $0.settledIssuers }
         let shared: [String] = first.filter { url in servers.allSatisfy { $0.issuers?.contains(url) == true } }
