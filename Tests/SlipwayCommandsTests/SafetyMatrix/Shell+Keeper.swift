@@ -10,9 +10,9 @@ extension Shell {
     func runKeeper() async -> Run {
         let store = FileStateStore(root: "\(folder)/state", keyFile: KeyFile(path: "\(folder)/key"))
         let keeper = Keeper(store: store, run: clock.context, acts: true, stop: Interrupt(), emit: { _ in }) {
-            [simulator, clock] interrupt in
+            [simulator, hosts, clock] interrupt in
             let infrastructure = Infrastructure(
-                cloud: simulator, hosts: simulator, assets: { _, _ in simulator.assets }, connect: { simulator.connect($0) })
+                cloud: simulator, hosts: hosts ?? simulator, assets: { _, _ in simulator.assets }, connect: { simulator.connect($0) })
             let context = OperationContext(run: clock.context, store: store, infrastructure: { _ in infrastructure }, interrupt: interrupt)
             return Keeper.ConnectionScope(context) {}
         }

@@ -37,8 +37,11 @@ enum WorkerCluster {
 extension HostResult {
     /// Returns the result with these members in its JSON output, or unchanged if the output isn't a JSON object.
     func setting(_ members: [String: JSONValue]) -> HostResult {
+        // Sorted keys make mutations of the bytes reproducible.
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = .sortedKeys
         guard case .object(let own)? = try? JSONDecoder().decode(JSONValue.self, from: Data(output)),
-            let data = try? JSONEncoder().encode(JSONValue.object(own.merging(members) { $1 }))
+            let data = try? encoder.encode(JSONValue.object(own.merging(members) { $1 }))
         else { return self }
         return HostResult(exitStatus: exitStatus, output: Array(data), errorOutput: errorOutput)
     }
