@@ -157,7 +157,7 @@ let package = Package(
         tests("KubernetesAPI", [nioCore, nioPosix, nioHTTP1, nioSSL]),
         tests("UnaryRPC", []),
         tests("Assets", [crypto]),
-        tests("SSH", ["Bootstrap", crypto, subprocess], exclude: ["security_key_agent.py"]),
+        tests("SSH", ["Bootstrap", "HostsCloud", crypto, subprocess], exclude: ["security_key_agent.py"]),
         tests(
             "AWSCloud", ["AWSAPI", "AWSRequests", "Bootstrap", "PKI", "SpecFormat", crypto, subprocess, systemPackage],
             exclude: ["account.py", "company.py", "controller.py", "key_pair.py", "pod_role.py", "volume.py", "zones.py"]),

@@ -8,7 +8,7 @@ import Testing
 @Suite struct PodRolesTests {
     /// Adds an issuer to the stored spec. Both commands only read the store, so AWS settings in the state are enough.
     /// - Returns: the cluster's uid.
-    private func addIssuer(in shell: Shell) async throws -> String {
+    func addIssuer(in shell: Shell) async throws -> String {
         let store = FileStateStore(root: "\(shell.folder)/state", keyFile: KeyFile(path: "\(shell.folder)/key"))
         let state = try #require(try await store.readState("demo"))
         var aws = AWSCloudSpec(region: "eu-central-1")
