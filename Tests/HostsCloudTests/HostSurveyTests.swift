@@ -68,7 +68,7 @@ import Testing
             let rules = HostRules(host: Sample.host(1), role: .controlPlane, inventory: HostInventory(), facts: facts, architecture: nil)
             let withoutRemedy = rules.findings.filter { $0.remedy.isEmpty }
             #expect(withoutRemedy.isEmpty, "round \(round)")
-            let malformed = KnownHosts.fingerprints(in: text).filter { $0.count != 50 }
+            let malformed = KnownHosts("host \(text)", file: "known").keys(for: ["host"]).filter { $0.fingerprint.count != 50 }
             #expect(malformed.isEmpty, "round \(round)")
         }
     }

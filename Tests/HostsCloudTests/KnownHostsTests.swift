@@ -21,13 +21,16 @@ import Testing
             let text = try String(contentsOfFile: "\(folder)/known", encoding: .utf8)
             #expect(text.hasPrefix("|1|"))
             let files = ["\(folder)/absent", "\(folder)/known"]
-            func fingerprints(of host: String, port: Int, in files: [String]) async -> [String] {
-                KnownHosts.fingerprints(in: await KnownHosts.lines(for: [KnownHosts.name(of: host, port: port)], in: files))
+            func fingerprints(of host: String, port: Int) -> [String] {
+                files.flatMap { KnownHosts(file: $0).keys(for: [KnownHosts.name(of: host, port: port)]) }.map(\.fingerprint)
             }
-            let usual = await fingerprints(of: "192.0.2.1", port: 22, in: files)
-            let other = await fingerprints(of: "192.0.2.1", port: 2222, in: files)
-            let stranger = await fingerprints(of: "192.0.2.10", port: 22, in: files)
-            let revoked = await fingerprints(of: "192.0.2.1", port: 22, in: files + ["\(folder)/revoked"])
+            let usual = fingerprints(of: "192.0.2.1", port: 22)
+            let other = fingerprints(of: "192.0.2.1", port: 2222)
+            let stranger = fingerprints(of: "192.0.2.10", port: 22)
+            var user = Sample.localUser()
+            user.knownHosts = files + ["\(folder)/revoked"]
+            let revoked = try await EndpointResolver(localUser: user, lookup: NameLookup(), lookupDuration: .zero)
+                .resolve(HostSpec(address: Sample.address(1)), claimedKey: nil).endpoint.acceptedFingerprints
             #expect(usual == [keys[0]])
             #expect(other == [keys[1]])
             #expect(stranger.isEmpty)
@@ -35,17 +38,49 @@ import Testing
         }
     }
 
-    @Test func certAuthoritiesAndRevokedAndRSAKeysAreIgnored() {
+    @Test func certAuthoritiesAndRevokedAndRSAKeysAreNotAccepted() async throws {
         let lines = """
-            # host ssh-ed25519 DDDD
+            # 192.0.2.1 ssh-ed25519 DDDD
             @cert-authority * ssh-ed25519 AAAA
-            host ssh-rsa CCCC
-            host ssh-ed25519 BBBB
-            host ssh-ed25519 YWJj a comment
-            host ssh-ed25519 YWJj
-            @revoked host ssh-ed25519 BBBB
+            192.0.2.1 ssh-rsa CCCC
+            192.0.2.1 ssh-ed25519 BBBB
+            192.0.2.1 ssh-ed25519 YWJj a comment
+            192.0.2.1 ssh-ed25519 YWJj
+            @revoked 192.0.2.1 ssh-ed25519 BBBB
             """
-        // The SHA-256 of "abc".
-        #expect(KnownHosts.fingerprints(in: lines) == ["SHA256:ungWv48Bz+pBQUDeXa4iI7ADYaOWF3qctBD/YfIAFa0"])
+        try await withFolder { folder in
+            try Data(lines.utf8).write(to: URL(filePath: "\(folder)/known"))
+            var user = Sample.localUser()
+            user.knownHosts = ["\(folder)/known"]
+            let resolved = try await EndpointResolver(localUser: user, lookup: NameLookup(), lookupDuration: .zero)
+                .resolve(HostSpec(address: Sample.address(1)), claimedKey: nil)
+            // The SHA-256 of "abc".
+            #expect(resolved.endpoint.acceptedFingerprints == ["SHA256:ungWv48Bz+pBQUDeXa4iI7ADYaOWF3qctBD/YfIAFa0"])
+        }
+    }
+
+    @Test(arguments: [
+        "*", "node", "NODE", "n*e", "*o*e*", "n?de", "n?e", "node?", "*d", "no", "a,node", "*,!n*", "!a", "!a,*", "[n]ode", "**e",
+    ])
+    func patternsMatchAsInOpenSSH(pattern: String) async throws {
+        try await withFolder { folder in
+            let found = try await shell(
+                """
+                cd \(folder.shellQuoted)
+                ssh-keygen -q -t ed25519 -N '' -f key
+                printf '%s %s\\n' \(pattern.shellQuoted) "$(cat key.pub)" >known
+                ssh-keygen -F node -f known
+                """)
+            #expect(KnownHosts(file: "\(folder)/known").keys(for: ["Node"]).isEmpty == found.isEmpty)
+        }
+    }
+
+    @Test(arguments: ["true", "echo sha1: $(cat key.pub) | ssh-keygen -k -f list -", "ssh-keygen -k -f list key.pub; truncate -s -1 list"])
+    func revocationListThatCannotBeCheckedIsRefused(script: String) async throws {
+        try await withFolder { folder in
+            _ = try await shell("cd \(folder.shellQuoted); ssh-keygen -q -t ed25519 -N '' -f key; \(script)")
+            let error = #expect(throws: SlipwayError.self) { try RevokedHostKeys.fingerprints(in: "\(folder)/list") }
+            #expect(error?.code == .refused)
+        }
     }
 }

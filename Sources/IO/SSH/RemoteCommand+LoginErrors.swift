@@ -8,12 +8,18 @@ extension RemoteCommand {
         let line = isForJumpHost ? "its line under `via` in the spec" : "its line in the spec"
         let compare = "compare with `ssh-keygen -lf /etc/ssh/ssh_host_\(kind)_key.pub` on \(place)"
         let field = "`hostKey: \"\(found.presented)\"`"
+        if let file = host.personal?.revokedKeys[found.presented] {
+            return slipway(
+                .refused, "\(role)its host key \(found.presented) is revoked in \(file)",
+                hint: "another machine may be using \(host.address); otherwise give \(place) new host keys, "
+                    + "and put the new fingerprint as `hostKey` on \(line)")
+        }
         guard !host.acceptedFingerprints.isEmpty else {
             let entry = host.personal?.knownHosts
-            let rsa = entry?.hasOnlyRSA == true ? "; known_hosts has only its RSA key, which Slipway can't check" : ""
+            let known = host.personal?.unusableKnownKey.map { "; \($0)" } ?? ""
             let accept = entry == nil ? "" : ", or accept all new keys: slipway validate hosts -f FILE --accept-host-keys"
             var error = slipway(
-                .refused, "\(role)its host key is not known: it presents \(found.presented)\(rsa)",
+                .refused, "\(role)its host key is not known: it presents \(found.presented)\(known)",
                 hint: "\(compare), and if it is the same, add \(field) to \(line)\(accept)")
             error.unknownHostKey = entry.map {
                 UnknownHostKey(file: $0.file, name: $0.name, key: found.key.line, fingerprint: found.presented)

@@ -65,7 +65,9 @@ final class SSHSession {
             throw ConnectionFailure(reason: "the host presents no host key")
         }
         let presented = PublicKeyBlob(bytes: Array(UnsafeRawBufferPointer(start: key, count: count)))
-        guard host.acceptedFingerprints.contains(presented.fingerprint) else { throw HostKeyMismatch(key: presented) }
+        guard host.acceptedFingerprints.contains(presented.fingerprint), host.personal?.revokedKeys[presented.fingerprint] == nil else {
+            throw HostKeyMismatch(key: presented)
+        }
     }
 
     // MARK: Calls

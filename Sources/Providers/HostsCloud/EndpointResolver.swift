@@ -20,6 +20,8 @@ actor EndpointResolver {
     private let lookupTurns = WorkQueue()
     private var names: [String: (answer: Result<IPv4Address, SlipwayError>, until: ContinuousClock.Instant)] = [:]
     private var jumpHosts: [JumpKey: HostEndpoint] = [:]
+    private var knownHosts: [String: KnownHosts] = [:]
+    private var revokedHostKeys: [String: [String: String]] = [:]
 
     /// - Parameter lookupDuration: How long the result of a name lookup is cached.
     init(localUser: Operator, lookup: NameLookup, lookupDuration: Duration) {
@@ -28,7 +30,7 @@ actor EndpointResolver {
         self.lookupDuration = lookupDuration
     }
 
-    /// - Parameter claimedKey: the host key from the state. The spec's key takes precedence, and `known_hosts` is used only without either.
+    /// - Parameter claimedKey: the host key from the state. The spec's key takes precedence, and without either, `known_hosts` has the keys.
     func resolve(_ host: HostSpec, claimedKey: String?) async throws -> Resolved {
         let user = localUser.user ?? host.login.user
         let identity = localUser.identity ?? host.login.identity
@@ -74,27 +76,55 @@ actor EndpointResolver {
             address = login.proxy == nil ? try await self.address(of: hostName) : IPv4Address(hostName) ?? IPv4Address(rawValue: 0)
         }
 
-        var pins = [hop.hostKey].compactMap(\.self)
-        if pins.isEmpty {
-            let name = settings?.value("hostkeyalias") ?? KnownHosts.name(of: hostName, port: port)
-            let own = settings?.files("userknownhostsfile") ?? []
-            let lines = await KnownHosts.lines(
-                for: [name] + [listedAddress].compactMap { $0.map { KnownHosts.name(of: "\($0)", port: port) } },
-                in: localUser.knownHosts + own + (settings?.files("globalknownhostsfile") ?? []))
-            pins = KnownHosts.fingerprints(in: lines)
-            // ssh takes the home folder from the account, and Slipway from $HOME.
-            let custom = own.first.flatMap { $0.hasSuffix("/.ssh/known_hosts") ? nil : $0 }
-            login.knownHosts = (custom ?? localUser.home.map { "\($0)/.ssh/known_hosts" }).map {
-                UserLogin.KnownHostsEntry(file: $0, name: name, hasOnlyRSA: pins.isEmpty && lines.contains(" ssh-rsa "))
-            }
-        }
-        // A cancelled search finds no keys, and that result must not be cached.
-        try Task.checkCancellation()
+        let hosts = [hostName] + [listedAddress].compactMap { $0.map { "\($0)" } }
+        let pins = try acceptedKeys(of: hosts, port: port, pinned: hop.hostKey, settings: settings, login: &login)
         var endpoint = HostEndpoint(
             machine: listedAddress.map { "\($0)" } ?? hop.address, address: address, port: UInt16(clamping: port), user: user,
             acceptedFingerprints: pins, identity: Secret([]))
         endpoint.personal = login
         return Resolved(endpoint: endpoint, fallbackUser: fallbackUser == user ? nil : fallbackUser)
+    }
+
+    /// Returns the fingerprints that a host may present, and records in `login` what becomes of any other key.
+    /// - Parameter hosts: The host's name, followed by its address.
+    private func acceptedKeys(
+        of hosts: [String], port: Int, pinned: String?, settings: SSHSettings?, login: inout UserLogin
+    ) throws -> [String] {
+        var names = hosts.map { KnownHosts.name(of: $0, port: port) }
+        if let alias = settings?.value("hostkeyalias") { names[0] = alias }
+        let own = settings?.files("userknownhostsfile") ?? []
+        let paths = Set(localUser.knownHosts + own + (settings?.files("globalknownhostsfile") ?? [])).sorted()
+        for path in paths where knownHosts[path] == nil { knownHosts[path] = KnownHosts(file: path) }
+        let files = paths.compactMap { knownHosts[$0] }
+
+        if let settings, let setting = settings.value("revokedhostkeys"),
+            let path = localUser.client?.path(setting, in: settings, home: localUser.home)
+        {
+            if revokedHostKeys[path] == nil {
+                revokedHostKeys[path] = Dictionary(try RevokedHostKeys.fingerprints(in: path).map { ($0, path) }) { first, _ in first }
+            }
+            login.revokedKeys = revokedHostKeys[path] ?? [:]
+        }
+        // A key that is revoked for a host is revoked on all of its ports.
+        for entry in files.flatMap({ $0.revocations(for: names + hosts) }) { login.revokedKeys[entry.fingerprint] = entry.file }
+        let revoked = login.revokedKeys
+        if let pinned { return revoked[pinned] == nil ? [pinned] : [] }
+
+        let entries = files.flatMap { $0.keys(for: names) }
+        if let entry = entries.first {
+            let what = entry.isCheckable ? "a revoked key" : "an entry of type \(entry.kind), which Slipway can't check"
+            login.unusableKnownKey = "\(entry.file) knows it by \(what)"
+        } else if settings?.value("knownhostscommand") != nil {
+            login.unusableKnownKey = "your KnownHostsCommand may know it, and Slipway doesn't run that"
+        } else {
+            // ssh takes the home folder from the account, and Slipway from $HOME.
+            let custom = own.first.flatMap { $0.hasSuffix("/.ssh/known_hosts") ? nil : $0 }
+            login.knownHosts = (custom ?? localUser.home.map { "\($0)/.ssh/known_hosts" }).map {
+                UserLogin.KnownHostsEntry(file: $0, name: names[0])
+            }
+        }
+        var seen: Set<String> = []
+        return entries.filter(\.isCheckable).map(\.fingerprint).filter { revoked[$0] == nil && seen.insert($0).inserted }
     }
 
     /// Resolves a name. All hosts behind a jump host need its name at once, and share one lookup.

@@ -1,37 +1,80 @@
 import ClusterModel
 import Crypto
 import Foundation
-import Subprocess
+import HostFiles
 
-/// Looks up host keys in OpenSSH's known_hosts files. It uses `ssh-keygen`, which handles hashed names and patterns.
-enum KnownHosts {
-    static func name(of host: String, port: Int) -> String { port == HostLogin.defaultPort ? host : "[\(host)]:\(port)" }
+/// One of OpenSSH's known_hosts files, in the format that sshd(8) describes.
+struct KnownHosts: Sendable {
+    struct Entry: Sendable {
+        let file: String
+        fileprivate let names: Substring
+        /// The key's type, or `@cert-authority`.
+        let kind: Substring
+        let fingerprint: String
 
-    /// Returns the lines that match any of the names, or none if `ssh-keygen` isn't installed.
-    static func lines(for names: [String], in files: [String]) async -> String {
-        var lines = ""
-        for file in Set(files).sorted() where FileManager.default.isReadableFile(atPath: file) {
-            for name in Set(names).sorted() {
-                let found = try? await run(
-                    .name("ssh-keygen"), arguments: ["-F", name, "-f", file], output: .string(limit: 1 << 20), error: .discarded)
-                lines += found?.standardOutput ?? ""
-            }
-        }
-        return lines
+        /// Whether Slipway negotiates keys of this kind.
+        var isCheckable: Bool { kind == "ssh-ed25519" || kind.hasPrefix("ecdsa-sha2-") && !kind.contains("-cert-") }
     }
 
-    /// Parses known_hosts lines for one host, skipping certificate authorities, revoked keys, and RSA keys, which aren't negotiated.
-    static func fingerprints(in lines: String) -> [String] {
-        var known: [String] = []
-        var revoked: Set<String> = []
-        for line in lines.split(whereSeparator: \.isNewline) where !line.hasPrefix("#") {
+    private var keys: [Entry] = []
+    private var revocations: [Entry] = []
+
+    static func name(of host: String, port: Int) -> String { port == HostLogin.defaultPort ? host : "[\(host)]:\(port)" }
+
+    /// A file that can't be read has no entries, as for `ssh`.
+    init(file: String) {
+        self.init(String(decoding: (try? Descriptor(reading: file).readAll(limit: .document)) ?? [], as: UTF8.self), file: file)
+    }
+
+    init(_ text: String, file: String) {
+        for line in text.split(whereSeparator: \.isNewline) {
             var words = line.split(whereSeparator: \.isWhitespace)[...]
             let marker = words.first?.hasPrefix("@") == true ? words.popFirst() : nil
-            guard let blob = words.dropFirst(2).first.flatMap({ Data(base64Encoded: String($0)) }) else { continue }
-            let fingerprint = SHA256.hash(data: blob).sshFingerprint
-            if marker == "@revoked" { revoked.insert(fingerprint) }
-            if marker == nil, words.dropFirst().first != "ssh-rsa", !known.contains(fingerprint) { known.append(fingerprint) }
+            guard let names = words.popFirst(), !names.hasPrefix("#"), let type = words.popFirst(),
+                let blob = words.first.flatMap({ Data(base64Encoded: String($0)) })
+            else { continue }
+            let entry = Entry(file: file, names: names, kind: marker ?? type, fingerprint: SHA256.hash(data: blob).sshFingerprint)
+            if marker == "@revoked" { revocations.append(entry) } else { keys.append(entry) }
         }
-        return known.filter { !revoked.contains($0) }
+    }
+
+    /// Returns the keys and certificate authorities for any of the names. Each of them makes the host a known one.
+    func keys(for names: [String]) -> [Entry] { keys.filter { names.contains(where: $0.matches) } }
+
+    func revocations(for names: [String]) -> [Entry] { revocations.filter { names.contains(where: $0.matches) } }
+}
+
+extension KnownHosts.Entry {
+    fileprivate func matches(_ host: String) -> Bool {
+        let name = Array(host.lowercased().utf8)
+        if names.hasPrefix("|1|") {
+            let parts = names.dropFirst(3).split(separator: "|").compactMap { Data(base64Encoded: String($0)) }
+            return parts.count == 2
+                && HMAC<Insecure.SHA1>.isValidAuthenticationCode(parts[1], authenticating: name, using: SymmetricKey(data: parts[0]))
+        }
+        let matching = names.lowercased().split(separator: ",").filter { Self.matches(name, Array($0.trimmingPrefix("!").utf8)) }
+        return !matching.isEmpty && !matching.contains { $0.hasPrefix("!") }
+    }
+
+    /// Only `*` and `?` are special. fnmatch(3) would also interpret the brackets of `[host]:port`.
+    private static func matches(_ name: [UInt8], _ pattern: [UInt8]) -> Bool {
+        let (star, any) = (UInt8(ascii: "*"), UInt8(ascii: "?"))
+        var (inName, inPattern) = (0, 0)
+        var lastStar: (inName: Int, inPattern: Int)?
+        while inName < name.count {
+            if inPattern < pattern.count, pattern[inPattern] == star {
+                inPattern += 1
+                lastStar = (inName, inPattern)
+            } else if inPattern < pattern.count, pattern[inPattern] == any || pattern[inPattern] == name[inName] {
+                (inName, inPattern) = (inName + 1, inPattern + 1)
+            } else if let retry = lastStar {
+                // Let the last star cover one more character.
+                (inName, inPattern) = (retry.inName + 1, retry.inPattern)
+                lastStar = (inName, inPattern)
+            } else {
+                return false
+            }
+        }
+        return pattern[inPattern...].allSatisfy { $0 == star }
     }
 }

@@ -42,13 +42,10 @@ public struct UserLogin: Sendable, Equatable {
     public struct KnownHostsEntry: Sendable, Equatable {
         public var file: String
         public var name: String
-        /// Whether the file has only an RSA key for the host, which can't be checked.
-        public var hasOnlyRSA: Bool
 
-        public init(file: String, name: String, hasOnlyRSA: Bool = false) {
+        public init(file: String, name: String) {
             self.file = file
             self.name = name
-            self.hasOnlyRSA = hasOnlyRSA
         }
     }
 
@@ -67,7 +64,12 @@ public struct UserLogin: Sendable, Equatable {
     public var proxy: Proxy?
     /// Whether the SSH configuration sends the login to another address, so that the listed address may be unreachable.
     public var isRedirected = false
+    /// Where the host's key would be added. Nil if the host is known in any way, because a new key must never replace a known one.
     public var knownHosts: KnownHostsEntry?
+    /// How the host is known, to explain a login that has no accepted fingerprints all the same.
+    public var unusableKnownKey: String?
+    /// The fingerprints that are refused even if they are accepted, each with the file that revokes it.
+    public var revokedKeys: [String: String] = [:]
     /// If nil, scripts run as the login user.
     public var sudo: Sudo?
 
