@@ -48,8 +48,9 @@ import Testing
     @Test(.enabled(if: geteuid() == 0, "changing owners needs root")) func adoptsFoldersThatThreadsCreateAtTheSameTime() throws {
         let user = try #require(SudoUser(environment: Self.environment, effectiveUser: 0))
         let files = FileSystem(syncsNewFolders: false, sudoUser: user)
-        let home = FileManager.default.temporaryDirectory.appendingPathComponent("slipway-sudo-\(UUID().uuidString)").path
-        defer { try? FileManager.default.removeItem(atPath: home) }
+        let root = FileManager.default.temporaryDirectory.appendingPathComponent("slipway-sudo-\(UUID().uuidString)").path
+        defer { try? FileManager.default.removeItem(atPath: root) }
+        let home = "\(root)/home"
         try files.createFolder(home)
         try files.setOwner(home, user.uid, group: user.gid)
 

@@ -19,9 +19,9 @@ import Testing
     }
 
     enum Writer: CaseIterable, Sendable {
-        case kubeconfig, plan, terraform, report, issuer, manual, key, store
+        case kubeconfig, plan, terraform, report, issuer, manual, key
 
-        /// The names that the command writes to in its output folder. A report never replaces a file, and the others are folders.
+        /// The names that the command writes to in its output folder. A report never replaces a file, and an issuer has a subfolder.
         fileprivate var files: [String] {
             switch self {
             case .kubeconfig: ["out", "out.slipway-lock", "out.slipway-new"]
@@ -29,7 +29,7 @@ import Testing
             case .terraform: ["main.tf"]
             case .manual: ["slipway.1"]
             case .key: ["out"]
-            case .report, .issuer, .store: []
+            case .report, .issuer: []
             }
         }
 
@@ -42,7 +42,6 @@ import Testing
             case .issuer: ["export", "issuer", "demo", "--out", folder]
             case .manual: ["man", folder]
             case .key: ["state", "rotate-key", "--new-key-file", "\(folder)/out"]
-            case .store: LifecycleTests.create + ["--state", "\(folder)/state"]
             }
         }
     }
@@ -56,6 +55,12 @@ import Testing
                 spec = try shell.write(await shell.run(["create", "cluster", "net", "--dry-run"] + flags).output, to: "net.yaml")
             }
             try await expectRefusals(of: writer.files, in: shell) { await shell.run(writer.arguments(writingTo: $0, spec: spec)) }
+        }
+    }
+
+    @Test func storeIsNotRedirected() async throws {
+        try await Shell.with { shell in
+            try await expectRefusals(of: [], in: shell) { await shell.run(LifecycleTests.create + ["--state", "\($0)/state"]) }
         }
     }
 

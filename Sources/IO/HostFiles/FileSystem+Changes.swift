@@ -5,6 +5,7 @@ import Glibc
 extension FileSystem {
     /// Creates a folder and any missing parents. An existing folder is left unchanged.
     public func createFolder(_ path: String, mode: UInt16 = 0o700) throws {
+        try OutputPath.check(path)
         if let there = status(path, followsLinks: true) {
             guard there.isFolder else {
                 throw SlipwayError(.failed, doing: "creating the folder \(path)", cause: "the path exists and is not a folder")
@@ -15,11 +16,16 @@ extension FileSystem {
         if parent != path { try createFolder(parent, mode: mode) }
         try before(.createFolder, path)
         do {
-            try SudoUser.createFolder(path, mode: mode, for: sudoUser)
-            // The umask may have cleared the group and other permissions.
-            if mode & 0o077 != 0 { try setMode(path, mode) }
+            let folder = try OutputPath(URL(fileURLWithPath: path, isDirectory: true).path, followsLink: false, for: sudoUser)
+            if try !folder.createFolder(mode: mode) {
+                try OutputPath.check(path)
+            } else if mode & 0o077 != 0 {
+                // The umask may have cleared the group and other permissions.
+                let created = try folder.open(O_RDONLY | O_DIRECTORY)
+                try SystemError.check(path) { fchmod(created.number, mode_t(mode)) }
+            }
         } catch let error as SystemError {
-            guard error.number == EEXIST else { throw failure("creating the folder", error) }
+            throw failure("creating the folder", error)
         }
         if syncsNewFolders { try syncFolder(parent) }
     }
@@ -130,13 +136,12 @@ extension FileSystem {
     private func copy(_ path: String, _ other: String) throws -> Bool {
         guard let bytes = try read(path) else { throw failure("opening", SystemError(path, ENOENT)) }
         let file: Descriptor
-        do throws(SystemError) {
-            file = try Descriptor(other, O_WRONLY | O_CREAT | O_EXCL)
-        } catch {
+        do {
+            file = try OutputPath(other, followsLink: false, for: sudoUser).open(O_WRONLY | O_CREAT | O_EXCL)
+        } catch let error as SystemError {
             if error.number == EEXIST { return false }
             throw failure("creating", error)
         }
-        sudoUser?.adopt(other)
         try fill(file, other, bytes)
         return true
     }

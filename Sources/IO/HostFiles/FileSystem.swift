@@ -32,14 +32,13 @@ public struct FileSystem: Sendable {
         self.before = before
     }
 
-    /// Opens a file. Returns nil if it doesn't exist and `flags` don't create it.
+    /// Opens a file. Returns nil if it doesn't exist and `flags` don't create it. Writers get the checks of `OutputPath`.
     public func open(_ path: String, _ flags: Int32) throws -> Descriptor? {
         try before(flags & O_CREAT == 0 ? .open : .create, path)
-        do throws(SystemError) {
-            let file = try Descriptor(path, flags)
-            if flags & O_CREAT != 0 { sudoUser?.adopt(path) }
-            return file
-        } catch {
+        do {
+            if flags & (O_WRONLY | O_RDWR | O_CREAT) == 0 { return try Descriptor(path, flags) }
+            return try OutputPath(path, followsLink: flags & O_EXCL == 0, for: sudoUser).open(flags)
+        } catch let error as SystemError {
             if error.isMissing { return nil }
             throw failure("opening", error)
         }

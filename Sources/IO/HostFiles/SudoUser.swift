@@ -26,14 +26,19 @@ public struct SudoUser: Sendable, Equatable {
     }
 
     /// Calls `mkdir`, and adopts the new folder for `user`. Use this for every folder that other threads may write to.
-    static func createFolder(_ path: String, mode: UInt16, for user: SudoUser?) throws(SystemError) {
-        func create() throws(SystemError) {
-            guard mkdir(path, mode_t(mode)) == 0 else { throw SystemError(path) }
+    /// - Returns: False if the name is taken.
+    static func createFolder(_ name: String, in parent: Descriptor, mode: UInt16, for user: SudoUser?) throws(SystemError) -> Bool {
+        func create() throws(SystemError) -> Bool {
+            if mkdirat(parent.number, name, mode_t(mode)) == 0 { return true }
+            let failure = errno
+            guard failure == EEXIST else { throw SystemError(parent.path, failure) }
+            return false
         }
         guard let user else { return try create() }
-        try adoption.withLock { (_: inout sending ()) throws(SystemError) in
-            try create()
-            user.changeOwner(path)
+        return try adoption.withLock { (_: inout sending ()) throws(SystemError) in
+            guard try create() else { return false }
+            user.changeOwner(name, in: parent.number)
+            return true
         }
     }
 
@@ -41,22 +46,24 @@ public struct SudoUser: Sendable, Equatable {
     ///
     /// Failures are ignored, because some file systems have no owners and the entry is still usable.
     public func adopt(_ path: String) {
-        Self.adoption.withLock { _ in changeOwner(path) }
+        let url = URL(fileURLWithPath: path)
+        guard let folder = try? Descriptor(url.deletingLastPathComponent().path, O_RDONLY | O_DIRECTORY) else { return }
+        adopt(url.lastPathComponent, in: folder)
     }
 
-    private func changeOwner(_ path: String) {
-        let url = URL(fileURLWithPath: path)
-        let folder = open(url.deletingLastPathComponent().path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-        guard folder >= 0 else { return }
-        defer { close(folder) }
+    func adopt(_ name: String, in folder: Descriptor) {
+        Self.adoption.withLock { _ in changeOwner(name, in: folder.number) }
+    }
+
+    private func changeOwner(_ name: String, in folder: Int32) {
         var parent = stat()
         var entry = stat()
         guard fstat(folder, &parent) == 0, parent.st_uid == uid,
-            fstatat(folder, url.lastPathComponent, &entry, AT_SYMLINK_NOFOLLOW) == 0, entry.st_uid == 0,
+            fstatat(folder, name, &entry, AT_SYMLINK_NOFOLLOW) == 0, entry.st_uid == 0,
             // A hard link may be a second name for a system file.
             entry.st_mode & S_IFMT == S_IFDIR || entry.st_nlink == 1
         else { return }
-        _ = fchownat(folder, url.lastPathComponent, uid, gid, AT_SYMLINK_NOFOLLOW)
+        _ = fchownat(folder, name, uid, gid, AT_SYMLINK_NOFOLLOW)
     }
 
     /// Adopts a new folder and everything in it.

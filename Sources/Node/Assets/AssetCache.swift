@@ -95,6 +95,7 @@ public struct AssetCache: Sendable {
 
     private func intact(_ digest: String, at path: String) async throws -> AssetFile? {
         try await BlockingWork.run { () throws -> AssetFile? in
+            try OutputPath.check(path)
             do {
                 let found = try SHA256Text.ofFile(path)
                 return found.digest == digest ? AssetFile(path: path, sha256: digest, size: found.size) : nil

@@ -6,21 +6,25 @@ import HostFiles
 /// A cache file that is being written. It has a temporary name, is locked, and is hashed as it grows. It starts with any partial content
 /// from an earlier attempt, possibly by another process. All calls block.
 struct CacheFile: Sendable {
-    let path: String
+    private let target: OutputPath
     /// The temporary file. It is unlocked explicitly, because a child process may briefly hold it open.
     private let file: Descriptor
     private var hash = SHA256()
     private(set) var size = 0
 
-    private var part: String { "\(path).part" }
+    var path: String { target.path }
+    private var part: OutputPath { target.appending(".part") }
 
     /// Returns nil if this or another process is already writing the file.
     init?(replacing path: String) throws {
-        self.path = path
-        let part = "\(path).part"
-        try Folders.create(String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)]), mode: 0o755)
-        file = try Descriptor(part, O_RDWR | O_CREAT, mode: 0o644)
-        SudoUser.current?.adopt(part)
+        target = try OutputPath(path, followsLink: false, creatingFolders: 0o755)
+        let part = target.appending(".part")
+        // The file is written in place, which through a link of either kind would change another file.
+        if try part.status()?.kind == .link { part.remove() }
+        file = try part.open(O_RDWR | O_CREAT, mode: 0o644)
+        var found = stat()
+        if fstat(file.number, &found) == 0, found.st_nlink > 1, part.remove() { return nil }
+        guard found.st_nlink <= 1 else { throw SystemError(part.path, EMLINK) }
         guard try file.tryLock() else { return nil }
         do {
             // The file may have been renamed or replaced before the lock was acquired.
@@ -50,8 +54,8 @@ struct CacheFile: Sendable {
     mutating func clear() throws {
         hash = SHA256()
         size = 0
-        try SystemError.check(part) { ftruncate(file.number, 0) }
-        try SystemError.check(part) { lseek(file.number, 0, SEEK_SET) }
+        try SystemError.check(file.path) { ftruncate(file.number, 0) }
+        try SystemError.check(file.path) { lseek(file.number, 0, SEEK_SET) }
     }
 
     mutating func append(_ bytes: [UInt8]) throws {
@@ -68,15 +72,15 @@ struct CacheFile: Sendable {
         guard digest == expected else {
             throw SlipwayError(.failed, doing: "storing \(path)", cause: "its SHA-256 is \(digest), not \(expected)")
         }
-        try SystemError.check(part) { fsync(file.number) }
-        try SystemError.check(path) { rename(part, path) }
+        try SystemError.check(file.path) { fsync(file.number) }
+        try part.rename(to: target)
         file.unlock()
         return AssetFile(path: path, sha256: digest, size: size)
     }
 
     /// Releases the lock, and either keeps the partial content for the next attempt or removes it.
     func abandon(keeping: Bool) {
-        if !keeping || (try? file.status().size) ?? 0 == 0 { unlink(part) }
+        if !keeping || (try? file.status().size) ?? 0 == 0 { part.remove() }
         file.unlock()
     }
 

@@ -68,22 +68,20 @@ public enum MirrorFolder {
         let (path, checksums) = ("\(base)/\(file.path)", "\(base)/\(file.checksums)")
         do {
             try await BlockingWork.run {
-                let manager = FileManager.default
-                try Folders.create((path as NSString).deletingLastPathComponent)
+                try OutputPath.check(path)
                 if (try? SHA256Text.ofFile(path).digest) != asset.sha256 {
-                    let staged = "\(path).new"
-                    try? manager.removeItem(atPath: staged)
-                    try manager.copyItem(atPath: asset.path, toPath: staged)
-                    try manager.setAttributes([.posixPermissions: 0o755], ofItemAtPath: staged)
-                    SudoUser.current?.adopt(staged)
-                    try SystemError.check(path) { rename(staged, path) }
+                    let source = try Descriptor(reading: asset.path)
+                    try replace(path) { copy in
+                        while case let piece = try source.read(upTo: 1 << 20), !piece.isEmpty { try copy.write(piece) }
+                        try SystemError.check(path) { fchmod(copy.number, 0o755) }
+                    }
                 }
                 // One checksum file may list several files.
                 let others = ((try? SmallFile.text(at: checksums)) ?? "").split(separator: "\n")
                     .filter { !$0.hasSuffix("  \(file.name)") }
                 try write((others + ["\(asset.sha256)  \(file.name)"]).joined(separator: "\n") + "\n", to: checksums)
             }
-        } catch {
+        } catch let error where !(error is SlipwayError) {
             throw SlipwayError(
                 .failed, doing: "writing the mirror \(folder)", cause: SystemErrorText.of(error),
                 hint: "free up space or fix the permissions there")
@@ -91,7 +89,21 @@ public enum MirrorFolder {
     }
 
     private static func write(_ text: String, to path: String) throws {
-        try Data(text.utf8).write(to: URL(fileURLWithPath: path), options: .atomic)
-        SudoUser.current?.adopt(path)
+        try replace(path) { file in
+            try file.write(Array(text.utf8))
+            try SystemError.check(path) { fsync(file.number) }
+        }
+    }
+
+    /// Replaces a file atomically, and creates its folder if it is missing.
+    private static func replace(_ path: String, fill: (Descriptor) throws -> Void) throws {
+        let target = try OutputPath(path, followsLink: false, creatingFolders: 0o777)
+        let old = try target.status()
+        let staged = target.appending(".new")
+        if try staged.status() != nil { staged.remove() }
+        let file = try staged.open(O_WRONLY | O_CREAT | O_EXCL, mode: 0o666)
+        if let old, old.kind == .file { _ = fchmod(file.number, mode_t(old.mode)) }
+        try fill(file)
+        try staged.rename(to: target)
     }
 }

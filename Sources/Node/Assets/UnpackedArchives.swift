@@ -32,6 +32,8 @@ public final class UnpackedArchives: Sendable {
     /// Returns the digests of an archive's files, or nil if it hasn't been unpacked or a file has changed.
     private func intact(_ folder: String) async throws -> [String: String]? {
         try await BlockingWork.run {
+            // Whoever wrote the folder also wrote the digests in it.
+            try OutputPath.check("\(folder)/\(Self.list)")
             guard let list = try? Data(Descriptor(reading: "\(folder)/\(Self.list)").readAll(limit: .small)),
                 let digests = try? JSONDecoder().decode([String: String].self, from: list),
                 digests.allSatisfy({ (try? SHA256Text.ofFile("\(folder)/\($0.key)").digest) == $0.value })

@@ -7,15 +7,16 @@ import HostFiles
 /// Edits a text file that other programs also edit. Slipway's edits are serialized within and across processes, and the result is readable
 /// only by its owner. Symbolic links are preserved and their target is edited. All methods block.
 struct ExclusiveEdit {
-    /// The path after resolving symbolic links.
-    private let path: String
+    private let target: OutputPath
     private let doing: String
 
     /// - Parameter change: Maps the old text to the new text; nil means no file. Called again if a program that ignores the lock changes
     ///   the file in the meantime.
     static func run(_ path: String, doing: String, _ change: (String?) throws -> String?) throws {
         do {
-            try ExclusiveEdit(path: UserFile.target(of: path), doing: doing).run(change)
+            let target = try OutputPath(path, creatingFolders: 0o700)
+            guard !target.isStream else { throw SlipwayError(.failed, doing: doing, cause: "\(path) is not a file", hint: hint) }
+            try ExclusiveEdit(target: target, doing: doing).run(change)
         } catch let problem as UserFile.Problem {
             throw SlipwayError(.failed, doing: doing, cause: "\(path): \(problem)", hint: hint)
         } catch let error as SystemError {
@@ -26,11 +27,10 @@ struct ExclusiveEdit {
     private static let hint = "set $KUBECONFIG to another file"
 
     private func run(_ change: (String?) throws -> String?) throws {
-        try createFolder()
         let lock = try lock()
         defer {
             // Unlink before unlocking, so that a waiter sees that its lock file was removed and creates a new one.
-            if lock.isSeparateFile { unlink(lockPath) }
+            if lock.isSeparateFile { lockPath.remove() }
             lock.file.unlock()
         }
         while try !finish(change) {}
@@ -38,19 +38,19 @@ struct ExclusiveEdit {
 
     /// Attempts the edit. Returns false if another process changed the file in the meantime.
     private func finish(_ change: (String?) throws -> String?) throws -> Bool {
-        let before = status()
+        let before = try target.status()
         let old = try read()
         let new = try change(old)
         guard new != old else { return true }
         guard let new else {
-            guard status() == before else { return false }
+            guard try target.status() == before else { return false }
             // If the file can't be removed, empty it.
-            if unlink(path) != 0 { try UserFile.write([], to: path) }
+            if !target.remove() { try UserFile.Draft([], for: target, mode: nil, tag: "new").commit() }
             return true
         }
-        let draft = try UserFile.Draft(Array(new.utf8), for: path, mode: 0o600, tag: "new")
+        let draft = try UserFile.Draft(Array(new.utf8), for: target, mode: 0o600, tag: "new")
         // kubectl and other tools ignore the lock, so don't overwrite what they wrote in the meantime.
-        guard status() == before else {
+        guard (try? target.status()) == before else {
             draft.discard()
             return false
         }
@@ -60,7 +60,7 @@ struct ExclusiveEdit {
 
     // MARK: Lock
 
-    private var lockPath: String { path + ".slipway-lock" }
+    private var lockPath: OutputPath { target.appending(".slipway-lock") }
 
     private struct Lock {
         let file: Descriptor
@@ -80,39 +80,23 @@ struct ExclusiveEdit {
     /// Opens the lock file. Falls back to the edited file if that is a device, or if the folder is read-only and so the file can't be
     /// replaced.
     private func openLock() throws -> Lock {
-        if isPlain {
-            do throws(SystemError) {
-                let file = try Descriptor(lockPath, O_CREAT | O_RDWR | O_NOFOLLOW)
-                SudoUser.current?.adopt(lockPath)
-                return Lock(file: file, isSeparateFile: true)
-            } catch {
-                guard [EACCES, EPERM, EROFS].contains(error.number), status() != nil else { throw error }
+        let status = try target.status()
+        if status == nil || status?.kind == .file {
+            do {
+                return Lock(file: try lockPath.open(O_CREAT | O_RDWR), isSeparateFile: true)
+            } catch let error as SystemError {
+                guard [EACCES, EPERM, EROFS].contains(error.number), status != nil else { throw error }
             }
         }
-        return Lock(file: Descriptor(taking: try UserFile.open(path, O_RDONLY), path), isSeparateFile: false)
+        return Lock(file: try target.open(O_RDONLY), isSeparateFile: false)
     }
 
     // MARK: File
 
-    private func createFolder() throws {
-        let folder = (path as NSString).deletingLastPathComponent
-        do {
-            try Folders.create(folder, mode: 0o700)
-        } catch {
-            throw SlipwayError(.failed, doing: doing, cause: "the folder \(folder) cannot be created", hint: Self.hint)
-        }
-    }
-
-    /// True for a regular or missing file; false for a device such as /dev/null.
-    private var isPlain: Bool { status().map { $0.kind == .file } ?? true }
-
-    /// Returns the file's status, which differs after every change, or nil if there is no file.
-    private func status() -> FileStatus? { FileSystem().status(path, followsLinks: true) }
-
     private func read() throws -> String? {
-        guard status() != nil else { return nil }
-        guard let text = String(validating: try UserFile.read(path), as: UTF8.self) else {
-            throw SlipwayError(.failed, doing: doing, cause: "\(path) cannot be read as text", hint: Self.hint)
+        guard try target.status() != nil else { return nil }
+        guard let text = String(validating: try target.open(O_RDONLY).readAll(limit: .document), as: UTF8.self) else {
+            throw SlipwayError(.failed, doing: doing, cause: "\(target.path) cannot be read as text", hint: Self.hint)
         }
         return text
     }

@@ -29,7 +29,7 @@ struct ExportIssuer: AsyncParsableCommand {
             do {
                 try Folders.create(URL(fileURLWithPath: file).deletingLastPathComponent().path)
                 try UserFile.write(try document.bytes(), to: file)
-            } catch {
+            } catch let error where !(error is SlipwayError) {
                 throw SlipwayError(
                     .failed, doing: "writing \(file)", cause: (error as? UserFile.Problem)?.writeMessage ?? SystemErrorText.of(error),
                     hint: "choose another folder with --out")

@@ -18,7 +18,7 @@ struct ManPages: AsyncParsableCommand {
             for page in pages {
                 try UserFile.write(Array(page.text.utf8), to: "\(folder)/\(page.file)")
             }
-        } catch {
+        } catch let error where !(error is SlipwayError) {
             throw SlipwayError(
                 .failed, doing: "writing the manual pages to \(folder)",
                 cause: (error as? UserFile.Problem)?.writeMessage ?? SystemErrorText.of(error))

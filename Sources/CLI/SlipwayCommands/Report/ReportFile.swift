@@ -9,6 +9,7 @@ struct ReportFile {
 
     /// Fails early if the file can't be created, because collecting a report may take minutes.
     func checkAvailable() throws {
+        do { _ = try OutputPath(path, followsLink: false) } catch let error as SystemError { throw failure(error.number) }
         var status = stat()
         guard lstat(path, &status) != 0 else { throw failure(EEXIST) }
         guard errno == ENOENT else { throw failure(errno) }
@@ -17,16 +18,18 @@ struct ReportFile {
     }
 
     func write(_ bytes: [UInt8]) throws {
-        // O_EXCL also refuses a symbolic link, and a file that appeared after the check.
-        let descriptor = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
-        guard descriptor >= 0 else { throw failure(errno) }
-        defer { close(descriptor) }
-        SudoUser.current?.adopt(path)
-        do throws(UserFile.Problem) {
-            try UserFile.send(bytes, to: descriptor)
-            guard fsync(descriptor) == 0 else { throw UserFile.Problem(number: errno) }
-        } catch {
-            unlink(path)
+        do {
+            let target = try OutputPath(path, followsLink: false)
+            // O_EXCL also refuses a symbolic link, and a file that appeared after the check.
+            let file = try target.open(O_WRONLY | O_CREAT | O_EXCL)
+            do {
+                try file.write(bytes)
+                try SystemError.check(path) { fsync(file.number) }
+            } catch {
+                target.remove()
+                throw error
+            }
+        } catch let error as SystemError {
             throw failure(error.number)
         }
     }

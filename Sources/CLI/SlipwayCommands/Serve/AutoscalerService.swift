@@ -1,4 +1,5 @@
 import ClusterModel
+import HostFiles
 import Operations
 import Planning
 import UnaryRPC
@@ -9,7 +10,11 @@ struct AutoscalerService: Sendable {
 
     let scaler: PoolScaler
 
-    func listen(at path: String) async throws -> RPCServer { try await RPCServer(path: path) { try route($0, $1) } }
+    func listen(at path: String) async throws -> RPCServer {
+        // The server reports a folder that can't be created.
+        do { _ = try OutputPath(path, creatingFolders: 0o700, for: nil) } catch is SystemError {}
+        return try await RPCServer(path: path) { try route($0, $1) }
+    }
 
     /// Returns the client's socket of a new connection.
     func connect() async throws -> Int32 { try await RPCServer.connect { try route($0, $1) } }

@@ -39,17 +39,6 @@ enum UserFile {
 
     // MARK: Shared helpers
 
-    /// Follows symbolic links to their final target, which doesn't have to exist.
-    static func target(of path: String) throws(Problem) -> String {
-        var path = absolute(path)
-        // The same limit as the kernel's.
-        for _ in 0..<40 {
-            guard let target = try? FileManager.default.destinationOfSymbolicLink(atPath: path) else { return path }
-            path = target.hasPrefix("/") ? target : (path as NSString).deletingLastPathComponent + "/" + target
-        }
-        throw Problem(number: ELOOP)
-    }
-
     static func absolute(_ path: String) -> String {
         path.hasPrefix("/") ? path : FileManager.default.currentDirectoryPath + "/" + path
     }

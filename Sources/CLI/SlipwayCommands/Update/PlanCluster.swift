@@ -82,7 +82,7 @@ struct PlanClusterCommand: AsyncParsableCommand {
     private func write(_ plan: PlanFile, to path: String, console: Console) throws {
         do {
             try UserFile.write([UInt8](plan.encoded()), to: path)
-        } catch {
+        } catch let error where !(error is SlipwayError) {
             throw SlipwayError(
                 .failed, doing: "writing the plan to \(path)",
                 cause: (error as? UserFile.Problem)?.writeMessage ?? SystemErrorText.of(error),

@@ -14,6 +14,7 @@ struct TerraformFolder {
         let file = "\(path)/\(Self.file)"
         do {
             try Folders.create(path)
+            try OutputPath.check(file)
             if FileManager.default.fileExists(atPath: file) {
                 let old = String(decoding: try UserFile.read(file), as: UTF8.self)
                 guard old.hasPrefix(TerraformNetwork.title(cluster)) else {

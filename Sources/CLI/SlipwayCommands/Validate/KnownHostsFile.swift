@@ -6,15 +6,14 @@ import HostFiles
 enum KnownHostsFile {
     static func add(_ keys: [UnknownHostKey]) throws {
         for (path, keys) in Dictionary(grouping: keys, by: \.file) {
-            // If this fails, the write reports the problem.
-            try? Folders.create((path as NSString).deletingLastPathComponent, mode: 0o700)
-            do throws(UserFile.Problem) {
-                var bytes = FileManager.default.fileExists(atPath: path) ? try UserFile.read(path) : []
+            do {
+                let file = try OutputPath(path, creatingFolders: 0o700)
+                var bytes = try file.status() == nil ? [] : try file.open(O_RDONLY).readAll(limit: .document)
                 if let last = bytes.last, last != UInt8(ascii: "\n") { bytes.append(UInt8(ascii: "\n")) }
                 try UserFile.write(bytes + keys.flatMap { "\($0.name) \($0.key)\n".utf8 }, to: path)
-            } catch {
+            } catch let error where !(error is SlipwayError) {
                 throw SlipwayError(
-                    .failed, doing: "adding host keys to \(path)", cause: error.description,
+                    .failed, doing: "adding host keys to \(path)", cause: (error as? SystemError)?.reason ?? "\(error)",
                     hint: "make the file writable, or put each host's `hostKey` into the spec")
             }
         }

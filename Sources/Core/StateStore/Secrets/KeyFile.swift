@@ -53,7 +53,9 @@ public struct KeyFile: Sendable, Equatable {
     public func rotate() throws -> (new: String, old: String) { try rotate(.store) }
 
     func rotate(_ files: FileSystem) throws -> (new: String, old: String) {
-        let target = KeyFile(path: URL(fileURLWithPath: path).resolvingSymlinksInPath().path)
+        var target = self
+        // A path that can't be followed is reported when it is opened.
+        do { target = KeyFile(path: try OutputPath(path).resolved) } catch is SystemError {}
         while let file = try files.open(target.path, O_RDONLY) {
             guard try files.status(of: file).kind == .file else {
                 throw refusal("a key can only be added to a regular file", hint: "specify the file that the key comes from with --key-file")
@@ -97,6 +99,7 @@ public struct KeyFile: Sendable, Equatable {
     /// Returns the key, creating it if there is none. If existing secrets need the key `neededID`, a missing file throws `.notFound`
     /// instead. Blocks.
     func loadOrCreate(neededID: String?, _ files: FileSystem = .store) throws -> (key: StoreKey, created: Bool) {
+        try OutputPath.check(path)
         if let key = try load(files) { return (key, false) }
         if let neededID { throw missing(neededID) }
         try files.createFolder(URL(fileURLWithPath: path).deletingLastPathComponent().path)

@@ -116,7 +116,10 @@ public struct SecretsKey: Sendable {
         if let envelope = document.envelope { return try opener(of: envelope, cluster: cluster) }
         var found = try keyFile.loadAll(files).map { (key: $0, place: keyFile.path) }
         // An interrupted rotation may have sealed some secrets with the successor.
-        if case .keyFile(let next) = successor { found += try next.loadAll(files).map { (key: $0, place: next.path) } }
+        if case .keyFile(let next) = successor {
+            try OutputPath.check(next.path)
+            found += try next.loadAll(files).map { (key: $0, place: next.path) }
+        }
         if let key = found.first(where: { $0.key.id == document.keyID }) { return key }
         guard let other = found.first else { throw keyFile.missing(document.keyID).at(Address(.secrets, cluster)) }
         throw document.wrongKey(other.key, at: other.place, cluster: cluster)
