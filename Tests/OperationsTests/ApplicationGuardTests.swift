@@ -362,18 +362,13 @@ import Testing
         }
     }
 
-    @Test func startWithNoPodToWaitForListsPodsOnceAndEnds() async throws {
+    @Test func startWithNoPodToWaitForListsPodsOnce() async throws {
         try await Self.two.copy { harness in
             try await stop(harness)
-            let lastStep = Mutex(Date.distantPast)
-            harness.events.watch { [simulator = harness.simulator, clock = harness.clock] event in
-                guard event.kind == .runFinished else { return }
-                lastStep.withLock { $0 = clock.now }
-                simulator.reads.clear()
+            harness.events.watch { [simulator = harness.simulator] event in
+                if event.kind == .runFinished { simulator.reads.clear() }
             }
             try await start(harness)
-            let waited = harness.clock.now.timeIntervalSince(lastStep.withLock { $0 })
-            #expect(waited < 3)
             #expect(harness.simulator.reads.all.count { $0 == "api pods" } == 1)
         }
     }

@@ -105,9 +105,10 @@ extension ClusterSession {
         let watched = await memory.runningApplications ?? []
         let latest = Mutex<[PodObservation]>([])
         do {
-            // The step that admitted each started node has waited for its kubelet's heartbeat, so no pause is needed here.
             _ = try await Interrupt.$current.withValue(context.interrupt) {
-                try await context.run.poll(every: .seconds(2), for: .seconds(Self.startTimeout)) { () -> Bool? in
+                // Kubelet reports on its pods after its first heartbeat. Until then, they show the status that they had before the stop.
+                if !started.isEmpty { try await context.run.pause(.seconds(3)) }
+                return try await context.run.poll(every: .seconds(2), for: .seconds(Self.startTimeout)) { () -> Bool? in
                     let since = Int(context.run.now().timeIntervalSince1970) - Self.startTimeout
                     let pods = try await cluster.pods(namespace: nil).filter { $0.application != nil && !$0.isFinished && !$0.isEnding }
                     latest.withLock { $0 = pods }
