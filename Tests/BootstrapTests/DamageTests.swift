@@ -20,7 +20,7 @@ import Testing
 
     @discardableResult
     private func run(_ script: String) async throws -> String {
-        let moved = ["/etc/", "/opt/slipway", "/proc/sys/", "/sys/module/", "/var/lib/"].reduce(script) {
+        let moved = ["/run/", "/etc/", "/opt/slipway", "/proc/sys/", "/sys/module/", "/var/lib/"].reduce(script) {
             $0.replacing($1, with: root.path + $1)
         }
         let result = try await Shell.run("PATH=\(root.path)/bin:$PATH\n" + moved)
@@ -47,6 +47,7 @@ import Testing
         try root.write(binaries.versionFileText, to: String(NodePaths.binariesVersion.dropFirst()))
         try root.write(Self.certificate, to: "var/lib/kubelet/pki/kubelet-client-current.pem")
         try root.write("{}", to: "etc/slipway/content.json")
+        for path in ["etc/resolv.conf", "run/slipway/resolv.conf"] { try root.write("nameserver 192.0.2.1\n", to: path) }
         try root.write("#!/bin/sh\necho \(NodeImages.pause)\necho docker.io/library/web:12\n", to: "bin/ctr", mode: 0o755)
         try root.write(
             "#!/bin/sh\n[ $1 = show ] && printf 'Id=%s\\nActiveState=active\\n\\n' containerd.service kubelet.service\n",
@@ -155,6 +156,60 @@ import Testing
         try root.write("#!/bin/sh\nmkdir -p \(root.path)/sys/module/$2\n", to: "bin/modprobe", mode: 0o755)
         try await run(try #require(RepairScript.commands(for: items)))
         #expect(try await observe().damagedFiles == [])
+    }
+
+    @Test(arguments: ["rm /run/slipway/resolv.conf", ": >/run/slipway/resolv.conf"])
+    func lostResolverFileRestartsKubelet(_ damage: String) async throws {
+        defer { root.remove() }
+        try await install()
+        try await run("echo nameserver 192.0.2.2 >/etc/resolv.conf")
+        #expect(try await observe().damagedFiles == [])
+        try await run(damage)
+        let facts = try await observe()
+        #expect(facts.damagedItems == [DamagedItem(.generatedFile, "/run/slipway/resolv.conf")])
+        #expect(content.effects(ofChanged: [], repairing: facts).restart == [.kubelet])
+    }
+
+    @Test(arguments: [(0, false), (1, true), (4, false)])
+    func missingEgressRuleRestartsKubelet(status: Int, isMissing: Bool) async throws {
+        defer { root.remove() }
+        try await install()
+        try root.write("POSTROUTING -j MASQUERADE\n", to: "run/slipway/egress")
+        try root.write("#!/bin/sh\nexit \(status)\n", to: "bin/iptables", mode: 0o755)
+        let facts = try await observe()
+        #expect(facts.damaged(.egressRule) == (isMissing ? ["MASQUERADE"] : []))
+        #expect(content.effects(ofChanged: [], repairing: facts).restart == (isMissing ? [.kubelet] : []))
+    }
+
+    @Test(arguments: ["rm /run/route", "echo 0 >/proc/sys/net/ipv4/conf/cni0/forwarding", "sed -i 's/ master cni0//' /run/links"])
+    func changedPodBridgeIsReported(_ damage: String) async throws {
+        defer { root.remove() }
+        try await install()
+        try root.write(
+            "#!/bin/sh\n[ $1 = show ] && printf 'Id=%s\\nActiveState=active\\n\\n' slipway-pod-bridge.service kubelet.service\n",
+            to: "bin/systemctl", mode: 0o755)
+        try root.write("#!/bin/sh\ncd \(root.path)/run\nif [ $2 = link ]; then cat links; else cat route; fi\n", to: "bin/ip", mode: 0o755)
+        try root.write("10.244.1.0/24 proto kernel\n", to: "run/route")
+        // The second link isn't a pod's.
+        try root.write("3: veth0a@if2: <UP> master cni0 state UP\n4: veth0b@if2: <UP> state UP\n", to: "run/links")
+        try root.write(#"{"interfaces":[{"name":"veth0a"}]}"#, to: "var/lib/cni/results/slipway-1-eth0")
+        try root.write("1\n", to: "proc/sys/net/ipv4/conf/cni0/forwarding")
+        try await run("ln -s ../slipway-pod-bridge.service /etc/systemd/system/multi-user.target.wants")
+        #expect(try await observe().damagedFiles == [])
+        try await run(damage)
+        #expect(try await observe().damagedItems == [DamagedItem(.bridge, "cni0")])
+    }
+
+    @Test func onlyLeasesWithoutASandboxAreReleased() async throws {
+        defer { root.remove() }
+        let leases = "var/lib/cni/networks/slipway"
+        for (name, text) in [("10.0.0.2", "aaa\r\neth0"), ("10.0.0.3", "bbb\r\neth0"), ("10.0.0.4", ""), ("lock", "")] {
+            try root.write(text, to: "\(leases)/\(name)")
+        }
+        try root.write("#!/bin/sh\nexit 1\n", to: "bin/ctr", mode: 0o755)
+        #expect(try await run("\(RepairScript.staleLeases); ls /\(leases)") == "10.0.0.2\n10.0.0.3\n10.0.0.4\nlock\n")
+        try root.write("#!/bin/sh\necho aaa\necho ccc\n", to: "bin/ctr", mode: 0o755)
+        #expect(try await run("\(RepairScript.staleLeases); ls /\(leases)") == "10.0.0.2\nlock\n")
     }
 
     @Test func everyKernelSettingOfTheScriptsIsListed() {

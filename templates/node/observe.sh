@@ -253,6 +253,36 @@ check_kernel() {
     done
 }
 
+# A deleted bridge comes back with the next pod, but without the links of the older pods. The runtime's results name those links.
+check_bridge() {
+    is_running slipway-pod-bridge.service || return
+    address=$(sed -n 's|.*BRIDGE_ADDRESS=\([0-9.]*\)/.*|\1|p' /etc/systemd/system/slipway-pod-bridge.service 2>/dev/null)
+    [ -n "$address" ] && links=$(ip -o link show type veth 2>/dev/null) || return
+    loose=$(echo "$links" | sed -n '/ master /d; s/^[0-9]*: \(veth[0-9a-f]*\)@.*/"\1"/p')
+    # The kernel has this route only while the bridge is up and has its address.
+    if [ -z "$(ip -4 route show dev cni0 src "$address" 2>/dev/null)" ] ||
+        { grep -qsx 0 /proc/sys/net/ipv4/conf/cni0/forwarding && grep -qsx 1 /proc/sys/net/ipv4/ip_forward; } ||
+        { [ -n "$loose" ] && grep -qsF "$loose" /var/lib/cni/results/slipway-*; }; then
+        echo "bridge cni0"
+    fi
+}
+
+# Kubelet reads this copy for each new pod. It isn't compared with its source, which DHCP may change at any time.
+check_resolver() {
+    grep -qs POD_RESOLV_CONF= /etc/systemd/system/kubelet.service || return
+    path=/run/slipway/resolv.conf source=/run/systemd/resolve/resolv.conf
+    [ -e "$source" ] || source=/etc/resolv.conf
+    if [ ! -f "$path" ] || { ! grep -qs '^nameserver' "$path" && grep -qs '^nameserver' "$source"; }; then echo "generated $path"; fi
+}
+
+check_egress() {
+    rule=$(cat /run/slipway/egress 2>/dev/null)
+    [ -n "$rule" ] || return
+    # Any other status means that the rules couldn't be read.
+    timeout 2 iptables -w -t nat -C $rule >/dev/null 2>&1
+    [ $? != 1 ] || echo "egress MASQUERADE"
+}
+
 check_units() {
     for unit in $running; do
         is_delivered "/etc/systemd/system/$unit" || continue
@@ -282,6 +312,9 @@ if [ -e /etc/slipway/content.json ] && is_delivered /etc/systemd/system/kubelet.
             check_images
             check_modules
             check_kernel
+            check_bridge
+            check_resolver
+            check_egress
             check_units "$@"
         fi
     } | while read -r item; do printf '"%s",' "$(json "$item")"; done)

@@ -27,6 +27,9 @@ extension DamagedItem.Kind {
         case .strayNetwork: "another network's configuration takes precedence over Slipway's: \(names)"
         case .disabledUnit: "units are disabled, and won't start at the next boot: \(names)"
         case .stoppedUnit: "units are stopped: \(names)"
+        case .bridge: "the pod bridge \(names) was deleted or changed, so pods are cut off"
+        case .generatedFile: "\(names) is missing or has no name server, so new pods don't start or can't look up names"
+        case .egressRule: "the \(names) rule for its pods is missing, so they can't reach anything outside the cluster"
         }
     }
 }

@@ -19,6 +19,12 @@ public struct DamagedItem: Sendable, Equatable, CustomStringConvertible {
         case disabledUnit = "disabled"
         /// A unit that should have started along with a service.
         case stoppedUnit = "stopped"
+        /// The pod bridge is missing or down, doesn't forward, or has lost its address or the link of a pod.
+        case bridge
+        /// A file under `/run` that kubelet's unit writes when it starts.
+        case generatedFile = "generated"
+        /// The rule that gives pods' outgoing packets the machine's address. Kubelet's unit adds it when it starts.
+        case egressRule = "egress"
     }
 
     public let kind: Kind

@@ -56,6 +56,16 @@ extension Store {
             // The plan starts the units that are enabled, and `validate` reports them as services.
             let isWanted = "[ $(systemctl is-enabled $u) = static ] && grep -q ^Restart=always \(NodePaths.units)/$u"
             return try await each("for u in $(\(units)); do \(isWanted) && echo $u; done") { "systemctl stop \($0)" }
+        case .bridge:
+            // Deleting it comes last, because a machine may get all of these at once.
+            let scripts = [
+                "sysctl -qw net.ipv4.conf.cni0.forwarding=0", "ip -4 address flush dev cni0", "ip link set cni0 down", "ip link del cni0",
+            ]
+            return scripts.map { Breakage(item: DamagedItem(kind, "cni0"), script: $0) }
+        case .generatedFile:
+            return try await each("sed -n 's/^Environment=POD_RESOLV_CONF=//p' \(NodePaths.units)/kubelet.service") { "rm \($0)" }
+        case .egressRule:
+            return try await each("grep -o MASQUERADE /run/slipway/egress") { _ in "iptables -w -t nat -D $(cat /run/slipway/egress)" }
         }
     }
 
