@@ -5,13 +5,14 @@
 #   POD_PREFIX   the prefix length of the pod range. With it, Services are tested from a network namespace on the bridge
 #   PEERS        NAME,BRIDGE[,POD...] for each machine to ping
 #   API_SERVICE  the address of the kubernetes Service
+#   API_SERVERS  NAME,ADDRESS,PORT for each of its endpoints
 #   PROXY        kube-proxy's health endpoint
 #   KUBELET      kubelet's health endpoint; containerd is tested with it
 #   DNS_SERVICE  the address of the DNS Service
 #   DNS_PODS     the addresses of this machine's DNS pods. Both get DNS_QUERY; ROOT_QUERY goes to OUTSIDE_DNS
 #   API_URL      the API's address in users' kubeconfigs
 #   FLOATING     an address that only one machine may hold
-#   WATCHED      names or patterns of the units that must not keep restarting
+#   WATCHED      names or patterns of the units that must not keep restarting. Their drop-ins are listed
 #   UNITS        UNIT,PORT for each control plane component
 #   DISKS        folders whose file systems are checked
 # shellcheck disable=SC2030,SC2031 # as_pod changes variables only for its own test
@@ -72,6 +73,15 @@ answers_ping() {
     return 1
 }
 
+# answers_tcp ADDRESS PORT: a refusal counts as an answer.
+answers_tcp() {
+    for _ in 1 2; do
+        $enter timeout 2 socat -u OPEN:/dev/null "TCP4:$1:$2${SOURCE:+,bind=$SOURCE}" >/dev/null 2>&1
+        [ $? = 124 ] || return 0
+    done
+    return 1
+}
+
 test_peer() {
     name=$1 bridge=$2
     shift 2
@@ -83,10 +93,44 @@ test_peer() {
     # The bridge belongs to the machine. Only a packet to a pod is forwarded.
     result=ok
     for pod; do
-        answers_ping "$pod" && result=ok && break
-        result=pods
+        if answers_ping "$pod"; then
+            # Nothing listens on the discard port, so the pod's programs notice nothing.
+            answers_tcp "$pod" 9 && result=ok && break
+            result=no-tcp
+        elif [ "$result" = ok ]; then
+            result=pods
+        fi
     done
     echo "peer $name $result"
+}
+
+# Each link has a forwarding setting of its own. This tests the link that leads to a peer's pods.
+test_uplink() {
+    link=$(ip -4 route get "$2" 2>/dev/null | sed -n 's/.* dev \([^ ]*\).*/\1/p')
+    ! grep -qsx 0 "/proc/sys/net/ipv4/conf/$link/forwarding" || echo "link-forwarding $link"
+}
+
+# Prints the chains that have dropped packets, except those of Kubernetes and Slipway. That is no fault, but it may explain one.
+list_dropping_chains() {
+    for table in raw mangle filter; do timeout 2 iptables-save -c -t "$table" 2>/dev/null; done | awk '
+        { chain = "" }
+        /^:/ && $2 == "DROP" && $3 !~ /^.0:/ { chain = substr($1, 2) }
+        /^.[1-9][0-9]*:/ && / -j (DROP|REJECT)/ { chain = $3 }
+        chain != "" && chain !~ /^(KUBE|SLIPWAY)-/ && !seen[chain]++ { print "dropping", chain }'
+}
+
+# Prints the drop-ins that others added to the units, and whether they are among the spec's files.
+list_drop_ins() {
+    set -f
+    # shellcheck disable=SC2086 # a list
+    for path in $(systemctl show --value --property=DropInPaths -- $WATCHED); do
+        case $path in
+        */slipway-*.service.d/*) ;;
+        */slipway-*.conf) continue ;;
+        esac
+        if cut -c 67- /etc/slipway/content.sha256 2>/dev/null | grep -qxF "$path"; then origin=spec; else origin=machine; fi
+        echo "drop-in $path $origin"
+    done
 }
 
 test_service() {
@@ -94,6 +138,11 @@ test_service() {
         $enter socat -u OPEN:/dev/null "TCP4:$API_SERVICE:443${SOURCE:+,bind=$SOURCE},connect-timeout=1.5" 2>/dev/null && return
     done
     echo "service failed"
+}
+
+# Each connection to the Service goes to a random API server, so retries hide one that can't be reached.
+test_api_server() {
+    if answers_tcp "$2" "$3"; then echo "api-server $1 ok"; else echo "api-server $1 failed"; fi
 }
 
 http_status() { curl --silent --insecure --noproxy '*' --max-time 5 --output /dev/null --write-out '%{http_code}' "$1"; }
@@ -221,12 +270,15 @@ mtu=${MTU:-$bridge_mtu}
 has_pod='' pod_link='' enter=''
 if [ -n "$POD_PREFIX" ] && attach_pod 2>/dev/null; then has_pod=yes; fi
 for peer in $PEERS; do with_fields test_peer "$peer" & done
+for server in $API_SERVERS; do as_pod with_fields test_api_server "$server" & done
 for unit in $UNITS; do with_fields test_unit "$unit" & done
 for server in $DNS_PODS; do echo "dns $server $(response_code "$server" "$DNS_QUERY")" & done
 [ -z "$DNS_SERVICE" ] || as_pod test_dns_service &
 [ -z "$API_SERVICE" ] || as_pod test_service &
 [ -z "$API_URL" ] || test_api_url &
 [ -z "$WATCHED" ] || test_restarts &
+[ -z "$WATCHED" ] || list_drop_ins &
+[ -z "$PEERS" ] || with_fields test_uplink "${PEERS%% *}" &
 [ -z "$PROXY" ] || test_proxy &
 [ -z "$KUBELET" ] || test_kubelet &
 [ -z "$KUBELET" ] || test_containerd &
@@ -245,5 +297,6 @@ for folder in $DISKS; do
     stat --file-system --format "disk $folder $mode %a %S %d %c" "$folder"
 done
 wait
+[ -z "$SOURCE" ] || list_dropping_chains
 # The next pod with this address has another hardware address.
 [ -z "$pod_link" ] || ip neighbour del "$pod_address" dev cni0 2>/dev/null || :

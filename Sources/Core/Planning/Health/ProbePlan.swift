@@ -27,6 +27,10 @@ public enum ProbePlan {
         let hasDNS = pods == nil || ready.contains(where: \.isDNS)
         // A policy may admit only real pods to DNS. A roll reads neither pods nor policies.
         let mayPoseAsPod = pods != nil && !protectedNamespaces.contains(Validation.systemNamespace)
+        // The test of the Service covers a single API server.
+        let servers = sorted.filter { $0.role == .controlPlane && networked.contains($0.name) }
+        var apiServers: [String: IPv4Address] = [:]
+        for server in servers where pods != nil && servers.count > 1 { apiServers[server.name] = server.address }
 
         var probes: [String: MachineProbe] = [:]
         for machine in sorted {
@@ -41,6 +45,7 @@ public enum ProbePlan {
             guard spec.network.connectsPods else { continue }
             probe.source = machine.podCIDR.address(at: 1)
             if mayPoseAsPod, spec.runsWorkloads(on: machine.role) { probe.podPrefix = machine.podCIDR.prefix }
+            probe.apiServers = apiServers
             probe.mtu = spec.cloud.settings.podMTU
             let first = positions[machine.name].map { $0 + 1 } ?? 0
             probe.peers = (0..<min(peerCount, workers.count)).map { workers[(first + $0) % workers.count] }.compactMap { peer in

@@ -23,7 +23,7 @@ extension ProbeRules {
             report.conditions[index].passed = false
             report.isHealthy = false
         }
-        return report
+        return namingDropIns(in: report)
     }
 
     private var restartLoops: [Problem] {
@@ -34,7 +34,8 @@ extension ProbeRules {
 
     private var podStarts: [Problem] {
         PodStarts.failures(of: pods, events: probes.api?.startEvents ?? []).map { failure in
-            let unit = failure.isMount ? NodeService.kubelet : .containerd
+            // Any other error arose in kubelet, before it called the runtime.
+            let unit = !failure.isMount && failure.message.contains("rpc error") ? NodeService.containerd : .kubelet
             let plugin = failure.message.firstMatch(of: /plugin type="([^"]+)"/).map { String($0.1) }
             let isForeign = state.desired.spec.network.connectsPods && !["bridge", "portmap", "loopback"].contains(plugin ?? "bridge")
             return Problem(

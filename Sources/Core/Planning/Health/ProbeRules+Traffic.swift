@@ -18,14 +18,17 @@ extension ProbeRules {
             let isStarting = probes.machines[machine]?.result.uptime.map { $0 < Self.startupTime } == true
             problems.append(Problem(Address(.node, machine), cause, isStarting ? "it has just started; if this lasts, \(remedy)" : remedy))
         }
-        func checkFirewall(_ machine: String) -> String {
-            "look for a rule that drops pod traffic: \(ssh(machine, "iptables-save")); then check the firewall between the machines"
-        }
 
         for (machine, result) in results where !result.forwards {
             report(
                 machine, "IP forwarding is off, so its pods are cut off",
                 "turn it on: \(ssh(machine, "sysctl -w net.ipv4.ip_forward=1"))")
+        }
+        for (machine, result) in results {
+            guard let link = result.closedLink else { continue }
+            report(
+                machine, "IP forwarding is off on its link \(link), so other nodes can't reach its pods",
+                "turn it on: \(ssh(machine, "sysctl -w net/ipv4/conf/\(link)/forwarding=1"))")
         }
         for (machine, result) in results where !result.filtersBridge {
             report(
@@ -42,19 +45,33 @@ extension ProbeRules {
                     target, "full-size packets from \(first.source) don't reach its pods",
                     "compare the MTUs of its links with the network's: \(ssh(target, "ip link"))")
             } else {
-                report(target, "no other node reaches its pods (tried from \(first.source))", checkFirewall(target))
+                report(
+                    target, "no other node reaches its pods\(first.reach == .noTCP ? " over TCP" : "") (tried from \(first.source))",
+                    remedy(for: first.reach, on: target, peer: first.source))
             }
         }
         for ping in pings where ping.reach != .ok && !faulty.contains(ping.target) {
             let subject = ping.reach == .largePackets ? "full-size packets from its pods" : "its pods"
-            report(ping.source, "\(subject) can't reach the pods of \(ping.target)", checkFirewall(ping.source))
+            report(
+                ping.source, "\(subject) can't reach the pods of \(ping.target)\(ping.reach == .noTCP ? " over TCP" : "")",
+                remedy(for: ping.reach, on: ping.source, peer: ping.target))
         }
         let hasPodNetwork = problems.isEmpty
+
+        // A node that reaches no API server has a problem of its own.
+        for (machine, result) in results where !faulty.contains(machine) && result.apiServers.values.contains(true) {
+            for server in result.apiServers.filter({ !$0.value }).keys.sorted() {
+                report(
+                    server, "pods on \(machine) can't reach its API server, so some connections to the kubernetes Service fail",
+                    "allow TCP port \(NodePorts.api) from the nodes and their pods; \(firewallAdvice(on: [server, machine]))")
+            }
+        }
 
         // Restarting a kube-proxy that has lost its permissions doesn't help. The condition `controllers` reports that.
         for (machine, result) in results where probes.api?.missingPermissions[.proxy] == nil {
             let remedy = "restart kube-proxy: \(ssh(machine, "systemctl restart kube-proxy"))"
-            if !result.reachesService {
+            let missesAServer = Set(result.apiServers.values).count > 1
+            if !result.reachesService, !missesAServer {
                 report(machine, "its pods can't reach Services: the kubernetes Service doesn't answer there", remedy)
             } else if !result.isProxyHealthy {
                 report(machine, "kube-proxy fails its health check, so its Service rules are going stale", remedy)
@@ -72,6 +89,39 @@ extension ProbeRules {
         }
         let kubeletFailures = (probes.api?.kubeletFailures ?? [:]).filter { probes.machines[$0.key]?.result.hung.isEmpty != false }
         return problems + kubeletFailures.sorted { $0.key < $1.key }.map { unreachableKubelet(on: $0.key, cause: $0.value) }
+    }
+
+    /// Returns the remedy for pod traffic that is lost between two machines. It names a firewall only if something points to one.
+    private func remedy(for reach: MachineProbe.Result.Reach, on machine: String, peer: String) -> String {
+        let (cloud, ends) = (state.desired.spec.cloud, [machine, peer])
+        switch reach {
+        case .largePackets: return "compare the MTUs of its links with the network's: \(ssh(machine, "ip link"))"
+        case .noTCP: return "pings arrive, so allow TCP between pods too; \(firewallAdvice(on: ends))"
+        case .unreachable:
+            // Both hosts are up, but not even the tunnel's other end responds.
+            guard let port = cloud.hosts?.tunnel.port else { break }
+            return "allow the tunnel's UDP port \(port) between \(machine) and \(peer), on both and on the way; \(firewallAdvice(on: ends))"
+        case .ok, .pods: break
+        }
+        let routes = "compare its routes with those of a working node: \(ssh(machine, "ip route show table all"))"
+        if let evidence = droppedPackets(on: ends) { return "\(evidence); if none is for pods, \(routes)" }
+        guard cloud.provider.traits.createsMachines else { return "\(routes); if they match, reboot the host to set its network up again" }
+        return routes + (state.machines[machine].flatMap(state.replacementAdvice).map { "; if it stays broken, \($0)" } ?? "")
+    }
+
+    /// Returns where to look for a filter that the symptom has already shown to exist.
+    private func firewallAdvice(on machines: [String]) -> String {
+        droppedPackets(on: machines) ?? "to see its firewall: \(ssh(machines[0], "iptables-save -c"))"
+    }
+
+    /// Describes the first of the machines whose firewall has dropped packets.
+    private func droppedPackets(on machines: [String]) -> String? {
+        for machine in machines {
+            guard let chains = probes.machines[machine]?.result.droppingChains, !chains.isEmpty else { continue }
+            return "the firewall of \(machine) has dropped packets in \(chains.joined(separator: ", ")), so check those rules: "
+                + ssh(machine, "iptables-save -c")
+        }
+        return nil
     }
 
     /// Blames the firewall only if kubelet runs steadily and the connection itself fails.

@@ -198,7 +198,7 @@ public struct ProbeRules: Sendable {
                 problems.append(
                     Problem(
                         address, "all pod addresses of \(range) are taken, so no pod can start on it",
-                        "compare its pods with the leases: \(ssh(machine, "ls /var/lib/cni/networks/slipway"))"))
+                        "release those of pods that are gone: \(ssh(machine, script: RepairScript.staleLeases))"))
             }
         }
         return problems + closedPools()

@@ -24,6 +24,8 @@ public struct MachineProbe: Sendable {
     public var mtu: Int?
     public var peers: [Peer] = []
     public var apiService: IPv4Address?
+    /// The addresses of that Service's endpoints, by machine.
+    public var apiServers: [String: IPv4Address] = [:]
     /// The address that kube-proxy listens on. If it is set, kubelet and containerd are tested too.
     public var proxy: IPv4Address?
     public var dnsService: IPv4Address?
@@ -44,6 +46,7 @@ public struct MachineProbe: Sendable {
 
     public var script: String {
         let ports: [NodeService: Int] = [.scheduler: NodePorts.scheduler, .controllerManager: NodePorts.controllerManager]
+        let servers: [String] = apiServers.map { "\($0.key),\($0.value),\(NodePorts.api)" }.sorted()
         let variables: [(String, String?)] = [
             ("SOURCE", source?.description), ("MTU", mtu?.description),
             ("PEERS", peers.map { ([$0.name] + ([$0.bridge] + $0.pods).map(\.description)).joined(separator: ",") }.joined(separator: " ")),
@@ -54,7 +57,7 @@ public struct MachineProbe: Sendable {
             ("API_URL", apiURL), ("FLOATING", floatingAddress?.description), ("WATCHED", Self.watchedUnits),
             ("DNS_QUERY", Self.serviceQuery), ("ROOT_QUERY", Self.rootQuery), ("RESOLV_CONF", NodePaths.podResolvConf),
             ("UNITS", components.compactMap { unit in ports[unit].map { "\(unit.rawValue),\($0)" } }.joined(separator: " ")),
-            ("DISKS", disks.joined(separator: " ")),
+            ("DISKS", disks.joined(separator: " ")), ("API_SERVERS", servers.joined(separator: " ")),
         ]
         return Self.marker + variables.map { "\($0)=\(($1 ?? "").shellQuoted)\n" }.joined() + Self.template
     }
@@ -70,6 +73,8 @@ public struct MachineProbe: Sendable {
         result.components = result.components.filter { components.contains($0.key) }
         result.disks = disks.compactMap { folder in result.disks.first { $0.folder == folder } }
         result.restarting = result.restarting.filter { Self.isWatched($0.key) }
+        result.apiServers = result.apiServers.filter { apiServers[$0.key] != nil }
+        result.dropIns = result.dropIns.filter { Self.isWatched($0.unit) }
         if floatingAddress == nil { result.holdsFloatingAddress = nil }
         return result
     }
@@ -99,6 +104,27 @@ extension MachineProbe {
             case largePackets = "large-packets"
             /// The peer's bridge responds, but its pods don't.
             case pods
+            /// Its pods respond to pings, but TCP connections to them time out.
+            case noTCP = "no-tcp"
+        }
+
+        /// A file that changes one of Slipway's units, and isn't Slipway's.
+        public struct DropIn: Sendable, Equatable {
+            /// The unit's name without the suffix.
+            public var unit: String
+            public var path: String
+            /// Whether it is among the spec's `files`.
+            public var isFromSpec: Bool
+
+            /// Returns nil unless the path is that of a single service's drop-in, and is safe to put into a command.
+            init?(path: String, isFromSpec: Bool) {
+                guard path.isShortWord, let match = path.wholeMatch(of: /[a-z\/]+\/systemd\/[a-z.]+\/([^\/]+)\.service\.d\/[^\/]+\.conf/),
+                    path.hasPrefix("/")
+                else { return nil }
+                self.unit = String(match.1)
+                self.path = path
+                self.isFromSpec = isFromSpec
+            }
         }
 
         public struct Component: Sendable, Equatable {
@@ -122,6 +148,13 @@ extension MachineProbe {
         public var time: Int?
         public var peers: [String: Reach] = [:]
         public var reachesService = true
+        /// Whether each API server's machine answers connections from pods, by name.
+        public var apiServers: [String: Bool] = [:]
+        /// The link towards other nodes' pods, if forwarding is off on it.
+        public var closedLink: String?
+        /// The chains of the machine's own firewall that have dropped packets of any kind.
+        public var droppingChains: [String] = []
+        public var dropIns: [DropIn] = []
         public var isProxyHealthy = true
         /// The daemons that are active, but don't respond.
         public var hung: Set<NodeService> = []
@@ -156,6 +189,11 @@ extension MachineProbe {
                 case ("time", 2): time = Int(words[1])
                 case ("peer", 3): peers[words[1]] = Reach(rawValue: words[2])
                 case ("service", 2): reachesService = false
+                case ("api-server", 3): apiServers[words[1]] = words[2] == "ok"
+                case ("link-forwarding", 2): if words[1].isShortWord, !words[1].contains("/") { closedLink = words[1] }
+                case ("dropping", 2): if words[1].isShortWord, droppingChains.count < 4 { droppingChains.append(words[1]) }
+                case ("drop-in", 3):
+                    if dropIns.count < 32, let file = DropIn(path: words[1], isFromSpec: words[2] == "spec") { dropIns.append(file) }
                 case ("proxy", 2): isProxyHealthy = false
                 case ("hung", 2): if let daemon = NodeService(rawValue: words[1]) { hung.insert(daemon) }
                 case ("uptime", 2): uptime = Int(words[1])

@@ -1,0 +1,47 @@
+import Bootstrap
+import ClusterModel
+
+extension ProbeRules {
+    /// Returns the report with the drop-ins of each failing unit in its remedy, because a restart or an update would keep them in effect.
+    /// A drop-in is the user's, so it is no problem by itself, and Slipway never removes it.
+    func namingDropIns(in report: ValidationReport) -> ValidationReport {
+        var report = report
+        for index in report.conditions.indices {
+            report.conditions[index].problems = report.conditions[index].problems.map(namingDropIns(of:))
+        }
+        return report
+    }
+
+    private func namingDropIns(of problem: Problem) -> Problem {
+        guard let (machine, unit) = unit(behind: problem) else { return problem }
+        let dropIns = (probes.machines[machine]?.result.dropIns ?? []).filter { $0.unit == unit }
+        guard !dropIns.isEmpty else { return problem }
+        let (listed, manual) = (dropIns.filter(\.isFromSpec).map(\.path), dropIns.filter { !$0.isFromSpec }.map(\.path))
+        var steps: [String] = []
+        if !listed.isEmpty {
+            steps.append(
+                "take \(listed.joined(separator: ", ")) out of the spec's files and run: slipway update cluster \(state.name) --yes")
+        }
+        let moves = manual.map { "mv \($0) \($0)\(RepairScript.disabledSuffix)" }
+        let script = (moves + ["systemctl daemon-reload", "systemctl restart \(unit)"]).joined(separator: " && ")
+        steps.append("run: \(ssh(machine, script: script))")
+        var problem = problem
+        problem.remedy =
+            "\(unit) is changed by \(dropIns.map(\.path).joined(separator: ", ")); to try without, "
+            + "\(steps.joined(separator: "; then ")); otherwise \(problem.remedy)"
+        return problem
+    }
+
+    /// Returns the unit that a problem is about: the one at its address, or the one that its remedy restarts or reads the log of.
+    private func unit(behind problem: Problem) -> (machine: String, unit: String)? {
+        if let address = Address(text: problem.address), address.kind == .service {
+            let parts = address.name.split(separator: "/").map(String.init)
+            if parts.count == 2 { return (parts[0], parts[1]) }
+        }
+        let command = problem.remedy.firstMatch(of: /slipway ssh \S+ (\S+) -- (?:systemctl restart|journalctl -u) ([a-z-]+)/)
+        return command.map { (String($0.1), String($0.2)) }
+    }
+
+    /// Returns a command that runs a line of shell on a machine.
+    func ssh(_ machine: String, script: String) -> String { "\(command: "slipway ssh \(state.name) \(machine) -- \(script)")" }
+}
