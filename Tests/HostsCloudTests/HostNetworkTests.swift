@@ -65,6 +65,11 @@ import Testing
         #expect(try await peers(in: harness) == "broken on 192.0.2.1 (\(FloatingAddress.unit) is stopped)")
         try await publish(harness)
         #expect(harness.hosts.host(1).tableScript.contains("systemctl start \(FloatingAddress.unit)"))
+
+        harness.hosts.change(1) { ($0.survey, $0.tableScript) = (survey + "lacks keepalived\n", "") }
+        #expect(try await peers(in: harness) == "broken on 192.0.2.1 (keepalived is missing)")
+        try await publish(harness)
+        #expect(harness.hosts.host(1).tableScript.contains("--reinstall"))
     }
 
     @Test(arguments: [("used", "another device"), ("distant", "not on its LAN"), ("broadcast", "broadcast address")])

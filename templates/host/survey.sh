@@ -7,6 +7,7 @@ say peers "$kept/digest"
 # Environment: OWN_FILES and OWN_UNITS, those that come with a table of peers.
 if [ -e "$kept/digest" ]; then
     echo installed
+    [ -x /usr/sbin/keepalived ] || command -v keepalived >/dev/null || echo "lacks keepalived"
     # shellcheck disable=SC2086 # a list
     sha256sum $OWN_FILES 2>/dev/null | sed 's/^/checksum /'
     for path in $OWN_FILES; do [ ! -x "$path" ] || echo "executable $path"; done

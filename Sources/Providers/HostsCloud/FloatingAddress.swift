@@ -46,6 +46,10 @@ struct FloatingAddress {
             """
     }
 
+    /// Follows `script`. apt skips a package that it has installed, even if its program is gone.
+    static let reinstallScript =
+        #"[ -z "$(sh -c "$MISSING")" ] || run_apt install -qq --yes --reinstall --no-install-recommends --no-remove keepalived"#
+
     static let removalScript = """
         if [ -e \(unitPath) ]; then
             switch_off \(unit)

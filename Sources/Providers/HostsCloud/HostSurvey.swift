@@ -15,6 +15,7 @@ struct HostSurvey: Sendable, Equatable {
         /// The systemd state of each unit, such as `active`.
         var states: [String: String] = [:]
         var disabledUnits: Set<String> = []
+        var lacksKeepalived = false
     }
 
     /// The claim file, or nil if the host is unclaimed.
@@ -61,6 +62,7 @@ struct HostSurvey: Sendable, Equatable {
                 found.states[row[0]] = row[1]
                 if row.last == "disabled" { found.disabledUnits.insert(row[0]) }
             }
+            found.lacksKeepalived = facts.all("lacks").contains("keepalived")
             installation = found
         }
         wireGuardKey = facts.first("wireguard-key").flatMap(WireGuardKey.init)

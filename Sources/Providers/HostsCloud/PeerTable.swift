@@ -99,7 +99,7 @@ struct PeerTable: Sendable {
         }
         if let floating = FloatingAddress(on: member, of: cluster, inventory: inventory) {
             // Its script leaves a running unit alone, even one that was disabled or whose file it just put back.
-            lines += [floating.script, "systemctl enable --quiet \(FloatingAddress.unit)"]
+            lines += [floating.script, FloatingAddress.reinstallScript, "systemctl enable --quiet \(FloatingAddress.unit)"]
         } else if member.design.role == .controlPlane {
             lines.append(FloatingAddress.removalScript)
         }
@@ -130,7 +130,8 @@ extension PeerTable {
         if floating != nil, found.states[NodeService.apiserver.unit] == "active" { lasting.append(FloatingAddress.unit) }
         let stopped = lasting.filter { ["inactive", "failed"].contains(found.states[$0] ?? "") }
         let disabled = files.compactMap(Self.unit).filter(found.disabledUnits.contains)
-        return changed.map { "\($0) was changed" } + stopped.map { "\($0) is stopped" } + disabled.map { "\($0) is disabled" }
+        let missing: [String] = floating != nil && found.lacksKeepalived ? ["keepalived is missing"] : []
+        return missing + changed.map { "\($0) was changed" } + stopped.map { "\($0) is stopped" } + disabled.map { "\($0) is disabled" }
     }
 
     /// Returns the digest of the file that `putCommand` writes.
