@@ -68,7 +68,9 @@ public struct HealthWarnings: Sendable {
         return [
             warning(
                 "reboot", "\(listed) \(names.count == 1 ? "needs" : "need") a reboot to finish an update",
-                "preview it: slipway patch cluster \(state.name)")
+                state.desired.spec.cloud.provider == .local
+                    ? "restart the cluster: slipway stop cluster \(state.name) --yes; then: slipway start cluster \(state.name) --yes"
+                    : "preview it: slipway patch cluster \(state.name)")
         ]
     }
 
