@@ -114,6 +114,9 @@ struct HealthCheckTests {
             line: "node/$NODE: full-size packets from"),
         .firewall("a worker that doesn't forward", rules: ["FORWARD -i host0 -j DROP"], line: "node/$NODE: no other node reaches its pods"),
         .firewall(
+            "a worker that drops TCP", rules: ["FORWARD -i host0 -p tcp -j DROP"],
+            line: "node/$NODE: no other node reaches its pods over TCP"),
+        .firewall(
             "blocked DNS queries", rules: ["FORWARD -s $RANGE -p udp -m conntrack --ctorigdst 10.96.0.10 -j DROP"],
             line: "node/$NODE: its pods get no answer from the DNS Service"),
         .firewall(
