@@ -27,6 +27,8 @@ public struct ValidationReport: Codable, Sendable, Equatable {
             case outdatedContent
             /// A node keeps failing to start pods.
             case podStarts
+            /// Pods get no node, although the scheduler runs.
+            case scheduling
             /// The scheduler or the controller manager doesn't work.
             case controller(NodeService)
             /// The keeper leaves the other problems to the operator.

@@ -78,7 +78,7 @@ extension Simulator.Network {
 
     private static let listedKinds = [
         "apiservices": "APIService", "events": "Event", "endpointslices": "EndpointSlice", "jobs": "Job",
-        "networkpolicies": "NetworkPolicy",
+        "networkpolicies": "NetworkPolicy", "pods": "Pod",
         "mutatingwebhookconfigurations": "MutatingWebhookConfiguration", "services": "Service", "storageclasses": "StorageClass",
         "validatingwebhookconfigurations": "ValidatingWebhookConfiguration",
     ]

@@ -22,8 +22,9 @@ struct APIProber: Sendable {
         let selector = version?.isAtLeast(1, 33) == true ? "?fieldSelector=spec.type%3DLoadBalancer" : ""
         let more: [Test] = [
             test(\.startEvents) { try await startEvents(of: pods) },
-            test(\.deadWebhooks) { try await deadWebhooks(of: "validatingwebhookconfiguration") },
-            test(\.deadWebhooks) { try await deadWebhooks(of: "mutatingwebhookconfiguration") },
+            queueTest(pods),
+            webhookTest("validatingwebhookconfiguration"),
+            webhookTest("mutatingwebhookconfiguration"),
             test(\.apiServices) {
                 try await items("/apis/apiregistration.k8s.io/v1/apiservices?labelSelector=!kube-aggregator.kubernetes.io/automanaged")
             },
@@ -61,6 +62,17 @@ struct APIProber: Sendable {
         guard PodStarts.isAnySlow(among: pods, now: run.now()) else { return [] }
         return try await PodStarts.reasons.concurrentMap { try await items("/api/v1/events?limit=2000&fieldSelector=reason%3D\($0)") }
             .flatMap(\.self)
+    }
+
+    private func queueTest(_ pods: [PodObservation]) -> Test {
+        {
+            guard pods.contains(where: \.isStalled) else { return { _ in } }
+            let unplaced = try await items("/api/v1/pods?limit=500&fieldSelector=spec.nodeName%3D,spec.schedulerName%3Ddefault-scheduler")
+            // The scheduler holds these pods back, and doesn't say so in their status.
+            let holds = ["schedulingGates", "resourceClaims", "workloadRef", "schedulingGroup"]
+            let queued = unplaced.filter { pod in holds.allSatisfy { pod["spec"]?[$0] == nil } }.compactMap { $0["metadata"]?["uid"]?.text }
+            return { $0.queuedPods = Set(queued) }
+        }
     }
 
     private var schedulingTests: [Test] {
@@ -119,8 +131,24 @@ struct APIProber: Sendable {
         let byNode = Mutex<[String: String]>([:])
     }
 
-    private func deadWebhooks(of kind: String) async throws -> [Probes.Webhook] {
-        let webhooks = try await items("/apis/admissionregistration.k8s.io/v1/\(kind)s").flatMap { configuration in
+    private func webhookTest(_ kind: String) -> Test {
+        {
+            let configurations = try await items("/apis/admissionregistration.k8s.io/v1/\(kind)s")
+            let names = configurations.flatMap { configuration -> [(String, String)] in
+                let title = "\(kind)/\(configuration["metadata"]?["name"]?.text ?? "")"
+                return (configuration["webhooks"]?.elements ?? []).map { ($0["name"]?.text ?? "", title) }
+            }
+            let dead = try await deadWebhooks(in: configurations, of: kind)
+            return { api in
+                api.deadWebhooks += dead
+                // A name that several configurations use identifies none of them, and the remedy must not delete the wrong one.
+                api.webhookConfigurations.merge(names) { _, _ in "" }
+            }
+        }
+    }
+
+    private func deadWebhooks(in configurations: [JSONValue], of kind: String) async throws -> [Probes.Webhook] {
+        let webhooks = configurations.flatMap { configuration in
             (configuration["webhooks"]?.elements ?? []).compactMap { webhook -> Probes.Webhook? in
                 guard webhook["failurePolicy"] != "Ignore", webhook["rules"]?.elements.isEmpty == false,
                     let service = webhook["clientConfig"]?["service"]

@@ -8,7 +8,8 @@ extension ProbeRules {
         var report = report.adding(conditions)
         let controllers = Set(report.conditions.filter { $0.name == "controllers" }.flatMap(\.problems).map(\.address))
         let podStarts = podStarts.map { $0.marked(.podStarts) }
-        let symptoms = ["services": restartLoops.filter { !controllers.contains($0.address) }, "api": apiAddress, "nodes": podStarts]
+        var symptoms = ["services": restartLoops.filter { !controllers.contains($0.address) }, "api": apiAddress, "nodes": podStarts]
+        if let (condition, problem) = schedulingOutage, !isExplained(problem, in: report) { symptoms[condition] = [problem] }
         for index in report.conditions.indices {
             guard var found = symptoms[report.conditions[index].name], !found.isEmpty else { continue }
             var problems = report.conditions[index].problems
@@ -24,6 +25,13 @@ extension ProbeRules {
             report.isHealthy = false
         }
         return namingDropIns(in: report)
+    }
+
+    /// Whether the report already blames the scheduler, or the webhook that the problem names.
+    private func isExplained(_ scheduling: Problem, in report: ValidationReport) -> Bool {
+        let units = state.machines.controlPlane.map { "\(Address(.service, "\($0.name)/\(NodeService.scheduler.rawValue)"))" }
+        return report.distinctProblems.contains { $0.kind == .controller(.scheduler) || units.contains($0.address) }
+            || probes.api?.deadWebhooks.contains { scheduling.cause.contains("\"\($0.name)\"") } == true
     }
 
     private var restartLoops: [Problem] {

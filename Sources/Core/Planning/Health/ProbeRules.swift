@@ -151,10 +151,7 @@ public struct ProbeRules: Sendable {
 
     private var admissionOutage: Problem? {
         guard let refusal = probes.api?.podRefusal, Self.isOutage(refusal) else { return nil }
-        return Problem(
-            Address(.cluster, state.name), "no pod can be created: \(refusal)",
-            "find the webhook, then repair or uninstall it: "
-                + "\(state.kubectl) get validatingwebhookconfigurations,mutatingwebhookconfigurations")
+        return Problem(Address(.cluster, state.name), "no pod can be created: \(refusal)", webhookRemedy(for: refusal))
     }
 
     /// A quota or a policy may refuse the test pod on purpose. A webhook that can't be called refuses every pod.

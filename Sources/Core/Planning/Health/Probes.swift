@@ -43,6 +43,10 @@ public struct Probes: Sendable {
         public var podRefusal: String?
         /// The webhooks with `failurePolicy: Fail` whose Service has no ready endpoint.
         public var deadWebhooks: [Webhook] = []
+        /// The kubectl name of each webhook's configuration, by the webhook's name. It is empty if the name is ambiguous.
+        public var webhookConfigurations: [String: String] = [:]
+        /// The UIDs of the pods that wait for nothing but the default scheduler. They are read only while a pod `isStalled`.
+        public var queuedPods: Set<String> = []
         /// The APIService objects of aggregated APIs.
         public var apiServices: [JSONValue] = []
         /// Why the API server can't reach a kubelet, by node.

@@ -37,6 +37,7 @@ struct RootCauses {
     /// The fault of a node that is down, for each namespace with pods on it.
     private var namespaceFaults: [String: Int] = [:]
     private var workerFault: Int?
+    private var schedulingFault: Int?
 
     init(_ conditions: [ValidationReport.Condition], state: ClusterState, observation: Observation) {
         self.state = state
@@ -53,6 +54,7 @@ struct RootCauses {
             byCause[[finding.problem.address, finding.problem.cause]] = index
         }
         apiFault = controlPlaneFault
+        schedulingFault = findings.firstIndex { $0.problem.kind == .scheduling }
         var outages: [String: Int] = [:]
         for machine in state.machines.values where machine.isNode { outages[machine.name] = outage(of: machine.name) }
         workerFault = outages.filter { state.machines[$0.key]?.role == .worker }.values.min()
@@ -160,7 +162,7 @@ struct RootCauses {
 
     private func cause(ofPod title: String) -> Int? {
         guard let pod = pods[title] else { return nil }
-        guard let node = pod.node else { return workerFault }
+        guard let node = pod.node else { return (pod.isStalled ? schedulingFault : nil) ?? workerFault }
         return outage(of: node) ?? (pod.phase == "Pending" ? damage(on: node) : nil)
     }
 
