@@ -14,6 +14,13 @@ import Testing
         #expect(scenario.phase(after: 1200) == "held")
     }
 
+    @Test func stoppedEtcdIsNamedAfterItsNodeStopsBeingReady() {
+        var scenario = Scenario(workers: 1)
+        scenario.observation.machines[0].lacksEtcd = true
+        scenario.set(.notReady, "c")
+        #expect(scenario.after(120).problem?.hasPrefix("etcd is down on c") == true)
+    }
+
     /// The keeper's rules and their inputs, without running any operation.
     private struct Scenario {
         var observation: KeeperObservation

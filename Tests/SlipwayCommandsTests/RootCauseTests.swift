@@ -73,6 +73,19 @@ import Testing
         }
     }
 
+    @Test(arguments: [NodeService.etcd, .apiserver]) func controlPlaneServiceExplainsItsOwnNode(service: NodeService) async throws {
+        try await MatrixCluster(provider: .hosts, controlPlaneCount: 3).withCopy { shell in
+            let machine = try #require(shell.machines(.controlPlane).last).name
+            shell.simulator.machine(machine) {
+                $0.services[service] = "failed"
+                $0.healthyAt[.kubelet] = .distantFuture
+            }
+            let roots = try await validate(shell).rootProblems
+            #expect(roots.map(\.condition) == [service == .etcd ? "etcd" : "services"], "\(roots)")
+            #expect(roots.first?.consequences.contains { $0.address == "node/\(machine)" } == true, "\(roots)")
+        }
+    }
+
     /// After the operator's address has changed, replacing machines would only do harm.
     @Test func noMachineIsBlamedIfAllRefuseLogins() async throws {
         try await MatrixCluster(provider: .aws, controlPlaneCount: 1).withCopy { shell in

@@ -233,20 +233,26 @@ struct RootCauses {
         return find("etcd", Address(.etcd, machine))
     }
 
+    /// Returns the problem of a member that runs, but has lost touch with a quorum that still works.
+    private func isolatedEtcd(on machine: String) -> Int? {
+        guard observation.cluster.api.status == .ready, observation.hosts[machine]?.facts?.etcd?.leader == nil else { return nil }
+        return find("etcd", Address(.etcd, machine))
+    }
+
     private func dependencyFault(of unit: NodeService, on machine: String) -> Int? {
         switch unit {
         case .kubelet: fault(of: .podBridge, on: machine) ?? fault(of: .containerd, on: machine)
-        case .apiserver: stoppedEtcd(on: machine)
+        case .apiserver: stoppedEtcd(on: machine) ?? isolatedEtcd(on: machine)
         case .apiAddress, .controllerManager, .scheduler: fault(of: .apiserver, on: machine)
         case .podBridge, .containerd, .proxy, .etcd, .etcdBackup: nil
         }
     }
 
-    /// Returns the fault of a machine whose node isn't ready.
+    /// Returns the fault of a machine whose node isn't ready. A control plane machine's kubelet reports to its own API server.
     private func outage(of machine: String) -> Int? {
         guard !isUp(machine) else { return nil }
         return death(of: machine) ?? fault(of: .kubelet, on: machine) ?? dependencyFault(of: .kubelet, on: machine) ?? damage(on: machine)
-            ?? find("nodes", Address(.node, machine))
+            ?? fault(of: .apiserver, on: machine) ?? stoppedEtcd(on: machine) ?? find("nodes", Address(.node, machine))
     }
 
     private var controlPlaneFault: Int? {

@@ -37,8 +37,9 @@ public struct KeeperObservation: Sendable, Equatable {
 
         /// A short description of the machine's fault, for the keeper's messages.
         var fault: String {
-            guard condition == .healthy else { return "\(name) is \(condition.rawValue)" }
-            return lacksEtcd ? "etcd is down on \(name)" : "\(name) is \(needsAdmission ? "not admitted" : condition.rawValue)"
+            // Its kubelet reports through its own etcd member, so the node soon stops being ready.
+            if lacksEtcd, condition == .healthy || condition == .notReady && !isNew { return "etcd is down on \(name)" }
+            return "\(name) is \(condition == .healthy && needsAdmission ? "not admitted" : condition.rawValue)"
         }
     }
 

@@ -94,10 +94,10 @@ public struct KeeperRules: Sendable {
     /// Returns the verdict for failed machines other than workers, with the reason that the keeper leaves them alone.
     private func notRepaired(_ machines: [KeeperObservation.Machine]) -> KeeperVerdict {
         let obstacle: String =
-            if !observation.policy.controlPlane {
-                "repairs only workers"
-            } else if !observation.createsMachines {
+            if !observation.createsMachines {
                 "does not repair hosts"
+            } else if !observation.policy.controlPlane {
+                "repairs only workers"
             } else if machines.allSatisfy({ $0.role != .controlPlane }) {
                 "does not repair bastions"
             } else if machines.allSatisfy(\.isNew) {
