@@ -92,6 +92,26 @@ import Testing
             #expect(causes("floating held") == [])
             #expect(causes("floating free", failure: "no route").map { $0.hasPrefix("no machine holds the API's address") } == [true])
             #expect(causes("floating held", failure: "no route").map { $0.hasSuffix("the address in kubeconfigs: no route") } == [true])
+            #expect(causes("floating held", failure: "no route").first?.contains("\(Harness.controlPlaneNode), which holds") == true)
+        }
+    }
+
+    @Test func twoHoldersAreRestartedBeforeTheFirewallIsBlamed() async throws {
+        var cluster = Fixtures.cluster()
+        cluster.spec.controlPlane.count = 3
+        try await CreatedCluster(cluster).copy { harness in
+            let state = try await harness.state()
+            let clients = ClusterClients(
+                try harness.context.infrastructure(state.place), secrets: try await harness.store.readSecrets("demo"),
+                run: harness.clock.context)
+            let prober = Prober(clients: clients, run: harness.clock.context)
+            #expect(await prober.lastingAddressConflict(in: state) == nil)
+            let names = state.machines.controlPlane.map(\.name).sorted()
+            harness.simulator.machine(names[2]) { $0.faults = [.secondAPIAddress] }
+            let conflict = try #require(await prober.lastingAddressConflict(in: state))
+            #expect(conflict.remedy.hasPrefix("restart its unit") && conflict.remedy.contains("VRRP"))
+            #expect(names.map { conflict.remedy.contains("\($0) -- systemctl restart") } == [true, false, true], "\(conflict)")
+            #expect(try await ValidateCluster(harness.context)("demo").rootProblems.map(\.problem) == [conflict])
         }
     }
 

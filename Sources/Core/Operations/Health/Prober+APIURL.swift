@@ -24,6 +24,25 @@ extension Prober {
         return await isReached(url, by: witnesses, state: state) ? nil : failure
     }
 
+    /// Returns the problem if several machines keep holding the floating address. One that can't be asked doesn't count.
+    func lastingAddressConflict(in state: ClusterState) async -> ValidationReport.Problem? {
+        guard await addressConflict(in: state) != nil else { return nil }
+        // Two machines hold it for a moment during a handover.
+        try? await run.pause(.seconds(3))
+        return await addressConflict(in: state)
+    }
+
+    private func addressConflict(in state: ClusterState) async -> ValidationReport.Problem? {
+        let answers = try? await state.machines.controlPlane.concurrentMap { machine in
+            var probe = MachineProbe(role: machine.role)
+            probe.floatingAddress = state.floatingAddress
+            return (machine.name, try? await result(of: probe, on: machine.name, state: state))
+        }
+        var probes = Probes()
+        for (name, answer) in answers ?? [] { probes.machines[name] = answer }
+        return ProbeRules(state: state, probes: probes).addressConflict
+    }
+
     private func failure(at url: String) async throws -> String? {
         let endpoint = try await clients.secretsCache.secrets().adminEndpoint(
             url: url, ttl: APIConnection.certificateLifetime, now: run.now())

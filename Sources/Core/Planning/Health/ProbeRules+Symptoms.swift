@@ -57,30 +57,46 @@ extension ProbeRules {
         }
     }
 
+    private var holders: [String] { results.filter { $0.result.holdsFloatingAddress == true }.map(\.machine) }
+
+    private func restartAddressUnit(on machine: String) -> String {
+        let unit = state.desired.spec.cloud.hosts == nil ? NodeService.apiAddress.rawValue : "slipway-floating-address"
+        return ssh(machine, "systemctl restart \(unit)")
+    }
+
+    /// The problem if several machines hold the floating address. Either a keepalived hangs, or they don't hear each other.
+    public var addressConflict: ValidationReport.Problem? {
+        guard let address = state.floatingAddress, holders.count > 1 else { return nil }
+        return Problem(
+            Address(.cluster, state.name), "\(holders.joined(separator: ", ")) hold the API's address \(address) at once",
+            "restart its unit on each: \(holders.map(restartAddressUnit).joined(separator: "; ")); if several still hold it, "
+                + "allow VRRP (IP protocol 112, to 224.0.0.18) between them, in their firewalls and on the network")
+    }
+
     private var apiAddress: [Problem] {
         let cluster = Address(.cluster, state.name)
         let controlPlane = state.machines.controlPlane.map(\.name).sorted()
+        if let addressConflict { return [addressConflict] }
         if let address = state.floatingAddress, let first = controlPlane.first {
-            let holders = results.filter { $0.result.holdsFloatingAddress == true }.map(\.machine)
-            if holders.count > 1 {
-                return [
-                    Problem(
-                        cluster, "\(holders.joined(separator: ", ")) hold the API's address \(address) at once",
-                        "allow VRRP (IP protocol 112, to 224.0.0.18) between the control plane machines; "
-                            + "to see a machine's firewall: \(ssh(first, "iptables-save"))")
-                ]
-            }
             // The address is released when the API servers stop, and a machine that didn't answer may hold it.
             if probes.api != nil, holders.isEmpty, controlPlane.allSatisfy({ probes.machines[$0]?.result.holdsFloatingAddress == false }) {
-                let unit = state.desired.spec.cloud.hosts == nil ? NodeService.apiAddress.rawValue : "slipway-floating-address"
                 return [
                     Problem(
                         cluster, "no machine holds the API's address \(address), so kubectl can't connect",
-                        "restart its unit: \(ssh(first, "systemctl restart \(unit)"))")
+                        "restart its unit: \(restartAddressUnit(on: first))")
                 ]
             }
         }
         guard let failure = probes.apiURLFailure, let url = state.apiURL else { return [] }
+        if let address = state.floatingAddress, url.contains("//\(address):"), let holder = holders.first {
+            return [
+                Problem(
+                    cluster,
+                    "the API runs, but doesn't answer on \(holder), which holds \(address), the address in kubeconfigs: \(failure)",
+                    "look for a rule that blocks port \(NodePorts.api) of \(address): \(ssh(holder, "iptables-save")); "
+                        + "to offer the address to another machine: \(restartAddressUnit(on: holder))")
+            ]
+        }
         return [
             Problem(
                 cluster, "the API runs, but doesn't answer at \(url), the address in kubeconfigs: \(failure)",
