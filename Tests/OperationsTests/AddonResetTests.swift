@@ -63,6 +63,31 @@ import Testing
         }
     }
 
+    @Test func editExplainsAFailureAndTheResetEndsOnlyOnceDNSWorks() async throws {
+        try await Self.created.copy { harness in
+            try await changeSelector(harness)
+            harness.simulator.machine(Harness.worker) { $0.faults = [.staleDNS] }
+            let roots = try await ValidateCluster(harness.context)("demo").rootProblems
+            #expect(roots.map(\.cause) == ["it fails, and was edited: Service kube-system/kube-dns in .spec.selector.k8s-app"])
+            #expect(roots.first?.remedy.hasSuffix("--reset-addon dns --yes") == true)
+            #expect(roots.first?.consequences.first?.cause.hasPrefix("no name can be looked up") == true)
+
+            let error = try await expectError(.failed) { _ = try await reset(harness) }
+            #expect(error.cause.hasPrefix("no name can be looked up"))
+            harness.simulator.machine(Harness.worker) { $0.faults = nil }
+            #expect(try await reset(harness).isEmpty)
+        }
+    }
+
+    @Test func editDoesNotExplainADeletedObject() async throws {
+        try await Self.created.copy { harness in
+            try await changeSelector(harness)
+            harness.simulator.network(try await harness.uid) { $0.objects["ClusterRole/system:coredns"] = nil }
+            let roots = try await ValidateCluster(harness.context)("demo").rootProblems
+            #expect(roots.map(\.remedy) == ["run: slipway update cluster demo --yes"])
+        }
+    }
+
     @Test func savedPlanResetsOnlyTheEditsThatWereReviewed() async throws {
         try await Self.created.copy { harness in
             let apply = ApplyPlan(harness.context)

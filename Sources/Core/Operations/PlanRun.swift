@@ -125,6 +125,7 @@ struct Phases {
         if command.finishesRestore { try await open.finishRestore() }
         if command.permissions.contains(.introduceRelease) { try await open.finishUpgrade() }
         if command.awaitsApplications { try await awaitApplications(after: results.map(\.plan), isResumed: isResumed) }
+        try await verifyDNSReset()
         try await warnOfAddressConflict(after: results.map(\.plan))
         return results
     }

@@ -266,7 +266,7 @@ enum MachineScript {
             guard let server = words(script, after: "TCP4:").first.flatMap({ IPv4Address($0.prefix { $0 != ":" }) }),
                 contents.networks[machine.cluster.uid]?.objects["Deployment/kube-system/coredns"] != nil
             else { return status(false) }
-            return success(DNSProbe.answer(IPv4Address(rawValue: server.rawValue - 9)))
+            return success(DNSProbe.answer(machine.has(.staleDNS) ? server : IPv4Address(rawValue: server.rawValue - 9)))
         }
         if script.has("ping -c 1") {
             guard let target = words(script, after: "-W 2").first.flatMap({ IPv4Address($0) }) else { return status(false) }

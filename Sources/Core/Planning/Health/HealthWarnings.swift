@@ -138,7 +138,7 @@ public struct HealthWarnings: Sendable {
             objects.map { object in
                 warning(
                     "edited", "the \(object.title) was edited, and differs from the add-on \(addon) in \(object.summary)",
-                    "to discard the edits: slipway update cluster \(state.name) --reset-addon \(addon) --yes")
+                    EditedAddon.remedy(for: addon, in: state))
             }
         }
     }

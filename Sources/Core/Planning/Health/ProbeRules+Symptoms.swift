@@ -27,6 +27,12 @@ extension ProbeRules {
         return namingDropIns(in: report)
     }
 
+    /// The failures of the DNS Service and of its pods.
+    public var dnsFailures: [ValidationReport.Problem] {
+        let addresses = Set(([Address(.addon, AddonSpec.dns)] + pods.filter(\.isDNS).map { Address(.pod, $0.title) }).map(\.description))
+        return traffic().filter { addresses.contains($0.address) }
+    }
+
     /// Whether the report already blames the scheduler, or the webhook that the problem names.
     private func isExplained(_ scheduling: Problem, in report: ValidationReport) -> Bool {
         let units = state.machines.controlPlane.map { "\(Address(.service, "\($0.name)/\(NodeService.scheduler.rawValue)"))" }

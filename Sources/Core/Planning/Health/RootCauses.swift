@@ -7,6 +7,9 @@ extension ValidationReport {
         var report = self
         for (index, condition) in conditions.enumerated() { report.conditions[index].problems = condition.problems.map(causes.usable) }
         report.rootProblems = causes.roots
+        // A running command is a likelier cause than an edit.
+        guard !isHealthy, !warnings.contains(where: { $0.name == "running" }) else { return report }
+        for addon in EditedAddon.all(in: observation, state: state) { report.rootProblems = addon.explaining(report.rootProblems) }
         return report
     }
 }
