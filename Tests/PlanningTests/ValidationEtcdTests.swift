@@ -27,4 +27,24 @@ import Testing
         }
         #expect(!remedies.isEmpty && !remedies.contains { $0.contains("restore") })
     }
+
+    @Test func memberThatIsCutOffIsOneProblemThatNamesThePeerPort() throws {
+        var cluster = Fixtures.cluster()
+        cluster.spec.controlPlane.count = 3
+        var model = ModelCluster(cluster)
+        try model.converge()
+        let name = "demo-control-plane-a-1"
+        model.change(name) { facts in
+            facts.etcd?.leader = nil
+            facts.etcd?.errors = ["etcdserver: no leader"]
+        }
+        var seen = model.observation
+        seen.cluster.controlPlane[name] = APIHealth(status: .notReady, details: ["etcd failed"])
+        let roots = Validation.report(
+            desired: model.desired, state: model.state, observation: seen, content: ModelCluster.content, now: model.now
+        ).grouped(state: model.state, observation: seen).rootProblems.filter { $0.address.contains(name) }
+        #expect(roots.map(\.address) == ["etcd/\(name)"], "\(roots)")
+        #expect(roots.first?.remedy.hasPrefix("check that TCP port 2380 is open") == true)
+        #expect(roots.first?.consequences.contains { $0.condition == "api" } == true)
+    }
 }

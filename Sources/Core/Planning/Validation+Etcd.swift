@@ -85,7 +85,16 @@ extension Validation.View {
         }
         for (name, view) in views {
             let address = Address(.etcd, name)
-            if view.leader == nil { problems.append(problem(address, "the member knows no leader", repair(.etcd, on: name))) }
+            let isCutOff = view.leader == nil && views.contains { $0.1.leader != nil }
+            if isCutOff {
+                problems.append(
+                    problem(
+                        address, "the member knows no leader, although the others have one",
+                        "check that TCP port \(NodePorts.etcdPeer) is open between the control plane machines: "
+                            + "\(ssh(name, "iptables-save")); if it is, \(repair(.etcd, on: name))"))
+            } else if view.leader == nil {
+                problems.append(problem(address, "the member knows no leader", repair(.etcd, on: name)))
+            }
             for error in view.errors {
                 let leader = views.first { $0.1.id == view.leader }?.0 ?? name
                 problems.append(problem(address, "etcd says: \(error)", EtcdSpace.remedy(error, state, leader) ?? repair(.etcd, on: name)))

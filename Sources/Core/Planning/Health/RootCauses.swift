@@ -152,7 +152,7 @@ struct RootCauses {
             if let first = byAddress[finding.problem.address], first != index { return first }
             let unit = address.name.split(separator: "/").last.flatMap { NodeService(rawValue: String($0)) }
             return unit.flatMap { dependencyFault(of: $0, on: name) } ?? damage(on: name) ?? (finding.condition == "api" ? apiFault : nil)
-        case .etcd: return stoppedEtcd(on: name) ?? apiFault
+        case .etcd: return stoppedEtcd(on: name) ?? isolatedEtcd(on: name) ?? apiFault
         // The first problem of a node that is down says so. Later ones, such as a full disk, may be the reason.
         case .node where finding.condition == "nodes" && finding.problem.kind != .podStarts:
             return find("nodes", address) == index ? outage(of: name) : nil
