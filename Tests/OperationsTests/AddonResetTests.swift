@@ -88,6 +88,43 @@ import Testing
         }
     }
 
+    private func restartStamp(_ harness: Harness) async throws -> JSONValue? {
+        let uid = try await harness.uid
+        let deployment = harness.simulator.with { $0.networks[uid]?.objects["Deployment/kube-system/coredns"] }
+        return deployment?["spec"]?["template"]?["metadata"]?["annotations"]?["slipway.dev/restarted-at"]
+    }
+
+    @Test func resetRestartsPodsOnlyForTheirConfiguration() async throws {
+        try await Self.created.copy { harness in
+            try await emptyRole(harness)
+            _ = try await reset(harness)
+            #expect(try await restartStamp(harness) == nil)
+            try await edit("ConfigMap/kube-system/coredns", ["data": ["Corefile": "."]], harness)
+            _ = try await reset(harness)
+            let stamp = try #require(try await restartStamp(harness))
+            #expect(try await warnings(harness).isEmpty)
+            try await emptyRole(harness)
+            _ = try await reset(harness)
+            #expect(try await restartStamp(harness) == stamp)
+        }
+    }
+
+    @Test(arguments: ["ServiceAccount/kube-system/coredns", "ClusterRole/system:coredns"])
+    func podsAreRestartedIfTheirAccountWasDeleted(key: String) async throws {
+        try await Self.created.copy { harness in
+            let pod = PodObservation(
+                namespace: "kube-system", name: "coredns-5d9-x", uid: "dns", node: Harness.worker, phase: "Running", isReady: true,
+                podIP: nil, labels: ["pod-template-hash": "5d9"], controller: .init(kind: "ReplicaSet", name: "coredns-5d9"))
+            harness.simulator.network(try await harness.uid) {
+                $0.pods.append(pod)
+                $0.objects[key] = nil
+            }
+            try await harness.update()
+            let isRestarted = try await restartStamp(harness) != nil
+            #expect(isRestarted == key.hasPrefix("ServiceAccount"))
+        }
+    }
+
     @Test func savedPlanResetsOnlyTheEditsThatWereReviewed() async throws {
         try await Self.created.copy { harness in
             let apply = ApplyPlan(harness.context)

@@ -37,15 +37,23 @@ extension ClusterDriver {
         // Record every object up front, so that an interrupted run never loses track of one it applied.
         let begun = AddonRecord(name: name, digest: "", wasInstalled: isUpgrade, objects: wanted + earlier + left)
         try await cluster.apply(begun.object(cluster: state.identity))
+        var reset: [AddonRecord.Reference] = []
         if resets {
             // An apply overwrites changed fields, but removes an added one only if Slipway owns it.
             let edited = try await addon.edits(to: objects, spec: state.desired.spec) { try await cluster.get($0) }
             for (reference, edits) in edited { try await cluster.takeOverFields(of: reference.object, from: edits.managers) }
+            reset = edited.map(\.reference)
         }
         try await createNamespaces(for: objects, of: name, state: state, cluster: access, context: context)
         var own = objects.filter { ChartHook($0) == nil }
         if state.desired.spec.lists(addon: name) {
             own = try await addingWebhookCertificate(to: own, cluster: cluster, now: context.run.now())
+        }
+        // A restart might take a user's own workload down.
+        if isUpgrade, state.desired.spec.manifests?.contains(where: { $0.name == name }) != true {
+            for index in own.indices {
+                own[index] = try await restartingStalePods(of: own[index], reset: reset, cluster: cluster, now: context.run.now())
+            }
         }
         func isPrerequisite(_ object: JSONValue) -> Bool { ["Namespace", "CustomResourceDefinition"].contains(object["kind"]?.text) }
         for object in own where isPrerequisite(object) {
