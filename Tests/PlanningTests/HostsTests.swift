@@ -95,6 +95,15 @@ import Testing
         #expect(ancestors(of: admit, in: rest).contains(network.id))
     }
 
+    @Test func brokenUnitIsNotBlamedOnTheTableOfPeers() throws {
+        var model = ModelCluster(cluster([pool("nodes", [host(11)])]))
+        try model.converge()
+        model.observation.cloud.network?.parts = [HostsCloudSpec.peersPart: "broken on 192.0.2.1 (a.service is stopped)"]
+        let report = Validation.report(
+            desired: model.desired, state: model.state, observation: model.observation, content: ModelCluster.content, now: model.now)
+        #expect(report.conditions[0].problems.map(\.cause) == ["the hosts' network setup is broken on 192.0.2.1 (a.service is stopped)"])
+    }
+
     @Test func failedDrainDoesNotGrowAnAutoscaledPool() throws {
         var nodes = pool("nodes", [host(11), host(12), host(13)], count: 1)
         nodes.minimum = 1

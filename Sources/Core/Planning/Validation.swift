@@ -101,7 +101,11 @@ public enum Validation {
             guard let desired = try? state.networkSpec(desired.spec).networkParts() else { return [] }
             return NetworkDifference.reasons(on: self.desired.spec.cloud.provider, desired: desired, observed: network.parts ?? [:]).map {
                 difference in
-                difference.old == "missing"
+                // That part also stands for the units and files that Slipway puts on hosts.
+                if difference.field == HostsCloudSpec.peersPart, let old = difference.old, old.contains("broken on") {
+                    return "the hosts' network setup is \(old)"
+                }
+                return difference.old == "missing"
                     ? "the network lacks the \(difference.field)"
                     : "its \(difference.field) is \(difference.old ?? ""), not \(difference.new ?? "")"
             }
