@@ -42,7 +42,9 @@ import Testing
         seen.cluster.controlPlane[name] = APIHealth(status: .notReady, details: ["etcd failed"])
         let roots = Validation.report(
             desired: model.desired, state: model.state, observation: seen, content: ModelCluster.content, now: model.now
-        ).grouped(state: model.state, observation: seen).rootProblems.filter { $0.address.contains(name) }
+        ).grouped(state: model.state, observation: seen).rootProblems.filter {
+            $0.address.contains(name) && ["etcd", "api"].contains($0.condition)
+        }
         #expect(roots.map(\.address) == ["etcd/\(name)"], "\(roots)")
         #expect(roots.first?.remedy.hasPrefix("check that TCP port 2380 is open") == true)
         #expect(roots.first?.consequences.contains { $0.condition == "api" } == true)

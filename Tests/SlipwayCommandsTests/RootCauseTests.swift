@@ -78,7 +78,7 @@ import Testing
             let machine = try #require(shell.machines(.controlPlane).last).name
             shell.simulator.machine(machine) {
                 $0.services[service] = "failed"
-                $0.healthyAt[.kubelet] = .distantFuture
+                $0.joinedAt = .distantFuture
             }
             let roots = try await validate(shell).rootProblems
             #expect(roots.map(\.condition) == [service == .etcd ? "etcd" : "services"], "\(roots)")
