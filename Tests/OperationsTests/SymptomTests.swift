@@ -115,6 +115,36 @@ import Testing
         }
     }
 
+    // MARK: Grouping
+
+    @Test(arguments: [true, false]) func systemPodIsAConsequenceOfItsNodesFault(isCutOff: Bool) async throws {
+        try await Harness.withCluster { harness in
+            if isCutOff { harness.simulator.machine(Harness.worker) { $0.faults = [.unreachablePods] } }
+            let inspection = try await ValidateCluster(harness.context).inspect("demo")
+            var (pod, observation) = (Self.pod("stuck", created: 1000), inspection.observation)
+            pod.namespace = Validation.systemNamespace
+            observation.cluster.workload?.pods.append(pod)
+            let starts = ValidationReport.Problem(Address(.node, Harness.worker), "no sandbox", "wait").marked(.podStarts)
+            let roots = inspection.report.adding([
+                .init(name: "nodes", summary: "", problems: isCutOff ? [] : [starts]),
+                .init(name: "system-pods", summary: "", problems: [.init(Address(.pod, pod.title), "not ready", "wait")]),
+            ]).grouped(state: inspection.state, observation: observation).rootProblems
+            #expect(roots.map(\.address) == ["node/\(Harness.worker)"], "\(roots)")
+        }
+    }
+
+    @Test func hungAPIServerExplainsItsOwnKubelet() async throws {
+        try await Harness.withCluster { harness in
+            let name = Harness.controlPlaneNode
+            harness.simulator.machine(name) { $0.faults = [.closedKubeletPort] }
+            let inspection = try await ValidateCluster(harness.context).inspect("demo")
+            let hung = ValidationReport.Problem(Address(.service, "\(name)/kube-apiserver"), "no answer", "restart it")
+            let roots = inspection.report.adding([.init(name: "api", summary: "", problems: [hung])])
+                .grouped(state: inspection.state, observation: inspection.observation).rootProblems
+            #expect(roots.map(\.problem) == [hung] && roots.first?.consequences.map(\.address) == ["node/\(name)"], "\(roots)")
+        }
+    }
+
     // MARK: Advice
 
     @Test func crashingKubeletIsNotAClosedPort() async throws {

@@ -41,6 +41,8 @@ struct RootCauses {
     private var namespaceFaults: [String: Int] = [:]
     private var workerFault: Int?
     private var schedulingFault: Int?
+    /// The problem of each node that keeps failing to start pods.
+    private var startFaults: [String: Int] = [:]
 
     init(_ conditions: [ValidationReport.Condition], state: ClusterState, observation: Observation) {
         self.state = state
@@ -55,9 +57,10 @@ struct RootCauses {
             byAddress[finding.problem.address] = index
             byCondition[[finding.condition, finding.problem.address]] = index
             byCause[[finding.problem.address, finding.problem.cause]] = index
+            if finding.problem.kind == .podStarts, let node = finding.address?.name { startFaults[node] = index }
         }
         apiFault = controlPlaneFault
-        schedulingFault = findings.firstIndex { $0.problem.kind == .scheduling }
+        schedulingFault = findings.firstIndex { [.scheduling, .controller(.scheduler)].contains($0.problem.kind) }
         var outages: [String: Int] = [:]
         for machine in state.machines.values where machine.isNode { outages[machine.name] = outage(of: machine.name) }
         workerFault = outages.filter { state.machines[$0.key]?.role == .worker }.values.min()
@@ -158,7 +161,9 @@ struct RootCauses {
             return find("nodes", address) == index ? outage(of: name) : nil
         case .node:
             let service = fault(of: .kubelet, on: name) ?? dependencyFault(of: .kubelet, on: name)
-            return outage(of: name) ?? service ?? damage(on: name) ?? (finding.condition == "traffic" ? networkFault : nil)
+            // A control plane machine's kubelet has its own API server authorize each request, and its kube-proxy watches that server.
+            let path = finding.condition == "traffic" ? networkFault ?? fault(of: .apiserver, on: name) : nil
+            return outage(of: name) ?? service ?? damage(on: name) ?? path
         default: return nil
         }
     }
@@ -166,7 +171,8 @@ struct RootCauses {
     private func cause(ofPod title: String) -> Int? {
         guard let pod = pods[title] else { return nil }
         guard let node = pod.node else { return (pod.isStalled ? schedulingFault : nil) ?? workerFault }
-        return outage(of: node) ?? (pod.phase == "Pending" ? damage(on: node) : nil)
+        let start = pod.phase == "Pending" ? damage(on: node) ?? find("capacity", Address(.host, node)) ?? startFaults[node] : nil
+        return outage(of: node) ?? start ?? find("traffic", Address(.node, node))
     }
 
     private func cause(ofClusterWide finding: Finding) -> Int? {
