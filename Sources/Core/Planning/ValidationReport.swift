@@ -152,7 +152,7 @@ extension ValidationReport {
             Warning(
                 name: "unfinished", address: "\(Address(.cluster, cluster))",
                 cause: TerminalText.clean("the last command, '\(command)', didn't finish, which may explain the problems"),
-                remedy: "run the same command again"), at: 0)
+                remedy: "run the same command again, with the same options"), at: 0)
         return report
     }
 
