@@ -133,6 +133,20 @@ import Testing
         }
     }
 
+    @Test func startingReplacementIsAConsequenceOfADeadWorker() async throws {
+        try await Harness.withCluster { harness in
+            harness.simulator.with { $0.machines[Harness.worker] = nil }
+            let inspection = try await ValidateCluster(harness.context).inspect("demo")
+            var (pod, observation) = (Self.pod("new", created: 1000), inspection.observation)
+            pod.node = Harness.controlPlaneNode
+            observation.cluster.workload?.pods.append(pod)
+            let roots = inspection.report.adding([
+                .init(name: "system-pods", summary: "", problems: [.init(Address(.pod, pod.title), "not ready", "wait")])
+            ]).grouped(state: inspection.state, observation: observation).rootProblems
+            #expect(roots.map(\.address) == ["machine/\(Harness.worker)"], "\(roots)")
+        }
+    }
+
     @Test func hungAPIServerExplainsItsOwnKubelet() async throws {
         try await Harness.withCluster { harness in
             let name = Harness.controlPlaneNode

@@ -172,7 +172,9 @@ struct RootCauses {
         guard let pod = pods[title] else { return nil }
         guard let node = pod.node else { return (pod.isStalled ? schedulingFault : nil) ?? workerFault }
         let start = pod.phase == "Pending" ? damage(on: node) ?? find("capacity", Address(.host, node)) ?? startFaults[node] : nil
-        return outage(of: node) ?? start ?? find("traffic", Address(.node, node))
+        if let fault = outage(of: node) ?? start ?? find("traffic", Address(.node, node)) { return fault }
+        // A pod that is still starting, without an error, probably replaces one on a node that is down.
+        return pod.phase == "Pending" && pod.waiting == nil ? workerFault : nil
     }
 
     private func cause(ofClusterWide finding: Finding) -> Int? {
