@@ -96,7 +96,7 @@ import Testing
             scenario.facts(digest: "0000", secrets: secrets, release: release)
             let error = try await expectError(.refused) { _ = try await scenario.run() }
             #expect(error.cause.contains(cause))
-            #expect(scenario.hosts.calls.count == 1, "the machine was only observed")
+            #expect(scenario.hosts.calls.allSatisfy { $0.script == ObservationScript.text }, "machines were only observed")
         }
     }
 

@@ -268,6 +268,22 @@ import Testing
         }
     }
 
+    @Test(arguments: [false, true]) func workersMarkDoesNotOutdateTheStore(recovers: Bool) async throws {
+        try await Self.three.copy { harness in
+            let before = try await secrets(harness)
+            let worker = try #require(try await harness.state().machines.values.first { $0.role == .worker }).name
+            harness.simulator.machine(worker) { $0.secrets = "7-0123abcd" }
+            var context = harness.context
+            if recovers { context.recovery = RecoveryRequest() }
+            _ = try await UpdateCluster(context)("demo", yes: true) { _ in }
+            #expect(try await secrets(harness) == before)
+            // A rotation delivers files to that worker too.
+            _ = try await RotateCluster(harness.context)("demo", [.encryptionKey], yes: true) { _ in }
+            #expect(try await secrets(harness).generation < 7)
+            #expect(try await harness.validate() == [:])
+        }
+    }
+
     /// The machines can't be observed at planning time.
     @Test func stoppedMachinesKeepNewerSecrets() async throws {
         try await Self.three.copy { harness in

@@ -16,6 +16,22 @@ extension MachineDriver {
         var answered: Date
     }
 
+    /// Refuses to replace newer secrets. If only a worker reports them, the control plane decides: the report is either false, or about
+    /// the first stage of a rotation, whose keys nothing uses.
+    private func checkMark(_ mark: SecretsMark, on machine: String, _ facts: HostFacts, state: ClusterState) async throws {
+        guard facts.secrets.map(mark.isBehind) == true else { return }
+        var witnesses: [(name: String, facts: HostFacts)] = []
+        for entry in state.machines.controlPlane where state.machines[machine]?.role != .controlPlane {
+            guard let answer = try? await login.run(ObservationScript.text, on: entry.name, state: state, doing: "reading its facts"),
+                let facts = try? ObservationScript.facts(from: answer.text)
+            else { continue }
+            witnesses.append((entry.name, facts))
+        }
+        for witness in witnesses.isEmpty ? [(machine, facts)] : witnesses {
+            try RollbackGuard.check(mark, on: witness.name, witness.facts, cluster: state.name)
+        }
+    }
+
     func installContent(on machine: String, state: ClusterState, context: StepContext) async throws -> StepOutcome {
         let secrets = try await secretsCache.secrets()
         let input = try NodeContents.input(machine, state: state, secretsVersion: secrets.versionID)
@@ -28,7 +44,7 @@ extension MachineDriver {
         if facts.specDigest == content.specDigest, facts.damagedFiles.isEmpty, !isDue, facts.certificatesFrom == nil { return .unchanged }
         let answered = context.run.now()
         // Repeat the planner's checks, because the machine may have been unreachable during planning.
-        try RollbackGuard.check(secrets.mark, on: machine, facts, cluster: state.name)
+        try await checkMark(secrets.mark, on: machine, facts, state: state)
         try RollbackGuard.checkRelease(of: facts, on: machine)
         try RollbackGuard.checkIssuers(of: machine, facts, state: state)
         // The checks below run these binaries.

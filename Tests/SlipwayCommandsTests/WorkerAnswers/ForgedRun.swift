@@ -59,8 +59,7 @@ struct ForgedRun: Sendable {
             let others = before.keys.filter { $0 != worker.name }.sorted()
             var secrets = try await privateKeys(in: honest)
 
-            // A rotation that was interrupted may have reached only one worker, so a recovery has to believe a worker's mark.
-            let forger = seed.map { Forger(seed: $0, others: others, keepsSecretsMark: command.description == "recover") }
+            let forger = seed.map { Forger(seed: $0, others: others) }
             simulator.network(try honest.uid) { network in
                 for index in network.nodes.indices where network.nodes[index].name == worker.name { forger?.forge(&network.nodes[index]) }
             }

@@ -18,20 +18,16 @@ final class Forger: Sendable {
     private let words: [String]
     /// False facts that the worker repeats in every observation, so that planners and drivers act on them.
     private let story: [String: JSONValue]
-    private let keepsSecretsMark: Bool
     private let counts = Mutex<[UInt64: UInt64]>([:])
     private let log = Mutex<[String]>([])
 
-    /// - Parameters:
-    ///   - others: The names of the other machines.
-    ///   - keepsSecretsMark: Whether the worker is honest about the version of its secrets.
-    init(seed: UInt64, others: [String], keepsSecretsMark: Bool) {
+    /// - Parameter others: The names of the other machines.
+    init(seed: UInt64, others: [String]) {
         var random = SeededGenerator(seed: seed)
         let words = Self.injections + others + ["control-plane"]
         self.seed = seed
         self.others = others
         self.words = words
-        self.keepsSecretsMark = keepsSecretsMark
         story = random.chance(70) ? Self.facts(words: words, others: others, &random) : [:]
     }
 
@@ -63,9 +59,7 @@ final class Forger: Sendable {
             let entry = "to \(Self.excerpt(Array(script.utf8), 60)): status \(result.exitStatus), output \(output), errors \(errors)"
             log.withLock { $0.append(entry) }
         }
-        guard isObservation, keepsSecretsMark else { return result }
-        let honest = try? JSONDecoder().decode(JSONValue.self, from: Data(truth.output))
-        return result.setting(["secrets": honest?["secrets"] ?? .null])
+        return result
     }
 
     /// Changes what a kubelet may write into its own Node.
