@@ -71,6 +71,20 @@ import Testing
         }
     }
 
+    @Test(arguments: [UInt16(0o775), 0o777]) func workspaceOfAnotherUserIsWritable(mode: UInt16) throws {
+        try withFolder(mode: 0o755) { root in
+            let workspace = "\(root)/workspace"
+            try files.createFolder("\(workspace)/state")
+            try files.create("\(workspace)/state/lock", [])
+            try files.create("\(workspace)/third", [])
+            try files.setMode(workspace, mode)
+            try giveAway(workspace, "\(workspace)/state", "\(workspace)/state/lock")
+            try files.setOwner("\(workspace)/third", Self.stranger + 1, group: Self.stranger)
+            _ = try OutputPath("\(workspace)/state/lock").open(O_WRONLY)
+            expectRefusal { try OutputPath.check("\(workspace)/third") }
+        }
+    }
+
     @Test func pathsLeadWhereTheKernelWouldGo() throws {
         try withFolder(mode: 0o700) { root in
             try files.createFolder("\(root)/a/b")

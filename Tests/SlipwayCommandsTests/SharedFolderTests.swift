@@ -58,6 +58,17 @@ import Testing
         }
     }
 
+    @Test func exportToAnotherUsersOwnKubeconfigWarns() async throws {
+        try await Shell.withCluster { shell in
+            let path = try shell.write("", to: "theirs")
+            let arguments = ["export", "kubeconfig", "demo", "--kubeconfig", path]
+            #expect(await !shell.run(arguments).messages.contains("warning"))
+            try #require(chown(path, Self.stranger, Self.stranger) == 0)
+            let run = await shell.run(arguments)
+            #expect(run.code == 0 && run.messages.contains("warning") && run.messages.contains("\(Self.stranger),"), "\(run.messages)")
+        }
+    }
+
     @Test func storeIsNotRedirected() async throws {
         try await Shell.with { shell in
             try await expectRefusals(of: [], in: shell) { await shell.run(LifecycleTests.create + ["--state", "\($0)/state"]) }

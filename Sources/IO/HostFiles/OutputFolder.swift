@@ -56,14 +56,14 @@ struct OutputFolder: Sendable {
         guard let entry else { throw SystemError(descriptor.path, ENOENT) }
         let inner = entry.status.isFolder ? entry.descriptor : entry.status.kind == .link ? try openEntry(name, O_DIRECTORY) : nil
         guard let inner else { throw SystemError(descriptor.path, ENOTDIR) }
-        return try OutputFolder(inner, path: path(of: name), isInShared: isShared)
+        return try OutputFolder(inner, path: path(of: name), isInShared: isShared && !belongsHere(entry.status))
     }
 
     /// - Throws: `.refused` if another user could use the entry to read or redirect an output.
     func check(_ entry: FileStatus, of name: String) throws {
         guard !Self.trusts(entry.owner) else { return }
         // A group's members may use each other's folders, which then count as shared too.
-        let isExposed = entry.isFolder ? status.mode & 0o002 != 0 : isShared
+        let isExposed = !belongsHere(entry) && (entry.isFolder ? status.mode & 0o002 != 0 : isShared)
         // In their own folder, a user's link could lead root to a file that the user can't write.
         let misleadsRoot = entry.kind == .link && geteuid() == 0 && !Self.trusts(status.owner)
         guard isExposed || misleadsRoot else { return }
@@ -73,6 +73,10 @@ struct OutputFolder: Sendable {
             cause: "the \(kind) \(path(of: name)) belongs to user \(entry.owner), who could use it to read or redirect the output",
             hint: "choose a path in a folder that only you can write to, or have that \(kind) removed")
     }
+
+    /// Whether the entry is that of the folder's owner, as in a workspace that is mounted into a container. Whoever names a path in
+    /// that folder relies on its owner anyway.
+    private func belongsHere(_ entry: FileStatus) -> Bool { entry.owner == status.owner && !isPlanted }
 
     private static func trusts(_ user: UInt32) -> Bool { user == 0 || user == geteuid() || user == SudoUser.current?.uid }
 

@@ -15,7 +15,9 @@ struct ExclusiveEdit {
     static func run(_ path: String, doing: String, _ change: (String?) throws -> String?) throws {
         do {
             let target = try OutputPath(path, creatingFolders: 0o700)
-            guard !target.isStream else { throw SlipwayError(.failed, doing: doing, cause: "\(path) is not a file", hint: hint) }
+            guard !target.isStream else {
+                throw SlipwayError(.failed, doing: doing, cause: "\(path) is not a file", hint: "to print a kubeconfig, use --kubeconfig -")
+            }
             try ExclusiveEdit(target: target, doing: doing).run(change)
         } catch let problem as UserFile.Problem {
             throw SlipwayError(.failed, doing: doing, cause: "\(path): \(problem)", hint: hint)

@@ -34,6 +34,12 @@ struct KubeconfigFile: Sendable {
                 "valid for \(Seconds(Int(ttl / .seconds(1))))"
             }
         console.say("kubectl context \(name) in \(path), \(person)\(end)")
+        // Root may export to a user's file on purpose.
+        if let file = FileSystem().status(path, followsLinks: true), file.kind == .file,
+            ![0, geteuid(), SudoUser.current?.uid].contains(file.owner)
+        {
+            console.say("warning: \(path) belongs to user \(file.owner), who can now use this context")
+        }
     }
 
     /// Exports a newly created cluster. Errors make clear that the cluster itself is fine.
