@@ -54,6 +54,15 @@ import Testing
         let seen = try await observe(harness, hasState: hasState)
         #expect(seen.machines.filter { $0.role == .controlPlane }.map(\.name) == [controlPlane])
         #expect(seen.endpointMachines == [controlPlane])
+        let warned = (1...3).filter { number in harness.messages.contains { $0.hasPrefix("warning: 192.0.2.\(number) reports") } }
+        #expect(warned == [2, 3])
+    }
+
+    @Test func workerWithAnotherUIDIsNamed() async throws {
+        let harness = try await claimedHosts()
+        try editClaim(3, in: harness) { $0.cluster = ClusterIdentity(name: $0.cluster.name, uid: "11112222") }
+        _ = try await harness.cloud(forNew: cluster).clusters()
+        #expect(harness.messages.contains { $0.contains("192.0.2.3") && $0.contains("the control plane's is \(Sample.identity.uid)") })
     }
 
     @Test func workerCannotTakeTheControlPlanesNameWithoutAState() async throws {
@@ -115,6 +124,14 @@ import Testing
         harness.hosts.change(2) { $0.survey = "wireguard-key \(MockHosts.wireGuardKey(9))\n" }
         #expect(try await publish(harness).contains("192.0.2.2 worker \(MockHosts.wireGuardKey(2))"))
         #expect(harness.messages.contains { $0.contains(worker) && $0.contains("WireGuard") })
+    }
+
+    @Test func copiedKeyIsTracedToItsHost() async throws {
+        let harness = try await claimedHosts()
+        harness.hosts.change(1) { $0.survey += peerKey(of: 2, 2) }
+        harness.hosts.change(2) { $0.survey = "wireguard-key \(MockHosts.wireGuardKey(1))\n" }
+        _ = try await publish(harness)
+        #expect(harness.messages.contains { $0.contains("\(worker) reports the WireGuard key of \(controlPlane)") })
     }
 
     @Test func workerCannotSupplyTheKeyOfASilentHost() async throws {

@@ -38,7 +38,9 @@ final class HostsHarness: Sendable {
 
     /// Returns the cloud that a create uses before any state is stored.
     func cloud(forNew cluster: Cluster) throws -> HostsCloud {
-        HostsCloud(try #require(HostInventory(cluster.spec)), logins: HostLogins(ssh: hosts, localUser: Sample.localUser())) { _ in }
+        HostsCloud(try #require(HostInventory(cluster.spec)), logins: HostLogins(ssh: hosts, localUser: Sample.localUser())) { text in
+            self.messageLog.withLock { $0.append(text) }
+        }
     }
 
     func claim(_ design: DesiredMachine, in cloud: HostsCloud) async throws {

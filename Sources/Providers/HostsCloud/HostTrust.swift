@@ -31,6 +31,12 @@ struct HostTrust {
         return claimFile.role == .controlPlane && inventory.controlPlane.contains(host)
     }
 
+    /// Whether a worker's host reports that it is a control plane host. The state knows a host's role better than the spec does.
+    func posesAsControlPlane(_ claimFile: HostClaimFile, at host: IPv4Address) -> Bool {
+        guard claimFile.role == .controlPlane, !isControlPlane(claimFile, at: host) else { return false }
+        return inventory.cluster == nil || members.values.contains { $0.host.address == host && $0.design.role == .worker }
+    }
+
     private func member(_ claimFile: HostClaimFile, at host: IPv4Address) -> HostInventory.Member? {
         guard claimFile.cluster == inventory.cluster, let member = members[claimFile.machine] else { return nil }
         return member.host.address == host ? member : nil

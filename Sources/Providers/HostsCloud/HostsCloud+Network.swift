@@ -51,7 +51,7 @@ extension HostsCloud {
             claimFile(on: member.host, of: member.design.name, in: cluster).flatMap { _ in try? surveys[member.host.address]?.get() }
         }
         let keys = PeerKeys(routed, surveys: responses, new: newMembers)
-        for refusal in keys.refusals.sorted() where refusedKeys.insert(refusal).inserted { say(refusal) }
+        for refusal in keys.refusals.sorted() { warnOnce(refusal) }
         return keys.byMachine
     }
 

@@ -13,6 +13,11 @@ extension HostsCloud {
                 hint: (error.hint.map { "\($0); " } ?? "") + "if the host is gone for good, remove its line from the spec")
         }
         try reportRefusedLogins()
+        for host in impostors.sorted() where (try? surveys[host]?.get().claimFile?.cluster) == cluster {
+            warnOnce(
+                "\(host) reports that it is a control plane host, but is listed as a worker; "
+                    + "if it has a copy of a control plane host's disk, reinstall it and rotate the cluster's keys")
+        }
         return try observation(of: cluster)
     }
 
@@ -47,6 +52,13 @@ extension HostsCloud {
     public func clusters() async throws -> [ClusterFootprint] {
         try await surveyOnce()
         let claims = surveys.compactMap { address, answer in (try? answer.get().claimFile).map { (host: address, file: $0) } }
+        let known = claims.filter { trust.isControlPlane($0.file, at: $0.host) }.map(\.file.cluster)
+        for (host, file) in claims.sorted(by: { $0.host < $1.host }) where !known.contains(file.cluster) {
+            guard let real = known.first(where: { $0.name == file.cluster.name }) else { continue }
+            warnOnce(
+                "\(host) reports that its cluster \(real.name) has the uid \(file.cluster.uid), but the control plane's is \(real.uid); "
+                    + "to recover that one, turn this host off and leave it out of the spec")
+        }
         return Dictionary(grouping: claims.sorted { $0.file.machine < $1.file.machine }, by: \.file.cluster).map { cluster, claims in
             // A worker's tags count only if nothing else is left of the cluster, so that it can still be deleted.
             let source = claims.first { trust.isControlPlane($0.file, at: $0.host) } ?? claims.first
@@ -71,6 +83,7 @@ extension HostsCloud {
     /// Surveys the hosts concurrently. A failure is stored as the host's result.
     func survey(_ hosts: [HostSpec]) async throws {
         for (address, answer) in try await hosts.concurrentMap(atOnce: Self.atOnce, { ($0.address, try await self.answer(of: $0)) }) {
+            if let claimFile = try? answer.get().claimFile, trust.posesAsControlPlane(claimFile, at: address) { impostors.insert(address) }
             surveys[address] = answer.map { trust.admit($0, from: address) }
             if case .success = answer { responsiveHosts.insert(address) }
         }

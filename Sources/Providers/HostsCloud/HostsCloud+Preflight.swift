@@ -150,7 +150,8 @@ extension HostsCloud: HostChecking {
         return [
             HostReport.Finding(
                 .error, "clone", "it says that it is \(claimFile.machine), which the cluster has at \(member.host.address)",
-                remedy: "list a host once; to give it another login address, change the address on its line")
+                remedy: "list a host once; to give it another login address, change the address on its line; "
+                    + "if it is a second host with a copy of that one's disk, reinstall it")
         ]
     }
 

@@ -32,8 +32,10 @@ public actor HostsCloud: CloudWithDefaults {
     var responsiveHosts: Set<IPv4Address> = []
     /// The machines that were claimed in this run.
     var newMembers: Set<String> = []
-    /// The messages about refused WireGuard keys that were already printed.
-    var refusedKeys: Set<String> = []
+    /// The workers that report the control plane's role, which `HostTrust` has taken out of their surveys.
+    var impostors: Set<IPv4Address> = []
+    /// The warnings that were already printed.
+    private var warnings: Set<String> = []
     /// Members that are being removed and are no longer in the peer table.
     var unrouted: Set<String> = []
     /// True if the current peer table has been sent to the hosts.
@@ -55,6 +57,10 @@ public actor HostsCloud: CloudWithDefaults {
     }
 
     var trust: HostTrust { HostTrust(inventory: inventory, members: members) }
+
+    func warnOnce(_ text: String) {
+        if warnings.insert(text).inserted { say("warning: \(text)") }
+    }
 
     public nonisolated var provider: CloudProvider { .hosts }
     /// Access to this provider's machines.

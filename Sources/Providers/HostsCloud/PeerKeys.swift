@@ -26,7 +26,9 @@ struct PeerKeys {
             let recorded = new.contains(name) ? [] : tables.compactMap { $0["\(member.design.podCIDR) \(address)"] }
             var key = surveys[name]?.wireGuardKey ?? recorded.first
             if let reported = key, !recorded.isEmpty, !recorded.contains(reported) {
-                refuse(member, "reports another WireGuard key than it was claimed with, and the other hosts keep the old one")
+                let owner = members.first { $0.design.name != name && surveys[$0.design.name]?.wireGuardKey == reported }
+                let whose = owner.map { "the WireGuard key of \($0.design.name), which needs a new one if that is a copy" }
+                refuse(member, "reports \(whose ?? "another WireGuard key than it was claimed with"); the other hosts keep its old key")
                 key = recorded.first
             }
             guard let key else { continue }
