@@ -1,3 +1,4 @@
+import Bootstrap
 import ClusterModel
 import Foundation
 import TestSupport
@@ -70,6 +71,8 @@ import Testing
 
     /// Returns whether a shell would read the advice as plain words, none of which the worker invented.
     private static func isIntended(_ advice: String, machines: Set<String>) -> Bool {
+        // This script is a constant, and one quoted word.
+        let advice = advice.replacing(RepairScript.staleLeases.shellWord, with: "SCRIPT")
         guard !advice.contains(Forger.marker), !advice.contains(where: { "$`|&<>\\\n\u{FFFD}".contains($0) }) else { return false }
         return advice.components(separatedBy: "slipway ssh demo ").dropFirst().allSatisfy { rest in
             machines.contains(String(rest.prefix { !" ;,)".contains($0) }))
