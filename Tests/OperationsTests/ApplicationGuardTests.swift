@@ -362,6 +362,21 @@ import Testing
         }
     }
 
+    /// Without its database, no new pod of `web` would become ready, and its budget would block the drain for good.
+    @Test func podWithNowhereToGoIsEvictedLast() async throws {
+        try await Self.two.copy { harness in
+            try await deploy(harness, "db", kind: .statefulSet, replicas: 1, on: [Harness.worker]) {
+                $0.placement.nodeSelector = ["kubernetes.io/hostname": Harness.worker]
+            }
+            try await deploy(harness, on: [Harness.worker], minAvailable: 1)
+            harness.simulator.changes.clear()
+            try await roll(harness, Self.spec(Self.resizeInPlace))
+            let evictions = harness.simulator.changes.all("api evict")
+            #expect(evictions.firstIndex { $0.hasSuffix("default/db-0") } == 2, "\(evictions)")
+            #expect(readyPods(harness).count == 3)
+        }
+    }
+
     @Test func startWithNoPodToWaitForListsPodsOnce() async throws {
         try await Self.two.copy { harness in
             try await stop(harness)
