@@ -14,10 +14,17 @@ import Testing
     /// Simulated machines that all give the same answer about the address.
     private final class Witnesses: HostAccess {
         let answer: String?
+        let hasJumpHost: Bool
         let asked = Mutex<[String]>([])
 
         /// - Parameter answer: nil for machines that refuse logins.
-        init(_ answer: String?) { self.answer = answer }
+        init(_ answer: String?, hasJumpHost: Bool) { (self.answer, self.hasJumpHost) = (answer, hasJumpHost) }
+
+        func login(to host: HostEndpoint) async throws -> HostEndpoint {
+            var login = host
+            if hasJumpHost { login.via = [host] }
+            return login
+        }
 
         func run(_ script: String, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
             #expect(MachineProbe.isProbe(script) && script.contains("https://\(APIURLTests.name):6443"))
@@ -35,11 +42,12 @@ import Testing
     ///   - answersHere: whether the address leads to the API from this computer.
     ///   - answer: what the machines find.
     private func check(
-        _ cloud: CloudSpec, answersHere: Bool, answer: String?, isInside: Bool = false
+        _ cloud: CloudSpec, answersHere: Bool, answer: String?, isInside: Bool = false, hasJumpHost: Bool = false
     ) async throws -> (failure: String?, asked: [String]) {
         try await Harness.withCluster { harness in
             var state = try await harness.state()
-            let (simulator, witnesses, realURL) = (harness.simulator, Witnesses(answer), try #require(state.apiURL))
+            let (simulator, realURL) = (harness.simulator, try #require(state.apiURL))
+            let witnesses = Witnesses(answer, hasJumpHost: hasJumpHost)
             state.desired.spec.cloud = cloud
             var infrastructure = Infrastructure(
                 cloud: simulator, hosts: witnesses, assets: { _, _ in simulator.assets },
@@ -77,6 +85,11 @@ import Testing
     @Test func addressMustAnswerHereOnTheHostsOwnNetwork() async throws {
         let result = try await check(Self.hosts, answersHere: false, answer: "ok")
         #expect(result.failure != nil && result.asked.isEmpty)
+    }
+
+    @Test(arguments: ["ok", "failed"]) func hostsBehindAJumpHostAnswerForTheirNetwork(answer: String) async throws {
+        let result = try await check(Self.hosts, answersHere: false, answer: answer, hasJumpHost: true)
+        #expect((result.failure == nil) == (answer == "ok"))
     }
 
     @Test func machinesAreAskedFirstFromInsideTheNetwork() async throws {

@@ -14,8 +14,10 @@ extension Prober {
         guard cloud.settings.dnsName != nil, let url = state.apiURL else { return nil }
         let usesHosts = cloud.provider.traits.usesExistingHosts
         var isRemote = clients.infrastructure.isInside
-        for machine in state.apiMachines where usesHosts && witnesses.contains(machine.name) {
-            if (try? await clients.login.endpoint(machine.name, state: state))?.needsTunnel == true { isRemote = true }
+        for machine in state.apiMachines where usesHosts && !isRemote && witnesses.contains(machine.name) {
+            // Only the full login has the jump hosts from the spec and from the user's SSH configuration.
+            let login = try? await clients.infrastructure.hosts.login(to: clients.login.endpoint(machine.name, state: state))
+            isRemote = login?.needsTunnel == true
         }
         // Ask the likelier side first, because the other one fails only after a timeout.
         if isRemote { return await isReached(url, by: witnesses, state: state) ? nil : try await failure(at: url) }
