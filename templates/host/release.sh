@@ -107,6 +107,7 @@ is_node_data() {
     */var/log/pods/*_*_* | */var/log/containers/*_*_*.log | */var/lib/dockershim/sandbox) ;;
     */opt/slipway/bin | */opt/slipway/libexec | */opt/slipway/keeper* | */opt/slipway/etcd | */opt/slipway/containerd) ;;
     */opt/slipway/runc | */opt/slipway/cni-plugins | */opt/slipway/crictl | */opt/slipway/ecr-credential-provider) ;;
+    */opt/slipway/images) ;;
     */cni/networks/slipway | */cni/*results/slipway-* | */cni/*results/cni-loopback-*) ;;
     */etc/kubernetes/encryption.yaml | */etc/kubernetes/pki/sa.key | */etc/kubernetes/pki/etcd/server.* | */etc/kubernetes/pki/etcd/peer.*) ;;
     */pki/apiserver.* | */pki/apiserver-*-client.* | */pki/front-proxy-client.* | */pki/kubelet-serving.* | */pki/kube-proxy.*) ;;
