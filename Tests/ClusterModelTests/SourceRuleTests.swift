@@ -29,9 +29,8 @@ import Testing
         #expect(try Self.lines(matching: unlimited).map(\.text) == [])
         // These read in pieces, from a file of any size or from a socket or terminal.
         let streaming: Set = [
-            "CarriedChannel.swift", "CommandInput.swift", "Descriptor.swift", "ImageStore.swift", "RestoreCluster.swift",
-            "SecretPrompt.swift",
-            "WakeUp.swift",
+            "CarriedChannel.swift", "CommandInput.swift", "CompressedFiles.swift", "Descriptor.swift", "ImageStore.swift",
+            "RestoreCluster.swift", "SecretPrompt.swift", "WakeUp.swift",
         ]
         let direct = try Self.lines(matching: #"FileHandle\(forReading|fopen\(|Glibc\.read\(|= read\([a-z.]+, (&|[a-z.]+baseAddress)"#)
         #expect(Set(direct.map(\.file)) == streaming)

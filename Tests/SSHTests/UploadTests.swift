@@ -64,6 +64,30 @@ extension SSHTests {
             }
         }
 
+        /// Each case replaces the host's `zstd`, and the host logs how many bytes each script received.
+        @Test(arguments: [("return 127", [true]), ("echo other", [true, false])])
+        func `A file is sent compressed, or again as it is if the host fails to restore it`(zstd: String, areCompressed: [Bool])
+            async throws
+        {
+            try await TestServer.with { server, hosts in
+                let bytes = Array([[UInt8]](repeating: randomBytes(1000), count: 9000).joined())
+                #expect(FileManager.default.createFile(atPath: "\(server.folder)/local", contents: Data(bytes)))
+                var endpoint = server.endpoint
+                endpoint.precondition = """
+                    zstd() { \(zstd); }
+                    cat() { tee \(server.folder)/received; wc -c < \(server.folder)/received >> \(server.folder)/sizes; }
+                    """
+                try await hosts.upload(
+                    .file(path: "\(server.folder)/local", sha256: SHA256.hash(data: bytes).hexadecimal), to: "\(server.folder)/up/file",
+                    mode: 0o755, on: endpoint, timeout: .seconds(300))
+
+                let sizes = try String(contentsOfFile: "\(server.folder)/sizes", encoding: .utf8).split(separator: "\n")
+                #expect(sizes.compactMap { Int($0) }.map { $0 < bytes.count / 10 } == areCompressed)
+                #expect(contents(of: "\(server.folder)/up/file") == bytes)
+                #expect(try names(in: "\(server.folder)/up") == ["file"])
+            }
+        }
+
         @Test func `A large upload uses an enlarged pipe buffer`() async throws {
             try await TestServer.with { server, hosts in
                 let bytes = randomBytes(2 << 20)

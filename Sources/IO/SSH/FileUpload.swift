@@ -5,6 +5,8 @@ internal import Crypto
 struct FileUpload {
     /// The script's exit status for a checksum mismatch.
     private static let corrupted: Int32 = 86
+    /// The script's exit status if the host can't decompress the file.
+    private static let cannotDecompress: Int32 = 87
     /// Files up to this size are synced to disk before the rename. They are configuration, which a power failure must not leave empty.
     /// Larger files are binaries, whose digests are checked later.
     private static let flushLimit = 1 << 20
@@ -13,6 +15,14 @@ struct FileUpload {
     /// sixth of an upload's CPU time. 1031 is F_SETPIPE_SZ, and 1 MB is Linux's limit for unprivileged users.
     private static let widenPipe = "perl -e 'fcntl STDIN, 1031, 1 << 20' 2>/dev/null || :"
 
+    /// Receives a compressed file. Not every host has `zstd`, but apt can read the format, which it recognizes by the file's extension.
+    private static let receiveCompressed = """
+        apt=/usr/lib/apt/apt-helper
+        command -v zstd >/dev/null || [ -x $apt ] || exit \(cannotDecompress)
+        cat > "$new.zst"
+        { zstd -dcq "$new.zst" > "$new" || $apt cat-file "$new.zst" > "$new"; } 2>/dev/null || exit \(cannotDecompress)
+        """
+
     private let host: HostEndpoint
     private let path: String
     private let input: CommandInput
@@ -20,8 +30,9 @@ struct FileUpload {
     private let script: String
     private var doing: String { "uploading \(path)" }
 
+    /// - Parameter isCompressed: Whether the content is in Zstandard's format. Its checksum is still that of the original.
     /// - Throws: `SlipwayError` if the path or mode is invalid.
-    init(_ content: HostFileContent, to path: String, mode: UInt16, on host: HostEndpoint) throws {
+    init(_ content: HostFileContent, isCompressed: Bool = false, to path: String, mode: UInt16, on host: HostEndpoint) throws {
         self.host = host
         self.path = path
         let slash = path.utf8.lastIndex(of: UInt8(ascii: "/"))
@@ -56,10 +67,10 @@ struct FileUpload {
             mkdir -p -- "$folder"
             umask 077
             new=$(mktemp -- "$folder/.slipway-XXXXXXXXXX")
-            trap 'rm -f -- "$new"' EXIT
+            trap 'rm -f -- "$new" "$new.zst"' EXIT
             trap 'exit 1' HUP INT PIPE TERM
             \(isFlushed ? ":" : Self.widenPipe)
-            cat > "$new"
+            \(isCompressed ? Self.receiveCompressed : #"cat > "$new""#)
             sum=$(\(isFlushed ? "" : "openssl dgst -r -sha256 < \"$new\" 2>/dev/null || ")sha256sum < "$new")
             if [ "${sum%% *}" != \(sha256.shellQuoted) ]; then
                 echo "what arrived has SHA-256 ${sum%% *}" >&2
@@ -75,6 +86,9 @@ struct FileUpload {
     func command(timeout: Duration) -> RemoteCommand {
         RemoteCommand(doing: doing, script: script, input: input, host: host, timeout: timeout)
     }
+
+    /// Returns whether the host failed to restore the original from a compressed file.
+    static func needsOriginal(after result: HostResult) -> Bool { [cannotDecompress, corrupted].contains(result.exitStatus) }
 
     /// - Throws: `SlipwayError` if the script failed.
     func check(_ result: HostResult) throws {

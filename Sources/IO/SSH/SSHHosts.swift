@@ -20,6 +20,8 @@ public final class SSHHosts: HostAccess {
     private let jumps: JumpTransport
     private let listeners = Mutex<[TunnelListener]>([])
     private let workers = Mutex<[HostWorker.Key: HostWorker]>([:])
+    private let compressedFiles = CompressedFiles()
+    private let hostsWithoutDecompression = Mutex<Set<HostWorker.Key>>([])
 
     public convenience init(options: SSHOptions = SSHOptions()) {
         self.init(options: options, transport: nil)
@@ -49,6 +51,15 @@ public final class SSHHosts: HostAccess {
         _ content: HostFileContent, to path: String, mode: UInt16, on host: HostEndpoint, timeout: Duration
     ) async throws {
         let upload = try FileUpload(content, to: path, mode: mode, on: host)
+        if case .file(let original, let sha256) = content, !hostsWithoutDecompression.withLock({ $0.contains(HostWorker.Key(host)) }),
+            let file = await compressedFiles.file(for: original, sha256: sha256)
+        {
+            defer { withExtendedLifetime(file) {} }
+            let compressed = try FileUpload(.file(path: file.path, sha256: sha256), isCompressed: true, to: path, mode: mode, on: host)
+            let result = try await perform(compressed.command(timeout: timeout))
+            guard FileUpload.needsOriginal(after: result) else { return try compressed.check(result) }
+            hostsWithoutDecompression.withLock { _ = $0.insert(HostWorker.Key(host)) }
+        }
         let result = try await perform(upload.command(timeout: timeout))
         try upload.check(result)
     }
@@ -78,6 +89,7 @@ public final class SSHHosts: HostAccess {
     }
 
     public func close() async {
+        compressedFiles.removeAll()
         let workers = takeWorkers()
         for worker in workers { worker.requestStop() }
         for listener in takeListeners() { await listener.stop() }

@@ -1,0 +1,79 @@
+internal import CZstd
+internal import Foundation
+internal import Synchronization
+
+/// Compresses each local file once for all of its uploads.
+///
+/// Zstandard's fastest regular level shrinks Go binaries to less than a third, and takes less time than SSH needs to send the rest. It
+/// therefore pays off on fast links too, which gzip doesn't.
+final class CompressedFiles: Sendable {
+    /// A temporary file without a name, so that a killed process leaves nothing behind.
+    final class File: Sendable {
+        fileprivate let descriptor: Int32
+
+        fileprivate init?() {
+            var name = Array("\(NSTemporaryDirectory())/slipway-XXXXXX".utf8CString)
+            descriptor = mkstemp(&name)
+            guard descriptor >= 0 else { return nil }
+            unlink(name)
+            _ = fcntl(descriptor, F_SETFD, FD_CLOEXEC)
+        }
+
+        deinit { if descriptor >= 0 { close(descriptor) } }
+
+        /// Opening this path gives each reader its own position.
+        var path: String { "/proc/self/fd/\(descriptor)" }
+    }
+
+    /// Smaller files aren't worth another process on the host.
+    private static let minimumSize = 1 << 20
+    private static let chunkSize = 8 << 20
+    private static let level: Int32 = 1
+
+    private let files = Mutex<[String: Task<File?, Never>]>([:])
+
+    /// Returns the compressed file, or nil if the original should be sent: it is small, compressed already or unreadable, or there is no
+    /// room for a copy.
+    func file(for path: String, sha256: String) async -> File? {
+        await files.withLock { files in
+            let task = files[sha256] ?? Task { await Self.compressOnOwnThread(path) }
+            files[sha256] = task
+            return task
+        }.value
+    }
+
+    func removeAll() { files.withLock { $0 = [:] } }
+
+    private static func compressOnOwnThread(_ path: String) async -> File? {
+        await withCheckedContinuation { continuation in
+            Thread.detachNewThread { continuation.resume(returning: compress(path)) }
+        }
+    }
+
+    /// Writes one frame for each chunk. Decoders read consecutive frames as a single stream.
+    private static func compress(_ path: String) -> File? {
+        var status = stat()
+        guard stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG, status.st_size >= minimumSize, let file = File() else {
+            return nil
+        }
+        let source = open(path, O_RDONLY | O_CLOEXEC)
+        guard source >= 0 else { return nil }
+        let input = UnsafeMutableRawBufferPointer.allocate(byteCount: chunkSize, alignment: 16)
+        let output = UnsafeMutableRawBufferPointer.allocate(byteCount: ZSTD_compressBound(chunkSize), alignment: 16)
+        defer {
+            close(source)
+            input.deallocate()
+            output.deallocate()
+        }
+        var (original, compressed) = (0, 0)
+        while true {
+            let count = read(source, input.baseAddress, input.count)
+            guard count > 0 else { return count == 0 ? file : nil }
+            let size = ZSTD_compress(output.baseAddress, output.count, input.baseAddress, count, level)
+            guard ZSTD_isError(size) == 0 else { return nil }
+            original += count
+            compressed += size
+            guard compressed < original / 10 * 9, write(file.descriptor, output.baseAddress, size) == size else { return nil }
+        }
+    }
+}
