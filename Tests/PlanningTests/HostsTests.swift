@@ -35,6 +35,16 @@ import Testing
         return model
     }
 
+    @Test(arguments: [("/srv/mirror", true), ("https://mirror.example", false)])
+    func `A new control plane gets its uploads before the workers`(source: String, waits: Bool) throws {
+        var desired = cluster([pool("nodes", [host(11)])])
+        desired.spec.assets.source = source
+        let installs = try ModelCluster(desired).plan().steps.filter { $0.id.hasSuffix("#install-binaries") }
+        let controlPlane = try #require(installs.first { $0.id.contains("control-plane") })
+        let worker = try #require(installs.first { $0.id.contains("nodes") })
+        #expect(worker.after.contains(controlPlane.id) == waits)
+    }
+
     private func claimedHosts(_ model: ModelCluster, by pool: String) -> [Int] {
         let machines = model.state.machines.values.filter { $0.design.pool == pool }.sorted { $0.design.ordinal < $1.design.ordinal }
         return machines.compactMap { $0.design.host }.map { Int($0.address.rawValue & 255) }

@@ -103,7 +103,7 @@ extension Converge {
             if facts?.binaries == version { repinned.insert(name) }
             done.append(
                 builder.add(
-                    host, .machine(.installBinaries(version: version)), after: [connected],
+                    host, .machine(.installBinaries(version: version)), after: [connected] + uploads(before: machine),
                     reason: facts?.binaries == version
                         ? Reason(binaries: facts?.companions ?? [], changingTo: companions)
                         : Reason("kubernetesVersion", old: unseen ? "not known" : facts?.binaries.map { "\($0)" }, new: "\(version)")))
@@ -125,6 +125,16 @@ extension Converge {
                     reason: settingsChange(of: machine)?.reason ?? reason))
         }
         return done
+    }
+
+    /// Returns the steps that a machine's upload yields to. Uploads share one link, so a new control plane gets it first, and starts while
+    /// the workers receive their binaries.
+    private func uploads(before machine: MachineSituation) -> [String] {
+        let spec = input.desired.spec
+        guard !mark.isInitialised, machine.design.role == .worker, spec.assets.isFolder, !spec.cloud.provider.traits.sharesHost else {
+            return []
+        }
+        return controlPlane.flatMap { prepared[$0.design.name] ?? [] }
     }
 
     /// Starts the container runtime before the API is up. Only for new clusters, because in an existing one kubelet may be held back until
