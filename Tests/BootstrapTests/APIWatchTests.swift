@@ -7,30 +7,34 @@ import Testing
 @Suite struct APIWatchTests {
     let folder: TemporaryFolder
 
-    init() throws {
-        folder = try TemporaryFolder()
-        // Each iteration of the script decrements the counter in `left`. The script exits when the counter runs out.
-        let programs = [
-            "sleep": "left=$(($(cat left) - 1)); echo $left >left; [ $left -ge 0 ]",
-            "curl": "[ -e live ]",
-            "systemctl": """
+    /// Functions rather than programs, because the tests run a thousand iterations. Each one decrements the counter in `left`, and the
+    /// script exits when that runs out.
+    private static let stubs = """
+        first() { read -r line <"$1"; echo "$line"; }
+        sleep() { read -r left <left; echo $((left - 1)) >left; [ "$left" -gt 0 ]; }
+        curl() { [ -e live ]; }
+        systemctl() {
             case "$*" in
             restart*) echo "$*" >>restarts ;;
-            *SubState*) cat api ;;
-            *ActiveState*) cat etcd ;;
-            *Monotonic*) cat since ;;
+            *SubState*) first api ;;
+            *ActiveState*) first etcd ;;
+            *Monotonic*) first since ;;
             esac
-            """,
-            // Mimics the output of etcdctl 3.4.
-            "etcdctl": """
+        }
+        """
+
+    init() throws {
+        folder = try TemporaryFolder()
+        // Mimics the output of etcdctl 3.4.
+        let etcdctl = """
+            #!/bin/sh
             case "$*" in
             *"get "*) [ ! -e taken ] || echo taken ;;
             *"lease grant"*) [ -e quorum ] && echo "lease 694d9c granted with TTL(600s)" ;;
             *txn*) cat >asked; [ ! -e taken ] || { echo FAILURE; exit; }; : >taken; printf 'SUCCESS\\n\\nOK\\n' ;;
             esac
-            """,
-        ]
-        for (name, text) in programs { try folder.write("#!/bin/sh\ncd \(folder.path)\n\(text)\n", to: "bin/\(name)", mode: 0o755) }
+            """
+        try folder.write(etcdctl + "\n", to: "bin/etcdctl", mode: 0o755)
         for (name, text) in ["api": "running", "etcd": "active", "since": "0", "live": "", "quorum": ""] {
             try folder.write(text + "\n", to: name)
         }
@@ -43,7 +47,8 @@ import Testing
         let script = try NodeContent.render(Fixture.input()).text(at: "\(NodePaths.scripts)/slipway-api-watch")
             .replacing("/run/slipway", with: "\(folder.path)/run")
         let result = try await Shell.run(
-            "PATH=\(folder.path)/bin:$PATH\nexport PATH\n\(script)", arguments: ["ca", "certificate", "key", "url"])
+            "cd \(folder.path)\nexport PATH=\(folder.path)/bin:$PATH\n\(Self.stubs)\n\(script)",
+            arguments: ["ca", "certificate", "key", "url"])
         #expect(result.status == 0 && folder.read("left") == "-1\n", "\(result.errors)")
         return folder.read("restarts")?.split(separator: "\n").count { $0.hasSuffix("kube-apiserver.service") } ?? 0
     }
