@@ -377,6 +377,35 @@ import Testing
         }
     }
 
+    /// Each replica has a volume on its own node, so the plan announces no outage. The order also holds without the guard.
+    @Test(arguments: [false, true]) func pinnedReplicaIsEvictedLast(skipsPodWait: Bool) async throws {
+        try await Self.two.copy { harness in
+            let nodes = [Harness.worker, "demo-nodes-a-2"]
+            try await deploy(harness, "db", kind: .statefulSet, on: nodes)
+            try await deploy(harness, on: [Harness.worker], minAvailable: 1)
+            harness.simulator.network(try await harness.uid) { network in
+                for index in network.pods.indices where network.pods[index].name.hasPrefix("db-") {
+                    network.pods[index].claims = ["data-\(network.pods[index].name)"]
+                }
+                network.boundVolumes = network.pods.filter { $0.name.hasPrefix("db-") }.map {
+                    BoundVolume(namespace: "default", claim: "data-\($0.name)", nodes: [$0.node ?? ""], isOfMachine: false)
+                }
+            }
+            let left = Mutex<[String]?>(nil)
+            harness.simulator.fail { [simulator = harness.simulator] call, _ in
+                guard call.hasPrefix("api evict"), call.hasSuffix("default/db-0") else { return nil }
+                let pods: [PodObservation] = simulator.with { $0.networks.values.flatMap(\.pods) }
+                let web: [String] = pods.filter { $0.node == Harness.worker && !$0.isEnding && $0.name.hasPrefix("web-") }.map(\.name)
+                left.withLock { $0 = $0 ?? web }
+                return nil
+            }
+            if skipsPodWait { harness.simulator.monitor?.allow(.applicationsStayUp) }
+            try await roll(harness, Self.spec(Self.resizeInPlace), drain: skipsPodWait ? skipping : DrainOverrides())
+            let waiting: [String]? = left.withLock { $0 }
+            #expect(waiting == [], "no pod of web was still to be evicted when its database was")
+        }
+    }
+
     @Test func startWithNoPodToWaitForListsPodsOnce() async throws {
         try await Self.two.copy { harness in
             try await stop(harness)

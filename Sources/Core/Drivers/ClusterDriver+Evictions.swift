@@ -23,10 +23,8 @@ extension ClusterDriver {
                 }
                 guard let snapshot else { return }
                 lastAnswer = context.run.now()
-                let pods = snapshot.isReady ? applications?.firstToMove(among: snapshot.pods, on: name, options) : nil
-                switch drain.next(
-                    pods: pods ?? snapshot.pods, orphans: snapshot.orphans, nodeIsReady: snapshot.isReady, now: context.run.now())
-                {
+                let pods = snapshot.isReady ? evictionOrder.first(among: snapshot.pods, on: name, options) : snapshot.pods
+                switch drain.next(pods: pods, orphans: snapshot.orphans, nodeIsReady: snapshot.isReady, now: context.run.now()) {
                 case .done: return
                 case .wait: break
                 case .evict(let due):

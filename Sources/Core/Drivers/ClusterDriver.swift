@@ -18,6 +18,7 @@ public struct ClusterDriver: Driver {
     let watch = NodeWatch()
     /// The guard for applications, or nil if the user has waived it.
     package var applications: ApplicationGuard?
+    package var evictionOrder = EvictionOrder()
     /// The user's options, for the evictions that a taint needs.
     package var overrides = DrainOverrides()
     private let podNetwork = PodNetworkCheck()

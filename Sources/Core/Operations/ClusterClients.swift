@@ -57,12 +57,13 @@ package struct ClusterClients: Sendable {
 
     /// Returns the drivers that apply a plan.
     /// - Parameters:
+    ///   - seen: the observation that the plan was based on.
     ///   - problems: returns the problems of the control plane and of one machine.
     ///   - forget: removes the cluster from the store.
     package func drivers(
         for plan: Plan, store: String, storeID: String? = nil, runID: String = "run", backup: RestoredBackup = RestoredBackup(),
         digests: NodeDigests = NodeDigests(), watchesBoots: Bool = true, applications: ApplicationGuard?,
-        drain: DrainOverrides = DrainOverrides(),
+        drain: DrainOverrides = DrainOverrides(), seen: Observation? = nil,
         problems: @escaping @Sendable (_ machine: String) async throws -> [String] = { _ in [] },
         blockers: @escaping ClusterDriver.DrainCheck = { _, _ in [] },
         forget: @escaping @Sendable () async throws -> Void = {}
@@ -74,6 +75,7 @@ package struct ClusterClients: Sendable {
         var cluster = ClusterDriver(
             api: api, machines: login, images: machines.images, cloud: cloud, runID: runID, problems: problems, blockers: blockers)
         (cluster.applications, cluster.overrides) = (applications, drain)
+        cluster.evictionOrder = EvictionOrder(for: plan, seen: seen)
         return cluster.guarding([
             .cloud: CloudDriver(
                 cloud: cloud, secretsCache: secretsCache, assets: assets, store: store, storeID: storeID, machines: plan.newMachines),

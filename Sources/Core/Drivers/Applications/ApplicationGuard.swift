@@ -141,14 +141,6 @@ package final class ApplicationGuard: Sendable {
         }
     }
 
-    /// Leaves out the pods that have nowhere to go, for as long as others remain to be evicted. Those may depend on them, as on a database,
-    /// and a budget would then block their eviction until the node is back.
-    func firstToMove(among pods: [PodObservation], on node: String, _ options: DrainOptions) -> [PodObservation] {
-        func isDue(_ pod: PodObservation) -> Bool { !pod.isEnding && DrainVerdict(pod, options: options) == .evict }
-        let others = pods.filter { pod in !isDue(pod) || pod.application.map { isAnnounced($0, on: node) } != true }
-        return !isForced && others.contains(where: isDue) ? others : pods
-    }
-
     /// Splits the pods into those that may be evicted now, and those that are the last ready ones of their applications.
     func evictable(
         among due: [PodObservation], _ wait: ApplicationWait
