@@ -278,7 +278,7 @@ struct ClusterSession: Sendable {
         let applications = ApplicationGuard(for: plan, seen: await memory.observation, drain: drain)
         let drivers = clients.drivers(
             for: plan, store: context.store.location, storeID: try await context.store.id(), runID: runID, backup: context.backup,
-            digests: digests, applications: applications, drain: drain,
+            digests: digests, applications: applications, drain: drain, seen: await memory.observation,
             problems: { try await problems($0, leaving: leaving, broken: broken, checks: checks) },
             blockers: { try await checks.blockers(toDraining: $0, state: $1) }, forget: { try await forget() })
         let questions = context.approve.map { approve in
