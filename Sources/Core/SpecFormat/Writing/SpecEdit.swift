@@ -128,6 +128,10 @@ public enum SpecEdit {
                         : "the list has \(Suggestion.choice(known)); \(place.hasSuffix("pools") ? "slipway create pool NAME POOL adds one" : "slipway edit cluster NAME adds and removes")"
                 )
             }
+            if rest.isEmpty, SpecReader.isNull(value), ["spec.addons", "spec.manifests"].contains(place) {
+                sequence.remove(at: index)
+                return .sequence(sequence)
+            }
             sequence[index] = try setting(sequence[index], rest, to: value, place: "\(place)[\(step)]")
             return .sequence(sequence)
         case .scalar where SpecReader.isNull(node):
