@@ -221,6 +221,7 @@ struct Phases {
         } catch let failure as RunFailure {
             throw await open.addingLostQuorum(to: failure, plannedWith: seen)
                 .namingCommandForFlags(command.commandAcceptingLosses(on: desired.name))
+                .advisingToSkipAddons(after: plan, of: desired)
                 .advisingToReplace(brokenIn: seen, after: plan, state: await session.state ?? state)
         }
         if command.rollsAll, plan.isDeferred { try await recordPoolsChangedInPlace(by: plan) }
