@@ -183,4 +183,6 @@ public enum Guard: Codable, Sendable, Hashable {
     case poolAvailable(pool: String, least: Int)
     /// The remaining members have a quorum of healthy members.
     case etcdQuorum
+    /// The host responds at the first attempt. It didn't during planning, so the step doesn't wait for it.
+    case hostResponds
 }
