@@ -28,6 +28,7 @@ struct HostsLongTests {
                 try await expectCutSurvived(cluster)
                 try await expectStopAndStart(cluster)
                 try await expectDeadWorkerComesBackAsNew(cluster)
+                try await expectControlPlaneRunsOnTwoHosts(cluster)
 
                 let old = try await cluster.machine(on: .w1)
                 try await mock.cause(.reinstall, .w1)
@@ -99,6 +100,26 @@ struct HostsLongTests {
 
         try await cluster.mock.cause(.boot, .w1)
         try await expectJoinsAsNew(cluster, after: old)
+    }
+
+    /// Removes a dead control plane host, restarts one of the other two, and lists the host again once it is back.
+    private func expectControlPlaneRunsOnTwoHosts(_ cluster: HostsCluster) async throws {
+        let two: [HostsMock.Host] = [.cp1, .cp2]
+        try await cluster.mock.cause(.kill, .cp3)
+        let start = ContinuousClock.now
+        try await cluster.update().expect(69).expectErrors(contain: "set controlPlane.count to 2")
+        try check(ContinuousClock.now - start < .seconds(120), "the update waited for the dead host")
+
+        try cluster.writeSpec(controlPlane: two, workers: Self.workers, controlPlaneCount: 2)
+        try await cluster.update().expect(0)
+        let machine = try await cluster.machine(on: .cp2)
+        try await cluster.slipway("rolling-update", "cluster", cluster.name, "--machine", machine, "--yes").expect(0)
+        try await cluster.expectHealthy(controlPlane: two, workers: Self.workers)
+
+        try await cluster.mock.cause(.boot, .cp3)
+        try cluster.writeSpec(workers: Self.workers)
+        try await cluster.update().expect(0)
+        try await cluster.expectHealthy(workers: Self.workers)
     }
 
     /// Adds the first worker back with its current host key, and checks that it joins as a new machine.

@@ -294,6 +294,7 @@ import Testing
         "it needs real hosts, and HostsLongTests follows it": [
             "remove its line from the spec", "clean it with: slipway delete cluster",
         ],
+        "DeadHostTests follows it": ["etcd has no quorum without it, so then restore a backup"],
         "it needs machines with clocks, and ClockTests follows it": [#"? "slipway rotate cluster \(state.name) --authorities --yes""#],
         "it only restores files from a copy": [
             "restore both from one backup", "restore both from the same copy", "restore it from a copy", "restore the image, or replace",

@@ -110,10 +110,17 @@ import Testing
         expect(HostSpecs.text(pool: "count: 1"), at: "pools[0].hosts", "is missing")
         expect(HostSpecs.text(plane: "{}"), at: "controlPlane.hosts", "is missing")
         expect(HostSpecs.text(plane: "{hosts: []}"), at: "controlPlane.hosts", "at least one")
-        expect(HostSpecs.text(plane: "{hosts: [10.0.0.11, 10.0.0.12]}"), at: "controlPlane.hosts", "even number")
-        expect(HostSpecs.text(plane: "{count: 2, hosts: [10.0.0.11, 10.0.0.12]}"), at: "controlPlane.count", "even number")
         expect(HostSpecs.text(plane: "{hosts: [10.0.0.11], update: {strategy: replace}}"), at: "controlPlane.update.strategy", "in place")
         expect(Specs.text("pools: [{name: nodes, hosts: [10.0.0.21]}]"), at: "pools[0].hosts", "the cloud is local")
+    }
+
+    /// Only the planner knows whether the cluster is new. `DeadHostTests` covers its refusal.
+    @Test func twoControlPlaneHostsAreAWarning() {
+        for (fields, field) in [("", "hosts"), ("count: 2, ", "count")] {
+            let findings = Specs.findings(HostSpecs.text(plane: "{\(fields)hosts: [10.0.0.11, 10.0.0.12]}"))
+            #expect(findings.map(\.path) == ["spec.controlPlane.\(field)"], "\(findings)")
+            #expect(findings.allSatisfy { $0.severity == .warning && $0.message.contains("even number") })
+        }
     }
 
     @Test func invalidCloudSettingsAreRejected() {

@@ -120,7 +120,7 @@ extension ClusterDriver {
             for attempt in 1...3 {
                 do {
                     return try await images.bring(wanted, for: addon.name, to: machine.name, state: state)
-                } catch let error as SlipwayError where machine.role == .worker && machine.host != nil && error.code != .failed {
+                } catch let error as SlipwayError where machine.host != nil && error.code != .failed {
                     // An unreachable host must not block the run. It pulls the images itself when it returns.
                     return context.progress("could not copy images to \(machine.name): \(error.cause)")
                 } catch let error as SlipwayError where isLeaving {

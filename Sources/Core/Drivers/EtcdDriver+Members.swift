@@ -132,13 +132,15 @@ extension EtcdDriver {
     // MARK: Pausing
 
     /// Prepares a member for a temporary stop. It stays a member, so the others must form a majority of the full membership.
+    /// If the spec asks for two members, that is impossible. The plan has announced the outage, and the other member must be healthy.
     func handOver(_ name: String, state: ClusterState, context: StepContext) async throws -> StepOutcome {
         let voter = try await voter(other: name, state: state)
         let voters = try await members(on: voter, state: state).filter { !$0.isLearner }
         guard let own = voters.first(where: { $0.name == name }) else { return .unchanged }
+        let isPair = voters.count == 2 && state.desired.spec.controlPlane.count == 2
         try await require(
-            EtcdQuorum(voters: voters.count), among: voters.filter { $0.id != own.id }, doing: "stopping \(name)'s etcd for a while",
-            state: state)
+            EtcdQuorum(voters: isPair ? 1 : voters.count), among: voters.filter { $0.id != own.id },
+            doing: "stopping \(name)'s etcd for a while", state: state)
         await moveLeadership(off: name, own, to: voters.first { $0.name == voter }, state: state, context: context)
         return .changed
     }

@@ -1,6 +1,7 @@
 public import Bootstrap
 public import ClusterModel
 import Foundation
+import Planning
 
 /// Performs the steps that run on machines over SSH.
 public struct MachineDriver: Driver {
@@ -47,7 +48,9 @@ public struct MachineDriver: Driver {
         let state = await context.state()
         guard case .machine(let action) = step.action else { throw step.wrongDriverError(to: .machine) }
         switch action {
-        case .connect: return try await connect(machine, state: state, context: context)
+        case .connect:
+            if step.guards.contains(.hostResponds) { try await requireResponse(of: machine, state: state) }
+            return try await connect(machine, state: state, context: context)
         case .stageBinaries(let version): return try await stageBinaries(version, on: machine, state: state, context: context)
         case .installBinaries(let version): return try await installBinaries(version, on: machine, state: state, context: context)
         case .installContent: return try await installContent(on: machine, state: state, context: context)
@@ -116,6 +119,19 @@ public struct MachineDriver: Driver {
         }
         if result.exitStatus != 0 { try await installMissing(result, check: check, on: machine, context: context) }
         return .changed
+    }
+
+    /// Tries one login, and fails for good if there is no response.
+    private func requireResponse(of machine: String, state: ClusterState) async throws {
+        let endpoint = try await login.endpoint(machine, state: state)
+        do {
+            _ = try await RunContext.waiting { try await login.hosts.run("true", on: endpoint, timeout: .seconds(20)) }
+        } catch let error as SlipwayError where error.retry == .transient {
+            let advice = state.machines[machine].flatMap(state.adviceForSilentHost).map { "; \($0)" } ?? ""
+            throw SlipwayError(
+                .unreachable, doing: "logging in", cause: error.cause,
+                hint: "if the host is restarting, run the same command again once it is up\(advice)")
+        }
     }
 
     /// Runs the script as soon as the machine accepts a login.

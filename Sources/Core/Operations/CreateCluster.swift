@@ -1,6 +1,7 @@
 import Addons
 public import ClusterModel
 import Foundation
+import Planning
 import SpecFormat
 import StateStore
 
@@ -32,6 +33,7 @@ public struct CreateCluster: Sendable {
             let isNew = await session.state == nil
             // Don't store a cluster that can't be created here.
             if isNew {
+                try EvenControlPlane.check(cluster, existing: 0)
                 try context.checkKeeper(of: cluster)
                 let cloud = try context.infrastructure(cluster.spec.place).cloud
                 if yes || cloud.provider.traits.isCheckedInPreview { try await cloud.preflight(cluster) }

@@ -93,7 +93,11 @@ extension Converge {
         let hasQuorum = EtcdQuorum(voters: controlPlane.count).isMet(by: active)
         let isDegraded = input.observation.cluster.api.status == .ready && active < controlPlane.count && hasQuorum
         let awaited = isDegraded ? [] : controlPlane.filter { !isBlocked || !isSilent($0) && !isActiveMember($0) }
-        let changes = awaited.flatMap { prepared[$0.design.name] ?? [] }
+        // If etcd has no quorum without the hosts that are down, the API can't come up unless they do.
+        let down = controlPlane.filter(isHostDown)
+        let isHopeless = !EtcdQuorum(voters: controlPlane.count).isMet(by: controlPlane.count - down.count)
+        let needed = isHopeless && input.observation.cluster.api.status != .ready ? down : []
+        let changes = (awaited + needed).flatMap { prepared[$0.design.name] ?? [] }
         if !changes.isEmpty || input.observation.cluster.api.status != .ready {
             apiReady = [
                 builder.add(

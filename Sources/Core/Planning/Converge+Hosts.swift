@@ -2,9 +2,15 @@ import ClusterModel
 
 /// Planning that only applies to existing hosts that the user provides.
 extension Converge {
-    static func warning(onSilent machine: MachineSituation) -> String {
-        "\(machine.design.name) does not answer and is left as it is (\(machine.unreachable ?? "not checked")); "
-            + "if \(machine.design.host.map { "\($0.address)" } ?? "it") is gone for good, remove its line from the spec"
+    static func warning(onSilent machine: MachineSituation, in state: ClusterState) -> String {
+        let effect = machine.design.role == .worker ? " and is left as it is" : ", which blocks changes to the control plane"
+        let advice = machine.entry.flatMap(state.adviceForSilentHost).map { "; \($0)" } ?? ""
+        return "\(machine.design.name) does not answer\(effect) (\(machine.unreachable ?? "not checked"))\(advice)"
+    }
+
+    /// Returns whether the machine has served, and its host doesn't respond although a control plane host does. It isn't worth waiting for.
+    func isHostDown(_ machine: MachineSituation) -> Bool {
+        machine.record?.isSilent == true && machine.entry?.isNew != true && isSilent(machine)
     }
 
     /// Hosts that were removed while unreachable and are listed again. They still identify as machines of the cluster.

@@ -94,7 +94,7 @@ extension Converge {
         // If the machine is just starting or is unreachable, the steps inspect it again when they run.
         let unseen = machine.lacksFacts && machine.entry?.providerID != nil
         let connected = builder.add(
-            host, .machine(.connect), after: after + bastionSteps,
+            host, .machine(.connect), after: after + bastionSteps, guards: isHostDown(machine) ? [.hostResponds] : [],
             reason: machine.unreachable.map { Reason("login", old: $0, new: "verified") } ?? Reason("login", new: "verified"))
         var done = [connected]
         // On a new machine, files and binaries can be installed in parallel.

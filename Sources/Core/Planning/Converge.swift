@@ -51,13 +51,15 @@ struct Converge {
         controlPlane = fleet.controlPlane.map { MachineSituation($0, input: input) }
         let allWorkers = fleet.workers.map { MachineSituation($0, input: input) }
         workers = allWorkers.filter { !$0.isSilentHost }
-        warnings = allWorkers.filter(\.isSilentHost).map(Self.warning(onSilent:))
+        warnings = allWorkers.filter(\.isSilentHost).map { Self.warning(onSilent: $0, in: input.state) }
         situations = Dictionary((controlPlane + workers).map { ($0.design.name, $0) }, uniquingKeysWith: { first, _ in first })
         control = fleet.controlPlaneChanges
         mark = ControlPlaneRules.mark(input)
         poolChanges = fleet.poolChanges
         bastions = fleet.bastions
         changedInPlace = Self.changedInPlace(fleet)
+        let down = controlPlane.filter(isHostDown)
+        warnings += down.map { Self.warning(onSilent: $0, in: input.state) }
     }
 
     var taggedMark: EtcdMark { ControlPlaneRules.taggedMark(input) }
@@ -77,6 +79,7 @@ struct Converge {
                 cause: "the cluster was never fully created, and it has no control plane machine",
                 hint: "finish creating it: slipway update cluster \(name) --yes")
         }
+        if !mark.isInitialised { try EvenControlPlane.check(input.desired, existing: 0) }
         try refuseUnknown()
         try planSecrets()
         if forgetsNodes { prerequisites += planReturnedHosts() }

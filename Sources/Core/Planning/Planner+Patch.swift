@@ -73,7 +73,8 @@ private struct Patch {
         let forecast = RollForecast(draining: machines.filter(\.isNode).map { ($0.name, drainOptions(for: $0)) }, input: input)
         return Plan(
             intent: .patch, cluster: input.state.identity, steps: builder.steps,
-            warnings: warnings + downtime(machines) + forecast.warnings, notes: machines.isEmpty ? nil : notes(machines) + forecast.notes)
+            warnings: warnings + downtime(machines) + EvenControlPlane.warnings(for: builder.steps, input) + forecast.warnings,
+            notes: machines.isEmpty ? nil : notes(machines) + forecast.notes)
     }
 
     private func rank(_ machine: MachineEntry) -> Int {
@@ -107,11 +108,11 @@ private struct Patch {
         for machine in interrupted { found[machine] = nil }
         for machine in input.state.machines.controlPlane {
             guard let obstacle = found[machine.name] else { continue }
+            let advice = input.seen.machines[machine.name]?.isSilent == true ? input.state.adviceForSilentHost(of: machine) : nil
             throw SlipwayError(
                 .refused, at: Address(.machine, machine.name), doing: "planning the patch",
                 cause: "the control plane must be healthy first, and \(obstacle.rawValue)",
-                hint: "see what it needs: slipway update cluster \(name)"
-            )
+                hint: advice.map { "bring it back; \($0)" } ?? "see what it needs: slipway update cluster \(name)")
         }
         return found
     }

@@ -73,7 +73,7 @@ public enum Planner {
             try converge.buildStart(ofEtcdOn: stoppedEtcdMachines)
         }
         if isBlocked { converge.warnings.append("the API is down, so workloads are unknown: removals are planned once it responds") }
-        converge.warnings += try EtcdUpgradeRules.warnings(input)
+        converge.warnings += try EtcdUpgradeRules.warnings(input) + EvenControlPlane.warnings(for: converge.builder.steps, input)
         if !fleet.deferrals.isEmpty, input.usesExistingHosts {
             let rest =
                 intent == .roll
@@ -174,6 +174,7 @@ public enum Planner {
             let names = [old, new].map { ($0.network.provider ?? .bridge).rawValue }
             throw refuse("spec.network.provider", names[0], names[1])
         }
+        try EvenControlPlane.check(desired, existing: max(old.controlPlane.count, state.machines.controlPlane.count))
         try UpgradeRules.check(state, desired: desired)
         try checkIssuer(state, desired: desired)
         if old.cloud.provider != new.cloud.provider {

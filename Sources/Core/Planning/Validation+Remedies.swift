@@ -7,9 +7,7 @@ extension ClusterState {
         let spec = desired.spec
         let isControlPlane = machine.role == .controlPlane
         guard !isControlPlane || machines.controlPlane.count > 1 else { return nil }
-        guard spec.cloud.provider.traits.createsMachines else {
-            return "remove its line from the spec"
-        }
+        guard spec.cloud.provider.traits.createsMachines else { return removalAdvice(forHostOf: machine) }
         let roll = "slipway rolling-update cluster \(name) --machine \(machine.name) --yes"
         let strategy = isControlPlane ? spec.controlPlane.strategy : spec.pools.first { $0.name == machine.pool }?.update.strategy
         guard strategy == .inPlace else { return "replace it: \(roll)" }
@@ -51,6 +49,9 @@ extension Validation.View {
             let first =
                 reason.contains("host key")
                 ? "if the host was reinstalled, set its new hostKey" : "restart the host or its sshd from its console"
+            if entry.role == .controlPlane, state.machines.controlPlane.count == 2, let advice = state.adviceForSilentHost(of: entry) {
+                return "\(first); \(advice)"
+            }
             return first + (replacement(of: entry).map { "; if it is lost for good, \($0)" } ?? "")
         }
         guard state.etcd.isInitialised else { return "finish the create; \(update)" }

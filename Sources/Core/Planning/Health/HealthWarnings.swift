@@ -34,8 +34,10 @@ public struct HealthWarnings: Sendable {
     }
 
     public var all: [ValidationReport.Warning] {
-        [unfinished, pendingRolls, reboots, budgets, pendingObjects, edits, dnsSpread, podPolicy, backups, zones, release, ownClock]
-            .flatMap(\.self)
+        [
+            unfinished, pendingRolls, reboots, budgets, pendingObjects, edits, dnsSpread, podPolicy, backups, evenControlPlane, zones,
+            release, ownClock,
+        ].flatMap(\.self)
     }
 
     private func warning(_ name: String, _ cause: String, _ remedy: String) -> Warning {
@@ -185,6 +187,11 @@ public struct HealthWarnings: Sendable {
         let days = Int(now.timeIntervalSince(last) / 86_400)
         guard days >= Self.backupMaximumDays else { return [] }
         return [warning("backup", "the newest backup in the store is \(days) days old", "take one: slipway backup cluster \(state.name)")]
+    }
+
+    private var evenControlPlane: [Warning] {
+        guard let risk = EvenControlPlane.risk(of: desired) else { return [] }
+        return [warning("even-control-plane", risk.cause, "\(risk.remedy): slipway edit cluster \(state.name)")]
     }
 
     private var zones: [Warning] {

@@ -151,7 +151,7 @@ struct ControlPlaneChanges: Equatable {
                         if entry.version != nil { deferral = .machineNotRunning }
                         continue
                     }
-                    try changeInPlace(InPlaceChange(old, instanceType: spec.instanceType, input: input))
+                    try changeInPlace(InPlaceChange(old, instanceType: spec.instanceType, input: input), input)
                     continue
                 }
                 // A new release uses a new machine, which is in service before the old one is deleted.
@@ -195,12 +195,14 @@ struct ControlPlaneChanges: Equatable {
                 + "or move the control plane to a free host first")
     }
 
-    private mutating func changeInPlace(_ change: InPlaceChange) throws {
+    private mutating func changeInPlace(_ change: InPlaceChange, _ input: PlanningInput) throws {
         let name = change.machine.entry.name
         guard change.machine.condition != .hung, change.turn != .never else {
+            let advice = input.seen.machines[name]?.isSilent == true ? input.state.adviceForSilentHost(of: change.machine.entry) : nil
             throw SlipwayError(
                 .unreachable, at: Address(.machine, name), doing: "planning to change it in place", cause: "the machine does not answer",
-                hint: "bring it back first: update starts what is stopped, and validate lists its problems")
+                hint: advice.map { "bring it back first; \($0)" }
+                    ?? "bring it back first: update starts what is stopped, and validate lists its problems")
         }
         guard change.turn == .afterStart else { return changes.append(change) }
         kept = kept.map { $0.name == name ? change.started : $0 }

@@ -23,6 +23,11 @@ extension SpecRules {
             error(
                 countPath, "\(count) control plane nodes are too many: every write waits for a quorum of them",
                 "at most \(Self.maximumControlPlaneNodes)", related: [.controlPlaneZones])
+        } else if count.isMultiple(of: 2), cloud.listsHosts {
+            // The owner of a dead host may have no other. The planner refuses the count unless the cluster is shrinking to it.
+            warning(
+                countPath, "an even number of control plane nodes (\(count)) survives no more failures than \(count - 1)",
+                "use it only until a lost host is replaced; a new cluster needs 1, 3 or 5", related: [.controlPlaneHosts])
         } else if count.isMultiple(of: 2) {
             error(
                 countPath, "an even number of control plane nodes (\(count)) survives no more failures than \(count - 1)", "1, 3 or 5",
