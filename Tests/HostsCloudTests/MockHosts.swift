@@ -19,6 +19,8 @@ final class MockHosts: HostAccess {
         var refusesLogin = false
         /// The script that installed the peer table.
         var tableScript = ""
+        /// The latest script that awaited the probes of other hosts.
+        var probeScript = ""
         /// The output of the check of the floating address.
         var floatingAddress = ""
     }
@@ -86,6 +88,7 @@ final class MockHosts: HostAccess {
             kind = .table
             change(number) { ($0.digest, $0.tableScript) = (String(lastLine.suffix(64)), script) }
         }
+        if script.contains(" expect:") { change(number) { $0.probeScript = script } }
         let call = (kind: kind, endpoint: endpoint)
         calls.withLock { $0.append(call) }
         return Sample.result(output)

@@ -16,6 +16,16 @@ import Testing
         return Set(words.prefix { $0.contains(":") })
     }
 
+    @Test(arguments: [2, 12]) func newHostProbesMemberOnlyAtAddressThatItStillHas(_ current: Int) async throws {
+        let harness = try await HostsHarness.withTwoHosts()
+        harness.hosts.change(2) { $0.survey = "address \(Sample.address(current)) static\n" }
+        let grown = Sample.cluster(controlPlane: [1, 3])
+        _ = try await harness.cloud(towards: grown).check(grown)
+        let script = harness.hosts.host(3).probeScript
+        #expect(script.contains("expect:192.0.2.1:"))
+        #expect(script.contains(":192.0.2.2:") == (current == 2))
+    }
+
     @Test func membersProbeNewHostAndNewHostProbesAPI() {
         let (member, new) = (peer(1, .controlPlane, isNew: false), peer(2, .worker, isNew: true))
         let probe = ReachProbe(peers: [member, new], tunnel: TunnelSpec())

@@ -207,6 +207,9 @@ extension HostsCloud: HostChecking {
             guard let cluster = inventory.cluster, let claimFile = claimFile(on: member.host, of: member.design.name, in: cluster) else {
                 continue
             }
+            // A host that has lost its address in the cluster is probed when it joins again with its new one.
+            let addresses = (try? surveys[member.host.address]?.get().addresses) ?? []
+            guard addresses.isEmpty || addresses.contains(claimFile.address) else { continue }
             peers.append(ReachProbe.Peer(host: member.host, address: claimFile.address, role: claimFile.role, isNew: false))
         }
         let probe = ReachProbe(
