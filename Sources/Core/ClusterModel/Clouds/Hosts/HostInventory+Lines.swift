@@ -59,7 +59,7 @@ extension HostSpec {
 }
 
 extension ClusterState {
-    /// Returns a copy in which each machine has the login address that `spec` gives its host.
+    /// Returns a copy in which each machine has the login address and the name that `spec` gives its host.
     public func followingHosts(of spec: ClusterSpec) -> ClusterState {
         guard let settings = spec.cloud.hosts else { return self }
         var known = HostInventory()
@@ -70,6 +70,10 @@ extension ClusterState {
         for (name, entry) in machines {
             guard var host = entry.host else { continue }
             if let line = lines[host.address] {
+                if line.name != host.name {
+                    host.name = line.name
+                    state.machines[name]?.host = host
+                }
                 guard line.address != host.address || line.clusterAddress != host.clusterAddress else { continue }
                 if entry.address.map({ line.keeps(clusterAddress: $0, network: settings.network) }) ?? (line.address != host.address) {
                     host.clusterAddress = line.clusterAddress

@@ -28,6 +28,11 @@ public struct HostSpec: Codable, Sendable, Hashable {
 
     public var zoneName: String { zone ?? Self.defaultZone }
 
+    /// The host's name, or its address if it has no name that a node label can hold.
+    public var labelValue: String {
+        name.flatMap { $0.wholeMatch(of: /[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?/) == nil ? nil : $0 } ?? "\(address)"
+    }
+
     /// Whether a machine on `other` can stay as it is. A node can't change its zone or its address.
     public func isSamePlace(as other: HostSpec) -> Bool {
         address == other.address && zoneName == other.zoneName && clusterAddress == other.clusterAddress
