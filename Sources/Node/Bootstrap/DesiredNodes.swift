@@ -3,6 +3,7 @@ public import ClusterModel
 /// Computes the desired Node object for a machine.
 public enum DesiredNodes {
     public static let poolLabel = "slipway.dev/pool"
+    public static let hostLabel = "slipway.dev/host"
     public static let zoneLabel = "topology.kubernetes.io/zone"
     public static let regionLabel = "topology.kubernetes.io/region"
     public static let instanceTypeLabel = "node.kubernetes.io/instance-type"
@@ -17,6 +18,7 @@ public enum DesiredNodes {
         let gates = VersionGates(machine.version ?? version)
         var labels = pool?.labels ?? [:]
         labels[poolLabel] = machine.pool
+        if let host = machine.host { labels[hostLabel] = host.labelValue }
         labels[zoneLabel] = machine.zone
         labels[instanceTypeLabel] = machine.instanceType
         if let region { labels[regionLabel] = region }
