@@ -106,9 +106,10 @@ extension Validation.View {
             let remedy = "see what runs there, and its events: \(state.kubectl) describe node \(node.name)"
             problems.append(problem(address, "\(condition.type): \(condition.message)", remedy))
         }
-        if let difference = NodeDifference.first(content.node(entry.design), node, providerID: entry.providerID),
-            node.isReady
-        {
+        var wanted = content.node(entry.design)
+        // Earlier releases didn't set this label, and a node works without it.
+        if node.labels[DesiredNodes.hostLabel] == nil { wanted.labels[DesiredNodes.hostLabel] = nil }
+        if let difference = NodeDifference.first(wanted, node, providerID: entry.providerID), node.isReady {
             // A new node lacks its pod range and labels too, but the startup taint explains all of them.
             let waiting = "the node has joined, but accepts no pods yet (taint \(DesiredNode.startupTaint.key))"
             problems.append(problem(address, node.isAdmitted ? "\(difference)" : waiting, update))
