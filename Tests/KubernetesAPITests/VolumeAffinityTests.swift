@@ -28,6 +28,17 @@ import Testing
     @Test(arguments: ["topology.kubernetes.io/zone", "topology.ebs.csi.aws.com/zone", "topology.kubernetes.io/region", "kubernetes.io/os"])
     func zoneAffinityDoesNotPinToMachine(_ key: String) throws { #expect(try volume(key: key)?.isOfMachine == false) }
 
+    @Test(arguments: [("rancher.io/local-path", true), ("local-volume-provisioner-one-1", false)])
+    func onlyKnownProvisionersVolumesFollowTheirHost(provisioner: String, follows: Bool) throws {
+        let json = """
+            {"metadata": {"name": "pvc-1", "uid": "1", "annotations": {"pv.kubernetes.io/provisioned-by": "\(provisioner)"}},
+             "spec": {"claimRef": {"namespace": "db", "name": "data"}, "hostPath": {"path": "/data"}, "nodeAffinity": {"required":
+              {"nodeSelectorTerms": [{"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "In", "values": ["one"]}]}]}}}}
+            """
+        let volume = try JSONDecoder().decode(VolumeObject.self, from: Data(json.utf8)).bound(among: [])
+        #expect(volume?.followsHost == (follows ? true : nil))
+    }
+
     @Test func releasedVolumeCountsOnlyIfRetained() throws {
         #expect(try volume(key: "kubernetes.io/hostname", phase: "Released") == nil)
         #expect(try volume(key: "kubernetes.io/hostname", phase: "Released", policy: "Retain") == onDisk)

@@ -54,6 +54,9 @@ struct FencedCluster: ClusterAccess {
     func rewrite(path: String) async throws {
         try await fence.acting(for: Self.call) { try await base.rewrite(path: path) }
     }
+    func removeFinalizers(of object: JSONValue) async throws {
+        try await fence.acting(for: Self.call) { try await base.removeFinalizers(of: object) }
+    }
     func delete(_ object: JSONValue) async throws {
         try await fence.acting(for: Self.call) { try await base.delete(object) }
     }

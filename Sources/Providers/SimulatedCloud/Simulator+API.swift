@@ -198,6 +198,15 @@ private struct SimulatedAPI: ClusterAccess {
         }
     }
 
+    func removeFinalizers(of object: JSONValue) async throws {
+        try await changing("remove finalizers of \(Self.title(object))") { network in
+            let key = network.key(of: object)
+            guard let found = network.objects[key] else { return }
+            let isDeleted = found["metadata"]?["deletionTimestamp"] != nil
+            network.objects[key] = isDeleted ? nil : found.merging(["metadata": ["finalizers": []]])
+        }
+    }
+
     /// Treats every difference from the last applied object as a manual edit.
     func forecast(applying object: JSONValue) async throws -> ApplyForecast {
         let title = Self.title(object)
@@ -214,6 +223,7 @@ private struct SimulatedAPI: ClusterAccess {
     /// Returns an error message if the update would change an immutable field.
     private static func fixedField(_ old: JSONValue, _ new: JSONValue) -> String? {
         if old["kind"] == "Job", old["spec"] != new["spec"] { return "spec.template: field is immutable" }
+        if old["spec"]?["nodeAffinity"] != new["spec"]?["nodeAffinity"] { return "nodeAffinity: field is immutable" }
         return old["roleRef"] == new["roleRef"] ? nil : "roleRef: cannot change roleRef"
     }
 

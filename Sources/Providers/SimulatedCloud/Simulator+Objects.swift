@@ -36,9 +36,14 @@ extension Simulator.Network {
         appliedObjects = (appliedObjects ?? [:]).merging([key: stored]) { $1 }
     }
 
-    /// Removes an object. Removing a namespace also removes its objects.
+    /// Removes an object. Removing a namespace also removes its objects. A claimed volume stays until its finalizer is removed.
     mutating func remove(_ object: JSONValue) {
-        objects[key(of: object)] = nil
+        let key = key(of: object)
+        if let volume = objects[key], volume["kind"] == "PersistentVolume", volume["spec"]?["claimRef"] != nil {
+            objects[key] = volume.merging(["metadata": ["deletionTimestamp": "2000-01-01T00:00:00Z"]])
+            return
+        }
+        objects[key] = nil
         guard object["kind"] == "Namespace", let name = object["metadata"]?["name"] else { return }
         objects = objects.filter { $0.value["metadata"]?["namespace"] != name }
     }

@@ -78,12 +78,12 @@ extension Simulator.Network {
 
     private static let listedKinds = [
         "apiservices": "APIService", "events": "Event", "endpointslices": "EndpointSlice", "jobs": "Job",
-        "networkpolicies": "NetworkPolicy", "pods": "Pod",
+        "networkpolicies": "NetworkPolicy", "persistentvolumes": "PersistentVolume", "pods": "Pod",
         "mutatingwebhookconfigurations": "MutatingWebhookConfiguration", "services": "Service", "storageclasses": "StorageClass",
         "validatingwebhookconfigurations": "ValidatingWebhookConfiguration",
     ]
 
-    /// Returns the kind of the list at an API path, if health checks read that list.
+    /// Returns the kind of the list at an API path, if Slipway reads that list.
     static func listedKind(at path: String) -> String? {
         path.text(beforeAnyOf: "?").words(between: "/").last.flatMap { listedKinds[$0] }
     }

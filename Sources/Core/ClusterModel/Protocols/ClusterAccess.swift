@@ -41,6 +41,8 @@ public protocol ClusterAccess: Sendable {
     func boundVolumes(among nodes: [NodeObservation]) async throws -> [BoundVolume]
     /// Deletes an object, if it exists. It is identified as for `apply`, and its `metadata.uid` must match if given.
     func delete(_ object: JSONValue) async throws
+    /// Removes all finalizers of an object, if it exists. It is identified as for `delete`.
+    func removeFinalizers(of object: JSONValue) async throws
     /// Makes the API write an object to etcd again, unchanged. Does nothing if the object doesn't exist.
     func rewrite(path: String) async throws
     /// Returns the object at an API path, or nil if it doesn't exist.

@@ -6,6 +6,8 @@ public struct BoundVolume: Codable, Sendable, Equatable {
     public var nodes: [String]
     /// Whether the data is on a machine's own disk, so that another machine in the same zone can't use it.
     public var isOfMachine: Bool
+    /// True for a `HostVolume`, and nil otherwise.
+    public var followsHost: Bool?
 
     public init(namespace: String, claim: String, nodes: [String], isOfMachine: Bool) {
         self.namespace = namespace

@@ -25,6 +25,19 @@ extension KubernetesClient {
         }
     }
 
+    public func removeFinalizers(of object: JSONValue) async throws {
+        try await reporting("removing the finalizers of \(ObjectReference.title(of: object))") {
+            var metadata: [String: JSONValue] = ["finalizers": .null]
+            // The uid is immutable, so the API rejects the patch for another object of that name.
+            metadata["uid"] = object["metadata"]?["uid"]
+            let patch: JSONValue = ["metadata": .object(metadata)]
+            let request = APIRequest(
+                .patch, try await path(of: try ObjectReference(of: object)),
+                body: .init(type: "application/merge-patch+json", bytes: try patch.canonicalBytes()))
+            _ = try await unlessMissing { try await send(request) }
+        }
+    }
+
     /// Reads an API path such as `/api/v1/namespaces/kube-system`, which may include a query. Returns nil if the object doesn't exist or
     /// the API doesn't serve its kind.
     public func get(path: String) async throws -> JSONValue? {

@@ -8,8 +8,11 @@ struct VolumeObject: Decodable, Sendable {
             var name: String?
         }
         struct Affinity: Decodable, Sendable { var required: Selector? }
+        struct Path: Decodable, Sendable {}
 
         var claimRef: Claim?
+        var hostPath: Path?
+        var local: Path?
         var nodeAffinity: Affinity?
         var persistentVolumeReclaimPolicy: String?
     }
@@ -31,6 +34,17 @@ struct VolumeObject: Decodable, Sendable {
 
     var spec: Spec
     var status: Status?
+    private let isHostVolume: Bool
+
+    private enum CodingKeys: CodingKey { case spec, status }
+
+    init(from decoder: any Decoder) throws {
+        let container = try decoder.container(keyedBy: CodingKeys.self)
+        spec = try container.decode(Spec.self, forKey: .spec)
+        status = try container.decodeIfPresent(Status.self, forKey: .status)
+        // Decoding a whole object is slow, and a cloud's volumes never qualify.
+        isHostVolume = try (spec.hostPath ?? spec.local) != nil && HostVolume(JSONValue(from: decoder)) != nil
+    }
 }
 
 extension VolumeObject {
@@ -40,10 +54,12 @@ extension VolumeObject {
         guard status?.phase != "Released" || spec.persistentVolumeReclaimPolicy == "Retain", let claim = spec.claimRef,
             let terms = spec.nodeAffinity?.required?.nodeSelectorTerms
         else { return nil }
-        return BoundVolume(
+        var volume = BoundVolume(
             namespace: claim.namespace ?? "", claim: claim.name ?? "",
             nodes: nodes.filter { node in terms.contains { $0.fits(node) } }.map(\.name).sorted(),
             isOfMachine: terms.contains { $0.expressions.contains(where: \.selectsMachines) })
+        if isHostVolume { volume.followsHost = true }
+        return volume
     }
 }
 

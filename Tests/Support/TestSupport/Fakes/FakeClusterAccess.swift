@@ -77,6 +77,8 @@ public final class FakeClusterAccess: ClusterAccess {
     public func apply(_ object: JSONValue) async throws { try await logged("apply \(Self.title(object))", stubs.apply)(object) }
     public func delete(_ object: JSONValue) async throws { try await logged("delete \(Self.title(object))", stubs.delete)(object) }
 
+    public func removeFinalizers(of object: JSONValue) async throws { throw UnexpectedCall("api.removeFinalizers") }
+
     public func forecast(applying object: JSONValue) async throws -> ApplyForecast {
         try await logged("forecast \(Self.title(object))", stubs.forecast)(object)
     }

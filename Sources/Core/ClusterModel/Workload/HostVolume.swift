@@ -1,0 +1,53 @@
+/// A PersistentVolume that is a path on one node, and that Slipway can assign to the node that its host becomes next.
+public struct HostVolume: Sendable, Equatable {
+    public static let listPath = "/api/v1/persistentvolumes"
+
+    /// Where local-path-provisioner records the node.
+    private static let nodeAnnotation = "local.path.provisioner/selected-node"
+
+    public let name: String
+    public let uid: String
+    /// The node that the volume's affinity names. A node's labels don't count, because its kubelet can change them.
+    public let node: String
+    /// The object without its status and the metadata that the API assigns.
+    private let object: JSONValue
+
+    /// Returns nil for any other volume. That includes those of other provisioners, which keep their own records of nodes.
+    public init?(_ volume: JSONValue) {
+        guard let metadata = volume["metadata"], let name = metadata["name"]?.text, let uid = metadata["uid"]?.text,
+            let spec = volume["spec"], spec["hostPath"] != nil || spec["local"] != nil
+        else { return nil }
+        let provisioner = metadata["annotations"]?["pv.kubernetes.io/provisioned-by"]?.text
+        guard provisioner == nil || provisioner == "rancher.io/local-path" || metadata["annotations"]?[Self.nodeAnnotation] != nil,
+            let term = spec["nodeAffinity"]?["required"]?["nodeSelectorTerms"]?.elements.first,
+            let node = term["matchExpressions"]?.elements.first?["values"]?.elements.first?.text,
+            spec["nodeAffinity"] == Self.affinity(to: node)
+        else { return nil }
+        (self.name, self.uid, self.node) = (name, uid, node)
+        let kept = metadata.members.filter { ["name", "labels", "annotations", "finalizers", "ownerReferences"].contains($0.key) }
+        object = ["apiVersion": "v1", "kind": "PersistentVolume", "metadata": .object(kept), "spec": spec]
+    }
+
+    /// The object with its uid, so that a request can't affect a later volume of the same name.
+    public var original: JSONValue { object.merging(["metadata": ["uid": .string(uid)]]) }
+
+    /// Returns an object with the same name, path and claim on another node.
+    public func copy(on node: String) -> JSONValue {
+        let copy = object.merging(["spec": ["nodeAffinity": Self.affinity(to: node)]])
+        guard object["metadata"]?["annotations"]?[Self.nodeAnnotation] != nil else { return copy }
+        return copy.merging(["metadata": ["annotations": .object([Self.nodeAnnotation: .string(node)])]])
+    }
+
+    private static func affinity(to node: String) -> JSONValue {
+        let expression: JSONValue = ["key": "kubernetes.io/hostname", "operator": "In", "values": [.string(node)]]
+        return ["required": ["nodeSelectorTerms": [["matchExpressions": [expression]]]]]
+    }
+}
+
+extension MachineEntry {
+    /// The host key that identifies the machine's existing host, or nil if it has none. Every login makes the host prove it.
+    public var hostIdentity: String? { design.host.flatMap { $0.hostKey ?? self.hostKeyFingerprint } }
+
+    /// Returns whether a host's entry in the spec accepts the key of this machine's host. A reinstalled host has another key.
+    public func hasKey(of line: HostSpec) -> Bool { hostIdentity != nil && (line.hostKey == nil || line.hostKey == hostIdentity) }
+}
