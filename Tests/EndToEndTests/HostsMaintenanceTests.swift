@@ -38,6 +38,7 @@ private struct HostsMaintenance {
         try await timed("create") { try await create() }
         try await part("pods") { try await traffic.expectPodsReachEachOther(on: .w1, .w2) }
         try await part("repair") { try await cluster.expectRepairOfOwnItems(on: .w1, spare: .w3) }
+        try await part("volume") { try await moveHostWithVolume() }
         try await part("upgrade") { try await upgrade() }
         try await part("spare") { try await rollThroughTheSpare(found) }
         try await part("restore") { try await restore() }
@@ -108,6 +109,21 @@ private struct HostsMaintenance {
 
     private func hasPackage(_ host: Host) async throws -> Bool {
         try await mock.on(host, "dpkg --status \(Self.package) || :").contains("install ok installed")
+    }
+
+    // MARK: Volumes
+
+    /// Moves `w2` to another zone. The spare is unlisted meanwhile, or it would take that host's place.
+    private func moveHostWithVolume() async throws {
+        func update(workers: [Host]) async throws {
+            try cluster.writeSpec(workers: workers, controlPlaneCount: 1)
+            let entry = "{address: \(Host.w2.address),"
+            let spec = try String(contentsOfFile: cluster.specFile, encoding: .utf8).replacing(entry, with: "\(entry) zone: b,")
+            try Data(spec.utf8).write(to: URL(filePath: cluster.specFile))
+            try await cluster.update().expect(0)
+        }
+        try await HostsVolume(cluster: cluster, host: .w2).expectKept { try await update(workers: [.w1, .w2]) }
+        try await update(workers: [.w1, .w2, .w3])
     }
 
     // MARK: Under load

@@ -8,13 +8,17 @@ struct ObservationIndex: Sendable {
     private(set) var pods: [String: [PodObservation]]
     /// Machines that have persistent volumes on their disks.
     private(set) var volumeMachines: Set<String>
+    /// Those of `volumeMachines` with a volume that can't be passed on to another node.
+    private(set) var fixedVolumeMachines: Set<String>
     /// Machines that can reach a persistent volume which not every machine can.
     private(set) var boundMachines: Set<String>
 
     init(_ observation: Observation) {
         machines = Dictionary(observation.cloud.machines.map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
         nodes = Dictionary(observation.cluster.nodes.map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
-        volumeMachines = Set((observation.cluster.workload?.boundVolumes ?? []).filter(\.isOfMachine).flatMap(\.nodes))
+        let onDisks = (observation.cluster.workload?.boundVolumes ?? []).filter(\.isOfMachine)
+        volumeMachines = Set(onDisks.flatMap(\.nodes))
+        fixedVolumeMachines = Set(onDisks.filter { $0.followsHost != true }.flatMap(\.nodes))
         boundMachines = Set((observation.cluster.workload?.boundVolumes ?? []).flatMap(\.nodes))
         pods = [:]
         for pod in observation.cluster.workload?.pods ?? [] {

@@ -130,7 +130,7 @@ extension Converge {
         let node = Address(.node, machine.entry.name)
         guard input.seen.nodes[node.name] != nil else { return after }
         let cordoned = builder.add(node, .cluster(.cordonNode), after: after, reason: machine.reason)
-        let options = input.drain.options(removingFrom: nil)
+        let options = input.drainOptions(removing: machine.entry, from: nil)
         return [builder.add(node, .cluster(.drainNode(options: options)), after: [cordoned], reason: machine.reason)]
     }
 

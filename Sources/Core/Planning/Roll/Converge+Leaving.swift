@@ -175,7 +175,7 @@ extension Converge {
             let cordoned = builder.add(
                 node, .cluster(.cordonNode), after: before, takes: taken(),
                 guards: pool == nil ? [] : [.poolAvailable(pool: changeSet.pool, least: changeSet.least)], reason: machine.reason)
-            let options = input.drain.options(removingFrom: pool)
+            let options = input.drainOptions(removing: machine.entry, from: pool)
             let drained = builder.add(node, .cluster(.drainNode(options: options)), after: [cordoned], reason: machine.reason)
             before = [stopKubelet(of: machine, after: [drained])]
         case .hung:

@@ -49,13 +49,21 @@ struct RollForecast {
             + control.swaps.map(\.old)
         let leaving = Dictionary(retired.map { ($0.entry.name, $0.entry.zone) }, uniquingKeysWith: { first, _ in first })
         let newZones = Set((fleet.poolChanges.flatMap { $0.added + $0.swaps.map(\.new) } + control.swaps.map(\.new)).map(\.zone))
+        let rejoining = Set(retired.map(\.entry).filter(input.keepsVolumes).map(\.name))
         for volume in volumes where !volume.nodes.isEmpty {
             let zones = volume.nodes.compactMap { leaving[$0] }
             guard zones.count == volume.nodes.count, volume.isOfMachine || newZones.isDisjoint(with: zones) else { continue }
             let pods = workload.pods.filter { $0.namespace == volume.namespace && $0.claims?.contains(volume.claim) == true }.map(\.title)
             let users = pods.isEmpty ? "" : "; \(pods.sorted().joined(separator: ", ")) cannot start elsewhere"
             let claim = "the volume of claim \(volume.namespace)/\(volume.claim)"
-            let fate = input.usesExistingHosts ? "stays on the host, where you must erase it yourself" : "is deleted with the machine"
+            if volume.followsHost == true, let node = volume.nodes.first, rejoining.contains(node) {
+                notes.append("\(claim) stays on the host of \(node), and is available again once that host has rejoined")
+                continue
+            }
+            let onHost =
+                volume.followsHost == true
+                ? "stays on the host, unavailable unless the host joins again" : "stays on the host, where you must erase it yourself"
+            let fate = input.usesExistingHosts ? onHost : "is deleted with the machine"
             warnings.append(
                 volume.isOfMachine
                     ? "\(claim) is on \(volume.nodes.joined(separator: ", ")) itself, and its data \(fate)\(users)"
@@ -238,7 +246,14 @@ extension Planner {
 extension Planner {
     /// Returns the volumes that the plan would delete with their machines without the user's permission.
     public static func refusedVolumes(_ plan: Plan, seen: Observation) -> [BoundVolume] {
-        plan.deletesVolumes == true ? [] : deletedVolumes(plan, seen: seen)
+        guard plan.deletesVolumes != true else { return [] }
+        // Without the flag, a drain accepts volumes only if its host gets them back.
+        let rejoining = Set(
+            plan.steps.compactMap { step -> String? in
+                guard case .cluster(.drainNode(let options)) = step.action, options.deletesVolumes == true else { return nil }
+                return step.address.name
+            })
+        return deletedVolumes(plan, seen: seen).filter { $0.followsHost != true || !rejoining.isSuperset(of: $0.nodes) }
     }
 
     /// Returns the volumes that the plan deletes with their machines. Omits those of already lost machines.

@@ -1,0 +1,63 @@
+/// A pod with a volume on one host, tied to its node as the `storage` add-on does. It needs the image of `HostsTraffic`.
+struct HostsVolume: Sendable {
+    private static let folder = "/run/kept-volume"
+
+    let cluster: HostsCluster
+    let host: HostsMock.Host
+
+    /// Checks that the pod reads its data again after `body` has turned the host into another node.
+    func expectKept(across body: () async throws -> Void) async throws {
+        let old = try await cluster.machine(on: host)
+        try await cluster.mock.on(host, "mkdir \(Self.folder) && echo kept >\(Self.folder)/data")
+        try await cluster.kubectl("apply", "-f", "-", input: manifest(node: old))
+        try await cluster.kubectl("rollout", "status", "deployment/kept", "--timeout=120s")
+
+        try await body()
+
+        let node = try await cluster.kubectl("get", "nodes", "-l", "slipway.dev/host=\(host.address)", "-o", "name")
+        try check(node.hasPrefix("node/") && node != "node/\(old)", "the host was \(old), and is '\(node)'")
+        try await cluster.kubectl("wait", "--for=condition=Available", "deployment/kept", "--timeout=120s")
+        let data = try await cluster.kubectl("exec", "deployment/kept", "--", "/bin/busybox", "cat", "/kept/data")
+        try check(data == "kept", "the pod reads '\(data)'")
+        try await cluster.kubectl("delete", "-f", "-", input: manifest(node: old))
+        try await cluster.mock.on(host, "rm -r \(Self.folder)")
+    }
+
+    private func manifest(node: String) -> String {
+        """
+        apiVersion: apps/v1
+        kind: Deployment
+        metadata: {name: kept}
+        spec:
+          selector: {matchLabels: {app: kept}}
+          template:
+            metadata: {labels: {app: kept}}
+            spec:
+              terminationGracePeriodSeconds: 1
+              volumes: [{name: kept, persistentVolumeClaim: {claimName: kept}}]
+              containers:
+                - name: kept
+                  image: \(Traffic.image)
+                  imagePullPolicy: Never
+                  command: [/bin/busybox, sleep, "3600"]
+                  volumeMounts: [{name: kept, mountPath: /kept}]
+        ---
+        apiVersion: v1
+        kind: PersistentVolumeClaim
+        metadata: {name: kept}
+        spec: {storageClassName: "", volumeName: kept, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}}
+        ---
+        apiVersion: v1
+        kind: PersistentVolume
+        metadata: {name: kept}
+        spec:
+          accessModes: [ReadWriteOnce]
+          capacity: {storage: 1Mi}
+          hostPath: {path: \(Self.folder), type: Directory}
+          nodeAffinity:
+            required:
+              nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [\(node)]}]}]
+
+        """
+    }
+}

@@ -1,0 +1,119 @@
+import ClusterModel
+import Engine
+import Foundation
+import Planning
+import SimulatedCloud
+import TestSupport
+import Testing
+
+@testable import Operations
+
+/// The workers are on hosts 11 and 12, and each has one volume that is named after its host.
+@Suite struct HostVolumeTests {
+    private static let otherWorker = "demo-nodes-a-2"
+    private static let unmoved = [Harness.worker, otherWorker]
+
+    private static func host(_ number: Int, key: String? = nil) -> HostSpec {
+        HostSpec(address: Fixtures.address("192.0.2.\(number)"), hostKey: "SHA256:\(key ?? "\(number)")", zone: "local-a")
+    }
+
+    private static func cluster(_ pools: KeyValuePairs<String, [HostSpec]>) -> Cluster {
+        var cluster = Fixtures.cluster()
+        cluster.spec.cloud.provider = .simulatedHosts
+        cluster.spec.controlPlane.hosts = [host(1)]
+        cluster.spec.pools = pools.map { name, hosts in
+            var pool = PoolSpec(name: name, zones: ["local-a"], count: hosts.count, instanceType: "local.small")
+            pool.hosts = hosts
+            return pool
+        }
+        cluster.spec.addons = []
+        return cluster
+    }
+
+    private static let hosts = CreatedCluster(cluster(["nodes": [host(11), host(12)]]), provider: .simulatedHosts)
+    private static let moved = cluster(["nodes": [host(11)], "other": [host(12)]])
+
+    private static func volume(_ name: String, on node: String) -> JSONValue {
+        let expression: JSONValue = ["key": "kubernetes.io/hostname", "operator": "In", "values": [.string(node)]]
+        return [
+            "apiVersion": "v1", "kind": "PersistentVolume",
+            "metadata": ["name": .string(name), "uid": .string("uid-\(name)"), "finalizers": ["kubernetes.io/pv-protection"]],
+            "spec": [
+                "hostPath": ["path": .string("/data/\(name)")], "claimRef": ["name": .string(name), "uid": "claim"],
+                "nodeAffinity": ["required": ["nodeSelectorTerms": [["matchExpressions": [expression]]]]],
+            ],
+        ]
+    }
+
+    private func withVolumes(followsHost: Bool? = true, _ body: (Harness) async throws -> Void) async throws {
+        try await Self.hosts.copy { harness in
+            var bound = BoundVolume(namespace: "default", claim: "12", nodes: [Self.otherWorker], isOfMachine: true)
+            bound.followsHost = followsHost
+            harness.simulator.network(try await harness.uid) { [bound] network in
+                network.boundVolumes = [bound]
+                for (name, node) in zip(["11", "12"], Self.unmoved) {
+                    network.objects["PersistentVolume/\(name)"] = Self.volume(name, on: node)
+                }
+            }
+            try await body(harness)
+        }
+    }
+
+    /// Checks that the volumes are on these nodes, and otherwise unchanged.
+    private func expectVolumes(on nodes: [String], _ harness: Harness) {
+        let objects: [String: JSONValue] = harness.simulator.with { $0.networks.values.first?.objects ?? [:] }
+        for (name, node) in zip(["11", "12"], nodes) {
+            #expect(objects["PersistentVolume/\(name)"]?["spec"] == Self.volume(name, on: node)["spec"])
+        }
+    }
+
+    private func remove12(_ harness: Harness) async throws {
+        let drain = DrainOverrides(deletesVolumes: true)
+        _ = try await UpdateCluster(harness.context)("demo", spec: Self.cluster(["nodes": [Self.host(11)]]), yes: true, drain: drain) { _ in
+        }
+    }
+
+    /// The second call is the one after which only Slipway's record has the volume.
+    @Test(arguments: ["api remove finalizers", "api apply PersistentVolume"])
+    func hostKeepsVolumesInAnotherPoolDespiteInterruption(at prefix: String) async throws {
+        try await withVolumes { harness in
+            harness.simulator.fail { call, isAfter in
+                call.hasPrefix(prefix) && !isAfter ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil
+            }
+            await #expect(throws: RunFailure.self) { _ = try await harness.update(Self.moved) }
+            harness.simulator.fail(nil)
+            _ = try await harness.update(Self.moved)
+            expectVolumes(on: [Harness.worker, "demo-other-a-1"], harness)
+            let network: Simulator.Network? = harness.simulator.with { $0.networks.values.first }
+            #expect(network?.objects.keys.contains { $0.contains("slipway-volumes") } == false)
+            #expect(network?.nodes.first { $0.name == "demo-other-a-1" }?.labels["slipway.dev/host"] == "192.0.2.12")
+        }
+    }
+
+    @Test func onlyTheSameHostKeyGetsTheVolumesBack() async throws {
+        try await withVolumes { harness in
+            try await remove12(harness)
+            let stranger = Self.host(12, key: "stranger")
+            _ = try await harness.update(Self.cluster(["nodes": [Self.host(11), stranger]]))
+            expectVolumes(on: Self.unmoved, harness)
+            _ = try await harness.update(Self.cluster(["nodes": [Self.host(11), stranger, Self.host(13, key: "12")]]))
+            expectVolumes(on: [Harness.worker, "demo-nodes-a-4"], harness)
+        }
+    }
+
+    @Test func moveNeedsConsentIfASpareMayTakeTheHostsPlace() async throws {
+        try await withVolumes { harness in
+            var spec = Self.moved
+            spec.spec.pools[1].hosts = [Self.host(13), Self.host(12)]
+            let error = await #expect(throws: SlipwayError.self) { _ = try await harness.update(spec) }
+            #expect(error?.hint?.contains("--delete-volumes") == true)
+        }
+    }
+
+    @Test func moveNeedsConsentForVolumesOfOtherDrivers() async throws {
+        try await withVolumes(followsHost: nil) { harness in
+            let error = await #expect(throws: SlipwayError.self) { _ = try await harness.update(Self.moved) }
+            #expect(error?.hint?.contains("--delete-volumes") == true)
+        }
+    }
+}
