@@ -121,6 +121,19 @@ import Testing
         }
     }
 
+    @Test func podsGetTheCurrentNameServers() async throws {
+        defer { folder.remove() }
+        try folder.write("one", to: "kubelet-client-initial.pem")
+        #expect(try await prepare().status == 0)
+        #expect(folder.read("run/resolv.conf") == "")
+        for source in ["etc/resolv.conf", "run/systemd/resolve/resolv.conf"] {
+            try folder.write("", to: source)
+            #expect(try await prepare().status == 0)
+            try folder.write("nameserver of \(source)", to: source)
+            #expect(folder.read("run/resolv.conf") == "nameserver of \(source)")
+        }
+    }
+
     /// With the default of 128 inotify instances for root, only about 50 pods can start.
     @Test func kernelLimitsAreRaisedOnlyOnOwnKernel() async throws {
         defer { folder.remove() }

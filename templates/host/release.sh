@@ -243,7 +243,7 @@ restore_files() {
     for path in $PATHS; do
         case $path in
         # Nothing in /run outlasts a boot.
-        /run/*) if [ -L "$path" ] || mountpoint -q "$path"; then clean_folder "$path"; else rm -rf --one-file-system "$path"; fi ;;
+        /run/*) if [ -L "$path" ] && [ -d "$path" ] || mountpoint -q "$path"; then clean_folder "$path"; else rm -rf --one-file-system "$path"; fi ;;
         *) if [ -d "$path" ]; then clean_folder "$path"; else clean "$path"; fi ;;
         esac
     done

@@ -12,13 +12,12 @@ if [ ! -e "$current" ] || [ "$initial" -nt "$current" ]; then
     mv -fT "$current.new" "$current"
 fi
 # The resolver's own file instead of its stub, which pods cannot reach; without any, pods start nevertheless.
+# Kubelet reads it for each new pod, so with a link they get the current name servers.
 mkdir -p "${POD_RESOLV_CONF%/*}"
-for source in /run/systemd/resolve/resolv.conf /etc/resolv.conf /dev/null; do
-    if [ -e "$source" ]; then
-        cat "$source" >"$POD_RESOLV_CONF"
-        break
-    fi
-done
+resolver=${SYSTEM_ROOT:-}/run/systemd/resolve/resolv.conf
+[ -e "$resolver" ] || resolver=${SYSTEM_ROOT:-}/etc/resolv.conf
+rm -f "$POD_RESOLV_CONF"
+if [ -e "$resolver" ]; then ln -s "$resolver" "$POD_RESOLV_CONF"; else : >"$POD_RESOLV_CONF"; fi
 # What leaves the pods' range leaves it under this machine's address: nobody outside knows a way to a pod.
 egress=${POD_RESOLV_CONF%/*}/egress
 rule=

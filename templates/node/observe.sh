@@ -267,12 +267,15 @@ check_bridge() {
     fi
 }
 
-# Kubelet reads this copy for each new pod. It isn't compared with its source, which DHCP may change at any time.
+# Kubelet reads this link for each new pod. Earlier releases made a copy, which isn't compared with its source: DHCP may change that.
 check_resolver() {
     grep -qs POD_RESOLV_CONF= /etc/systemd/system/kubelet.service || return
     path=/run/slipway/resolv.conf source=/run/systemd/resolve/resolv.conf
     [ -e "$source" ] || source=/etc/resolv.conf
-    if [ ! -f "$path" ] || { ! grep -qs '^nameserver' "$path" && grep -qs '^nameserver' "$source"; }; then echo "generated $path"; fi
+    if [ ! -f "$path" ] || { [ -L "$path" ] && [ "$(readlink "$path")" != "$source" ]; } ||
+        { ! grep -qs '^nameserver' "$path" && grep -qs '^nameserver' "$source"; }; then
+        echo "generated $path"
+    fi
 }
 
 check_egress() {
