@@ -5,7 +5,7 @@ actor EndpointResolver {
     /// An endpoint, and the login to try if the host rejects it.
     struct Resolved: Sendable {
         var endpoint: HostEndpoint
-        /// Set if nothing names a user. Slipway's default is root, but that of `ssh` is the local user's name.
+        /// Root, if nothing names a user. The local user's name goes first, as with `ssh`, because sshd penalizes each refused login.
         var fallbackUser: String?
     }
 
@@ -58,8 +58,9 @@ actor EndpointResolver {
         let client = localUser.client
         var settings = try await client?.settings(for: hop.address, user: hop.user, port: hop.port)
         let port = hop.port ?? settings?.port ?? HostLogin.defaultPort
-        let fallbackUser = settings?.hasDefaultUser == true ? settings?.user : nil
-        let user = hop.user ?? (fallbackUser == nil ? settings?.user : nil) ?? HostLogin.defaultUser
+        let isGuessed = settings?.hasDefaultUser == true
+        // A jump host gets only one attempt.
+        let user = hop.user ?? (isGuessed && listedAddress == nil ? nil : settings?.user) ?? HostLogin.defaultUser
         let hostName = settings?.hostName ?? hop.address
         let isAlias = settings?.isAlias == true
         // Another operator's machine may not know the name, so it is used only if the configuration maps it.
@@ -82,7 +83,7 @@ actor EndpointResolver {
             machine: listedAddress.map { "\($0)" } ?? hop.address, address: address, port: UInt16(clamping: port), user: user,
             acceptedFingerprints: pins, identity: Secret([]))
         endpoint.personal = login
-        return Resolved(endpoint: endpoint, fallbackUser: fallbackUser == user ? nil : fallbackUser)
+        return Resolved(endpoint: endpoint, fallbackUser: isGuessed && user != HostLogin.defaultUser ? HostLogin.defaultUser : nil)
     }
 
     /// Returns the fingerprints that a host may present, and records in `login` what becomes of any other key.

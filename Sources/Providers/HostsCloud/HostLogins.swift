@@ -21,6 +21,10 @@ public actor HostLogins {
     private var endpoints: [LoginKey: EndpointResolver.Resolved] = [:]
     /// Sudo results, including failures, because more attempts with a wrong password could lock the account.
     private var sudo: [LoginKey: Result<UserLogin.Sudo?, SlipwayError>] = [:]
+    /// The logins whose first user was accepted, with the user that remains if sudo refuses that one.
+    private var untriedUsers: [LoginKey: String] = [:]
+    /// What sudo prints on hosts where it can't resolve the host's name.
+    private var sudoWarnings: [IPv4Address: String] = [:]
     private var sudoTurns: [LoginKey: WorkQueue] = [:]
     private var silences: [LoginKey: (error: SlipwayError, until: ContinuousClock.Instant)] = [:]
     private let asking = WorkQueue()
@@ -49,23 +53,41 @@ public actor HostLogins {
     /// Returns the endpoint with a user that the host accepts. Connects only if neither the spec nor the SSH configuration names one.
     func login(to host: HostSpec, claimedKey: String?, timeout: Duration) async throws -> HostEndpoint {
         let loginKey = LoginKey(host: host, claimedKey: claimedKey)
-        var endpoint = try await endpoint(of: host, claimedKey: claimedKey)
+        let endpoint = try await endpoint(of: host, claimedKey: claimedKey)
         guard let fallbackUser = endpoints[loginKey]?.fallbackUser else { return endpoint }
         if let error = cachedFailure(of: loginKey, timeout: timeout) { throw error }
+        let accepted = try await run(":", on: endpoint, fallbackUser: fallbackUser, timeout: timeout).endpoint
+        // A concurrent caller may have settled on a user meanwhile.
+        if let settled = endpoints[loginKey], settled.fallbackUser == nil { return settled.endpoint }
+        endpoints[loginKey] = EndpointResolver.Resolved(endpoint: accepted)
+        if accepted.user != fallbackUser { untriedUsers[loginKey] = fallbackUser }
+        return accepted
+    }
+
+    /// Runs a script without sudo on a host that may have any of these keys.
+    func run(_ script: String, on host: HostSpec, withOneOf keys: [String], timeout: Duration) async throws -> HostResult {
+        var resolved = try await resolver.resolve(host, claimedKey: keys.first)
+        resolved.endpoint.acceptedFingerprints = keys
+        return try await run(script, on: resolved.endpoint, fallbackUser: resolved.fallbackUser, timeout: timeout).result
+    }
+
+    private func run(_ script: String, on endpoint: HostEndpoint, fallbackUser: String?, timeout: Duration) async throws
+        -> (endpoint: HostEndpoint, result: HostResult)
+    {
         do {
-            _ = try await ssh.run(":", on: endpoint, timeout: timeout)
+            return (endpoint, try await ssh.run(script, on: endpoint, timeout: timeout))
         } catch let refusal as SlipwayError where refusal.isLoginRefused {
-            endpoint.user = fallbackUser
+            guard let fallbackUser else { throw refusal }
+            var fallback = endpoint
+            fallback.user = fallbackUser
             do {
-                _ = try await ssh.run(":", on: endpoint, timeout: timeout)
+                return (fallback, try await ssh.run(script, on: fallback, timeout: timeout))
             } catch let second as SlipwayError where second.isLoginRefused {
                 var both = refusal
                 if second.cause != refusal.cause { both.cause += "; the login as \(fallbackUser) fails too" }
                 throw both
             }
         }
-        endpoints[loginKey] = EndpointResolver.Resolved(endpoint: endpoint)
-        return endpoint
     }
 
     /// Returns the host's endpoint, set up to run scripts as root.
@@ -79,14 +101,34 @@ public actor HostLogins {
             sudoTurns[loginKey] = turns
             try await turns.run { [endpoint] in try await self.cacheSudo(of: loginKey, on: endpoint, timeout: timeout) }
         }
+        endpoint = endpoints[loginKey]?.endpoint ?? endpoint
         endpoint.personal?.sudo = try sudo[loginKey]?.get()
         return endpoint
     }
 
     private func cacheSudo(of loginKey: LoginKey, on host: HostEndpoint, timeout: Duration) async throws {
         guard sudo[loginKey] == nil else { return }
-        let found = try await findSudo(on: host, timeout: timeout)
+        var found = try await findSudo(on: host, at: loginKey.host.address, timeout: timeout)
+        if case .failure = found, let user = untriedUsers[loginKey] {
+            var root = host
+            root.user = user
+            do {
+                _ = try await ssh.run(":", on: root, timeout: timeout)
+                (endpoints[loginKey], found) = (EndpointResolver.Resolved(endpoint: root), .success(nil))
+            } catch let refusal as SlipwayError where refusal.isLoginRefused {
+                // sudo's refusal says more.
+            }
+        }
         sudo[loginKey] = found
+    }
+
+    /// Returns a warning if sudo waits for DNS on this host, which slows down every script.
+    func sudoWarning(on host: IPv4Address) -> HostReport.Finding? {
+        sudoWarnings[host].map { text in
+            HostReport.Finding(
+                .warning, "sudo", "every script may wait for DNS (\(text))",
+                remedy: "add the host's name to /etc/hosts: echo \"127.0.1.1 $(hostname)\" | sudo tee -a /etc/hosts")
+        }
     }
 
     /// - Parameter hasResponded: whether the host responded earlier in this command. If so it may be rebooting, and a step would run out of
@@ -123,7 +165,9 @@ public actor HostLogins {
 
     /// Determines how to become root. A password is sent only if sudo needs one, because it would otherwise reach the script's stdin. It is
     /// verified on its own first.
-    private func findSudo(on host: HostEndpoint, timeout: Duration) async throws -> Result<UserLogin.Sudo?, SlipwayError> {
+    private func findSudo(on host: HostEndpoint, at address: IPv4Address, timeout: Duration) async throws -> Result<
+        UserLogin.Sudo?, SlipwayError
+    > {
         func refusal(_ cause: String, _ hint: String) -> Result<UserLogin.Sudo?, SlipwayError> {
             .failure(SlipwayError(.refused, at: Address(.host, host.machine), doing: Self.becomingRoot, cause: cause, hint: hint))
         }
@@ -131,6 +175,8 @@ public actor HostLogins {
         let rule = "put this line into \(file): \(host.user) ALL=(ALL) NOPASSWD: ALL"
         let tried = try await ssh.run(
             "[ \"$(id -u)\" != 0 ] || exit 3; command -v sudo >/dev/null || exit 4; sudo -k -n /bin/sh -c :", on: host, timeout: timeout)
+        let warning = tried.errorText.split(separator: "\n").first { $0.contains("unable to resolve host") }
+        sudoWarnings[address] = warning.map { TerminalText.clean(String($0)) }
         switch tried.exitStatus {
         case 0: return .success(.withoutPassword)
         case 3: return .success(nil)

@@ -4,13 +4,11 @@ public import ClusterModel
 extension HostsCloud {
     public func identify(_ lines: [HostSpec], among members: [HostInventory.Member]) async throws -> [IPv4Address: String] {
         let keys = members.compactMap(\.hostKey).sorted()
-        guard let cluster = inventory.cluster, let first = keys.first else { return [:] }
+        guard let cluster = inventory.cluster, !keys.isEmpty else { return [:] }
         let found = try await lines.concurrentMap(atOnce: Self.atOnce) { [logins] line -> (IPv4Address, String)? in
             do {
-                var endpoint = try await logins.endpoint(of: line, claimedKey: first)
-                endpoint.acceptedFingerprints = keys
                 // The claim file is world-readable, so no sudo password has to be sent to an unidentified host.
-                let answer = try await logins.ssh.run("cat \(HostClaimFile.path)", on: endpoint, timeout: Self.responseTimeout)
+                let answer = try await logins.run("cat \(HostClaimFile.path)", on: line, withOneOf: keys, timeout: Self.responseTimeout)
                 guard answer.exitStatus == 0, let claimFile = try HostSurvey("receipt \(answer.text)").claimFile else { return nil }
                 return members.first { cluster.token(of: $0.design.name) == claimFile.token }?.hostKey.map { (line.address, $0) }
             } catch is SlipwayError {

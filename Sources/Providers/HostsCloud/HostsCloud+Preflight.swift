@@ -102,6 +102,7 @@ extension HostsCloud: HostChecking {
             try await self.checked($0, version: version, architecture: architecture)
         }
         for (index, line) in lines.enumerated() {
+            if let warning = await logins.sudoWarning(on: line.host.address) { lines[index].report.findings.append(warning) }
             guard let member = line.report.machine.flatMap({ members[$0] }), member.host.address == line.host.address else { continue }
             lines[index].report.findings += addressFindings(of: member, in: spec)
         }
