@@ -1,0 +1,28 @@
+import ClusterModel
+
+/// What previews and runs add for a cluster that already exists on the user's hosts.
+extension Phases {
+    private func stateOnHosts() async throws -> ClusterState? {
+        guard open.cloud.provider.traits.usesExistingHosts else { return nil }
+        let state = try await open.session.known()
+        return state.machines.isEmpty ? nil : state
+    }
+
+    /// Checks the hosts that the plan claims, so that a preview doesn't promise what the run would refuse.
+    func checkNewHosts(of plan: Plan) async throws {
+        guard run.command.checksCloud, try await stateOnHosts() != nil else { return }
+        try await open.cloud.preflight(plan.newMachines, of: desired)
+    }
+
+    /// Returns the API's URL in the kubeconfigs that are exported now, or nil if the command can't change it.
+    func exportedAPIURL() async throws -> String? {
+        guard run.command.appliesSpec, let state = try await stateOnHosts() else { return nil }
+        return state.showing(try await AppliedSpec.read(for: state, in: open.context.store).cluster).apiURL
+    }
+
+    /// Reports if kubeconfigs with this URL are outdated.
+    func reportNewAPIURL(replacing old: String?) async throws {
+        guard let old, let new = try await open.session.known().apiURL, new != old else { return }
+        open.context.say("the API's address is now \(new); export the kubeconfig again: slipway export kubeconfig \(desired.name)")
+    }
+}
