@@ -44,6 +44,7 @@ extension Phases {
                 forecast.unknown += (plan.deferrals?.map(\.explanation) ?? []).filter { !forecast.unknown.contains($0) } + run.unplanned
             }
             if forecast != Forecast() { plan.forecast = forecast }
+            try await checkNewHosts(of: plan)
             show(plan)
             return [OperationResult(plan: plan, report: nil)]
         }

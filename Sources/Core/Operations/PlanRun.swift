@@ -99,6 +99,7 @@ struct Phases {
     func apply(show: (Plan) -> Void) async throws -> [OperationResult] {
         try await Admission(open.context).takeOverIfRecovering(try await session.known(), in: open.cloud)
         if command == .upgrade { try await open.prepareUpgrade(to: desired, for: try await checkLaterRoll(), run: run) }
+        let formerURL = try await exportedAPIURL()
         let isResumed = await !session.unfinishedSteps.isEmpty
         var results: [OperationResult] = []
         for (index, planner) in run.planners.enumerated() {
@@ -125,6 +126,7 @@ struct Phases {
         if command.finishesRestore { try await open.finishRestore() }
         if command.permissions.contains(.introduceRelease) { try await open.finishUpgrade() }
         if command.awaitsApplications { try await awaitApplications(after: results.map(\.plan), isResumed: isResumed) }
+        try await reportNewAPIURL(replacing: formerURL)
         try await verifyDNSReset()
         try await warnOfAddressConflict(after: results.map(\.plan))
         return results
