@@ -2,6 +2,7 @@ import ClusterModel
 import Foundation
 import PKI
 import SimulatedCloud
+import StateStore
 import TestSupport
 import Testing
 
@@ -20,6 +21,21 @@ import Testing
     }
 
     private static let hosts = CreatedCluster(cluster(), provider: .simulatedHosts)
+
+    @Test func kubeconfigIgnoresAddressThatIsOnlyStored() async throws {
+        try await Self.hosts.copy { harness in
+            let before = try await AdminAccess(harness.context).kubeconfig("demo", ttl: .seconds(3600)).url
+            let state = try await harness.state()
+            var pending = state.desired
+            pending.spec.cloud = CloudSpec(provider: .hosts, hosts: HostsCloudSpec())
+            pending.spec.cloud.hosts?.floatingAddress = Fixtures.address("192.0.2.100")
+            try await AppliedSpec.keep(of: state, in: harness.store)
+            try await harness.context.locked("demo", "replace") { [pending] in try await $0.record(.desired(pending)) }
+            let stored = try await harness.state().apiURL
+            let after = try await AdminAccess(harness.context).kubeconfig("demo", ttl: .seconds(3600)).url
+            #expect(stored == "https://192.0.2.100:6443" && after == before)
+        }
+    }
 
     @Test func previewRefusesHostThatTheRunWouldRefuse() async throws {
         try await Self.hosts.copy { harness in

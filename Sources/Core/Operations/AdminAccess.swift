@@ -33,7 +33,9 @@ public struct AdminAccess: Sendable {
                 hint: known.isEmpty
                     ? "list users in spec.access.people, then update the cluster" : "the cluster has: \(known.joined(separator: ", "))")
         }
-        guard let url = state.apiURL else {
+        // Nothing answers at an address that is only in the stored spec.
+        let applied = state.showing(try await AppliedSpec.read(for: state, in: context.store).cluster)
+        guard let url = applied.apiURL else {
             throw SlipwayError(
                 .failed, at: Address(.cluster, name), doing: "exporting the kubeconfig", cause: "the cluster has not been created yet",
                 hint: "create it with: slipway update cluster \(name) --yes")
@@ -62,7 +64,7 @@ public struct AdminAccess: Sendable {
             }
             entry = KubeconfigEntry(identity: state.identity, url: url, authority: secrets.apiAuthority, login: .issuer(oidc))
         }
-        entry.serverName = state.apiServerName
+        entry.serverName = applied.apiServerName
         return entry
     }
 
