@@ -55,6 +55,19 @@ import Testing
         #expect(folder.read("arguments")?.contains("proxy.invalid") == false)
     }
 
+    @Test(arguments: [
+        ("0::/system.slice/systemd-resolved.service", true), ("0::/kubepods.slice/cri-containerd-1.scope", false),
+        ("4:memory:/kubepods/pod1/a\n0::/system.slice/containerd.service", false), ("0::/system.slice/docker-1.scope", false),
+    ])
+    func replacedLibraryNeedsRebootUnlessItIsInContainer(cgroup: String, needsReboot: Bool) async throws {
+        defer { folder.remove() }
+        try folder.write("7f-80 r-xp 0 08:01 1 /usr/lib/libssl.so.3 (deleted)\n", to: "proc/7/maps")
+        try folder.write("\(cgroup)\n", to: "proc/7/cgroup")
+        _ = try await run("mkdir /proc/7/ns && ln -s own /proc/7/ns/mnt")
+        #expect(try await upgrade(to: [:]).end == .succeeded)
+        #expect((folder.read("run/reboot-required") != nil) == needsReboot)
+    }
+
     @Test func unreachableArchiveFailsOnlyIfThePlanNeedsIt() async throws {
         defer { folder.remove() }
         let result = try await upgrade(to: ["app": "2"])

@@ -9,9 +9,15 @@ dpkg --force-confdef --force-confold --configure -a </dev/null || :
 run_apt update -qq -o APT::Update::Error-Mode=any || :
 run_apt upgrade -q --yes --with-new-pkgs -o Dpkg::Use-Pty=0 -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold
 
-# Programs keep the old code of a replaced library until they restart. Those of containers have their own libraries.
+# uses_system_libraries PROCESS: containers have their own. A sandboxed service has its own mount namespace too, but its cgroup tells.
+uses_system_libraries() {
+    [ "$(readlink "$1/ns/mnt")" != "$(readlink /proc/1/ns/mnt)" ] || return 0
+    grep -qsE '^[0-9]+:[^:]*:/system[.]slice/([^/]+[.]slice/)*[^/]+[.]service(/udev)?$' "$1/cgroup" && ! grep -qs ':/kubepods' "$1/cgroup"
+}
+
+# Programs keep the old code of a replaced library until they restart.
 grep -lsE ' /(usr/)?lib[^ ]*[.]so[^ ]* [(]deleted[)]$' /proc/[0-9]*/maps | while read -r maps; do
-    if [ "$(readlink "${maps%/maps}/ns/mnt")" = "$(readlink /proc/1/ns/mnt)" ]; then : >>/run/reboot-required; fi
+    if uses_system_libraries "${maps%/maps}"; then : >>/run/reboot-required; fi
 done
 
 pending=
