@@ -43,7 +43,8 @@ case $MISSING in *:wireguard-tools*)
 esac
 
 [ ! -e /etc/slipway/content.json ] || echo 'foreign it is a machine of another cluster of Slipway (/etc/slipway/content.json)'
-for unit in kubelet k3s k3s-agent rke2-server rke2-agent k0scontroller k0sworker snap.microk8s.daemon-kubelite etcd docker containerd crio; do
+for unit in kubelet k3s k3s-agent rke2-server rke2-agent k0scontroller k0sworker snap.microk8s.daemon-kubelite etcd docker containerd crio \
+    snap.docker.dockerd snap.etcd.etcd snap.k8s.kubelet; do
     if systemctl is-active --quiet "$unit.service" 2>/dev/null; then
         echo "foreign $unit.service runs"
     elif [ "$(systemctl is-enabled "$unit.service" 2>/dev/null)" = enabled ]; then
