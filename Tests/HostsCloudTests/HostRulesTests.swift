@@ -18,6 +18,8 @@ import Testing
 
     private func found(_ rules: HostRules) -> [String] { rules.findings.map { "\($0.severity.rawValue) \($0.check)" } }
 
+    @Test func newestUbuntuIsSupported() throws { #expect(found(try rules("release ubuntu 26.04")) == []) }
+
     private static let faults: [(String, String, String)] = [
         ("systemd 246", "error system", "systemd 247"),
         ("release fedora 41\nsystem Fedora 41", "warning system", "Fedora 41"),

@@ -6,7 +6,7 @@ struct HostRules {
     typealias Finding = HostReport.Finding
 
     /// Supported systems, as `ID VERSION_ID` from os-release(5).
-    static let systems = ["debian 12", "debian 13", "ubuntu 22.04", "ubuntu 24.04"]
+    static let systems = ["debian 12", "debian 13", "ubuntu 22.04", "ubuntu 24.04", "ubuntu 26.04"]
     /// The maximum clock offset in seconds. Certificates are issued by this machine's clock, backdated by five minutes.
     static let clockLimit = 60.0
     /// The minimum memory. A 2 GB host reports less than that, because the kernel reserves some.
@@ -52,7 +52,7 @@ struct HostRules {
 
     private var system: [Finding] {
         var all: [Finding] = []
-        let supported = "use Debian 12 or 13, or Ubuntu 22.04 or 24.04"
+        let supported = "use Debian 12 or 13, or Ubuntu 22.04, 24.04 or 26.04"
         if (facts.lines.number("systemd") ?? 0) < 247 {
             all.append(Finding(.error, "system", "it does not run systemd 247 or later", remedy: supported))
         } else if !Self.systems.contains(facts.lines.first("release") ?? "") {
