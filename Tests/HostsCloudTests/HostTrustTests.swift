@@ -47,6 +47,17 @@ import Testing
 
     // MARK: Names and roles
 
+    @Test func correctedClaimIsNoLongerReported() async throws {
+        let harness = try await claimedHosts()
+        let cloud = try harness.cloud()
+        for role in [MachineRole.controlPlane, .worker] {
+            try editClaim(2, in: harness) { $0.role = role }
+            _ = try await cloud.tags(Sample.identity, machine: worker)
+        }
+        _ = try await cloud.observe(Sample.identity)
+        #expect(!harness.messages.contains { $0.contains("is listed as a worker") })
+    }
+
     @Test(arguments: [true, false]) func workerCannotJoinTheControlPlane(hasState: Bool) async throws {
         let harness = try await claimedHosts()
         try editClaim(2, in: harness) { $0.role = .controlPlane }

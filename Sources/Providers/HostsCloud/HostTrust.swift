@@ -1,8 +1,9 @@
 import ClusterModel
 
-/// Decides what each host may tell Slipway. Whoever controls a host also writes its claim file, its tags and its keys.
+/// Filters what hosts report, because a compromised worker can put anything into its claim file and its other files.
 ///
-/// Names and roles come from the state, or else from the spec. Facts about the cluster come only from control plane hosts.
+/// A machine's name and role come from the state, or from the spec if the state doesn't have the machine. The network's tags and the
+/// other hosts' WireGuard keys are accepted only from control plane hosts.
 struct HostTrust {
     /// Ordinals count the machines that a pool has ever had, so a larger one is invented.
     private static let maximumOrdinal = 999_999

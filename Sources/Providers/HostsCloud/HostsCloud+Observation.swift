@@ -83,6 +83,7 @@ extension HostsCloud {
     /// Surveys the hosts concurrently. A failure is stored as the host's result.
     func survey(_ hosts: [HostSpec]) async throws {
         for (address, answer) in try await hosts.concurrentMap(atOnce: Self.atOnce, { ($0.address, try await self.answer(of: $0)) }) {
+            impostors.remove(address)
             if let claimFile = try? answer.get().claimFile, trust.posesAsControlPlane(claimFile, at: address) { impostors.insert(address) }
             surveys[address] = answer.map { trust.admit($0, from: address) }
             if case .success = answer { responsiveHosts.insert(address) }

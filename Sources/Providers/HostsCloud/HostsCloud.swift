@@ -32,7 +32,7 @@ public actor HostsCloud: CloudWithDefaults {
     var responsiveHosts: Set<IPv4Address> = []
     /// The machines that were claimed in this run.
     var newMembers: Set<String> = []
-    /// The workers that report the control plane's role, which `HostTrust` has taken out of their surveys.
+    /// The workers whose latest survey reported the control plane's role, before `HostTrust` corrected it.
     var impostors: Set<IPv4Address> = []
     /// The warnings that were already printed.
     private var warnings: Set<String> = []
