@@ -17,6 +17,12 @@ import Testing
         #expect(worker == HostFacts(specDigest: "00", services: [:], bootID: "b"))
     }
 
+    @Test func onlyTheControlPlaneReportsTheSecretsMark() throws {
+        let text = output(#""secrets":"\#(SecretsMark(generation: 7, version: "00ff"))""#)
+        #expect(try ObservationScript.facts(from: text, role: .controlPlane).secrets?.generation == 7)
+        #expect(try ObservationScript.facts(from: text, role: .worker).secrets == nil)
+    }
+
     @Test func impossibleValuesCountAsMissing() throws {
         let status = #"{"status":[{"Status":{"header":{"member_id":1},"dbSize":\#(Int.max)}}],"quota":0}"#
         let facts = try ObservationScript.facts(from: output(#""release":"9.0.0-a;b","secrets":"\#(Int.max)-00","etcd":\#(status)"#))

@@ -18,18 +18,28 @@ extension MachineDriver {
 
     /// Refuses to replace newer secrets. If only a worker reports them, the control plane decides: the report is either false, or about
     /// the first stage of a rotation, whose keys nothing uses.
-    private func checkMark(_ mark: SecretsMark, on machine: String, _ facts: HostFacts, state: ClusterState) async throws {
-        guard facts.secrets.map(mark.isBehind) == true else { return }
-        var witnesses: [(name: String, facts: HostFacts)] = []
-        for entry in state.machines.controlPlane where state.machines[machine]?.role != .controlPlane {
-            guard let answer = try? await login.run(ObservationScript.text, on: entry.name, state: state, doing: "reading its facts"),
-                let facts = try? ObservationScript.facts(from: answer.text)
-            else { continue }
-            witnesses.append((entry.name, facts))
+    /// - Parameter report: The output of `ObservationScript`, because a worker's facts omit its mark.
+    private func checkMark(_ mark: SecretsMark, on machine: String, report: String, state: ClusterState) async throws {
+        let claimed = try ObservationScript.facts(from: report)
+        guard claimed.secrets.map(mark.isBehind) == true else { return }
+        if state.machines[machine]?.role != .controlPlane,
+            try await secretsCache.isConfirmed(mark, by: { try await controlPlaneConfirms(mark, state: state) })
+        {
+            return
         }
-        for witness in witnesses.isEmpty ? [(machine, facts)] : witnesses {
-            try RollbackGuard.check(mark, on: witness.name, witness.facts, cluster: state.name)
+        try RollbackGuard.check(mark, on: machine, claimed, cluster: state.name)
+    }
+
+    /// Returns false if no control plane machine responds.
+    /// - Throws: `.refused` if one has newer secrets.
+    private func controlPlaneConfirms(_ mark: SecretsMark, state: ClusterState) async throws -> Bool {
+        let names = state.machines.controlPlane.map(\.name)
+        let reports = try await names.concurrentMap { name -> HostFacts? in
+            let answer = try? await login.run(ObservationScript.text, on: name, state: state, doing: "reading its facts")
+            return answer.flatMap { try? ObservationScript.facts(from: $0.text) }
         }
+        for case (let name, let facts?) in zip(names, reports) { try RollbackGuard.check(mark, on: name, facts, cluster: state.name) }
+        return reports.contains { $0 != nil }
     }
 
     func installContent(on machine: String, state: ClusterState, context: StepContext) async throws -> StepOutcome {
@@ -44,7 +54,7 @@ extension MachineDriver {
         if facts.specDigest == content.specDigest, facts.damagedFiles.isEmpty, !isDue, facts.certificatesFrom == nil { return .unchanged }
         let answered = context.run.now()
         // Repeat the planner's checks, because the machine may have been unreachable during planning.
-        try await checkMark(secrets.mark, on: machine, facts, state: state)
+        try await checkMark(secrets.mark, on: machine, report: observed.text, state: state)
         try RollbackGuard.checkRelease(of: facts, on: machine)
         try RollbackGuard.checkIssuers(of: machine, facts, state: state)
         // The checks below run these binaries.

@@ -7,6 +7,8 @@ public actor SecretsCache {
     private let load: @Sendable () async throws -> [String: Secret]?
     private let save: @Sendable ([String: Secret]) async throws -> Void
     private var cached: ClusterSecrets?
+    private var confirmedMark: SecretsMark?
+    private let confirmations = WorkQueue()
 
     public init(
         load: @escaping @Sendable () async throws -> [String: Secret]?, save: @escaping @Sendable ([String: Secret]) async throws -> Void
@@ -34,6 +36,16 @@ public actor SecretsCache {
 
     /// Uses these secrets for the run without storing them, to preview what they would change.
     public func assume(_ secrets: ClusterSecrets) { cached = secrets }
+
+    /// Returns whether `check` confirms that these secrets are current. Callers share its first success.
+    func isConfirmed(_ mark: SecretsMark, by check: @escaping @Sendable () async throws -> Bool) async throws -> Bool {
+        try await confirmations.runUnlessCancelled { try await self.confirm(mark, by: check) }
+    }
+
+    private func confirm(_ mark: SecretsMark, by check: @Sendable () async throws -> Bool) async throws -> Bool {
+        if confirmedMark != mark, try await check() { confirmedMark = mark }
+        return confirmedMark == mark
+    }
 
     /// Generates the secrets unless they exist. Returns true if it generated them.
     func ensure(clusterName: String, now: Date) async throws -> Bool {

@@ -84,11 +84,7 @@ package struct Observer: Sendable {
             let endpoint = try await login.endpoint(name, state: state)
             let result = try await hosts.run(ObservationScript.text, on: endpoint, timeout: timeout)
             guard result.exitStatus == 0 else { return .unreachable(reason: "its facts could not be read: \(result.errorText)") }
-            let role = state.machines[name]?.role
-            var facts = try ObservationScript.facts(from: result.text, role: role)
-            // The mark decides whether the store is outdated, and which generation new secrets get.
-            if role != .controlPlane { facts.secrets = nil }
-            return .reached(facts)
+            return .reached(try ObservationScript.facts(from: result.text, role: state.machines[name]?.role))
         } catch {
             return .unreachable(reason: SlipwayError(wrapping: error, doing: "observing").cause)
         }

@@ -40,6 +40,7 @@ public enum ObservationScript {
         facts.etcd = nil
         facts.hasEtcdData = false
         facts.isFormingEtcd = false
+        facts.secrets = nil
         facts.issuers = nil
         facts.recoveryKit = nil
         facts.backupAge = nil
