@@ -59,6 +59,36 @@ import Testing
 
         """
 
+    /// Returns the entries of Slipway's own folders that the code and the scripts for nodes name.
+    private static func namedPaths() throws -> Set<String> {
+        let root = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../..").standardized.path
+        var paths: Set<String> = []
+        for folder in ["Sources/Node/Bootstrap", "Sources/Core/Drivers", "templates/node"].map({ "\(root)/\($0)" }) {
+            for file in try FileManager.default.subpathsOfDirectory(atPath: folder) where file.contains(".") {
+                let text = try String(contentsOfFile: "\(folder)/\(file)", encoding: .utf8)
+                for line in text.utf8.split(separator: 10).map({ String(decoding: $0, as: UTF8.self) })
+                where strstr(line, "/slipway/") != nil {
+                    paths.formUnion(line.matches(of: #/(?:/opt|/run|/etc|/var/lib)/slipway/[\w.-]*\w/#).map { String($0.output) })
+                }
+            }
+        }
+        return paths
+    }
+
+    /// The script has its own list of what only a node creates. Whatever that list lacks stays on the host.
+    @Test func everyPathOfSlipwayIsRemoved() async throws {
+        // Only local machines have the first, systemd removes the second, and the third is a folder that the owner may use too.
+        let exempt = ["/run/slipway/machine.env", "/run/slipway/api-address", "/var/lib/slipway/etcd-backups"]
+        let paths = try Self.namedPaths().subtracting(exempt).sorted()
+        #expect(paths.contains("/opt/slipway/images"))
+        let lastRemoval = try #require(HostTemplates.releaseScript.firstMatch(of: #/rm -rf (/etc/slipway/.*)/#)).1
+        let patterns =
+            NodeFootprint(.controlPlane).paths.filter { $0.hasPrefix("/run/") } + lastRemoval.split(separator: " ").map(String.init)
+        let rest = paths.filter { path in !patterns.contains { fnmatch($0, path, 0) == 0 } }
+        let left = try await release(node: Self.node + rest.map { "write .\($0)\n" }.joined())
+        #expect(left.files == [])
+    }
+
     @Test func nodeFilesAreRemovedAndOriginalsRestored() async throws {
         let left = try await release(before: "write etc/containerd/config.toml debian; write opt/cni/bin/bridge", node: Self.node)
         #expect(left.report == [])

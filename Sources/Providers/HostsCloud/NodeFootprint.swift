@@ -42,7 +42,7 @@ struct NodeFootprint {
             "/var/lib/kubelet", "/var/lib/containerd", "/var/lib/cni", "/var/lib/dockershim", "/var/log/pods", "/var/log/containers",
             "/run/containerd", "/run/nri", "/run/kubernetes", "/run/slipway/containerd.toml", "/run/slipway/resolv.conf",
             "/run/slipway/egress", "/run/slipway/setup.*", "/run/slipway/incoming.*", "/etc/systemd/logind.conf.d/zz-slipway.conf",
-            "\(Self.kernelSettings)*",
+            "/run/slipway/kubelet.d", "/run/slipway/network-gate-passed", "\(Self.kernelSettings)*",
         ]
         let controlPlane = [
             "/usr/local/bin/etcdctl", "/usr/local/bin/etcdutl", NodePaths.etcdData, "/var/lib/slipway/etcd-*",
