@@ -19,5 +19,8 @@ public struct RegistryMirror: Hashable, Sendable {
     /// Whether the host is a loopback name or address, so that each machine would connect to itself.
     public var isLoopback: Bool { IPv4Address.isLoopback(host: host) }
 
+    /// Whether the path continues after the registry API's `/v2`, as Harbor's `/v2/PROJECT` does. containerd would append a second `/v2`.
+    public var continuesAfterAPIRoot: Bool { path.contains("/v2/") }
+
     public var text: String { "\(scheme)://\(host)\(port.map { ":\($0)" } ?? "")\(path)" }
 }

@@ -54,7 +54,11 @@ extension Conversion {
                     ledger.record(item, .lost("registries takes a registry's host name, and URLs without login or query: add it there"))
                 } else {
                     mirrors.append(mirror)
-                    ledger.record(item, .carried("registries"))
+                    // kops uses any path as the root of the API.
+                    let path = RegistryMirror(mirror)?.path ?? ""
+                    let isSame = path.isEmpty || "\(path)/".contains("/v2/")
+                    let appended = "registries, which appends /v2 to this mirror's path: check that the mirror serves images there"
+                    ledger.record(item, isSame ? .carried("registries") : .changed(appended))
                 }
             }
             if !mirrors.isEmpty { registries.append(RegistrySpec(name: registry.key, mirrors: mirrors)) }

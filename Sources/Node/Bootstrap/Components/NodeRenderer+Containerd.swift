@@ -80,7 +80,10 @@ extension NodeRenderer {
             addAuthority(path, authority, effect: .nothing)
             trust = "ca = \"\(path)\"\n"
         }
-        let hosts = mirrors.map { "\n[host.\"\($0)\"]\ncapabilities = [\"pull\", \"resolve\"]\n\(trust)" }
+        let hosts = mirrors.map { mirror in
+            let path = RegistryMirror(mirror)?.continuesAfterAPIRoot == true ? "override_path = true\n" : ""
+            return "\n[host.\"\(mirror)\"]\ncapabilities = [\"pull\", \"resolve\"]\n\(path)\(trust)"
+        }
         add(
             NodeFile(
                 "\(folder)/hosts.toml", mode: 0o644, content: .text(trust + hosts.joined()), effect: .nothing, part: .pool))
