@@ -12,4 +12,15 @@ import Testing
         let found = try SpecValidation.check(cluster).filter { $0.message.hasPrefix("no machine can connect") }
         #expect(found.count == warnings)
     }
+
+    @Test(arguments: [
+        ("index.docker.io", "https://mirror.example", 1), ("docker.io", "https://1.dkr.ecr.eu-west-1.amazonaws.com/v2/hub", 1),
+        ("docker.io", "https://harbor.example/v2/hub", 0),
+    ])
+    func mirrorThatServesNoPullGivesAWarning(name: String, url: String, warnings: Int) throws {
+        var cluster = Fixtures.cluster()
+        let others = try SpecValidation.check(cluster).count
+        cluster.spec.registries = [RegistrySpec(name: name, mirrors: [url])]
+        #expect(try SpecValidation.check(cluster).count == others + warnings)
+    }
 }

@@ -98,6 +98,7 @@ struct SpecRules {
                 error(path.field("name"), "the registry \(TerminalText.quoted(registry.name)) is named twice", "one entry with all mirrors")
             }
             checkMirrors(registry.mirrors, at: path.field("mirrors"))
+            checkMirrorUse(of: registry, at: path)
             checkCertificate(registry.certificateAuthority, at: path.field("certificateAuthority"))
             if let login = registry.login, !RegistrySpec.isLogin(login) {
                 error(
