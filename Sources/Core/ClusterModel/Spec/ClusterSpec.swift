@@ -42,6 +42,8 @@ public struct ClusterSpec: Codable, Sendable, Equatable {
     public var manifests: [ManifestSpec]?
     /// Registries that need mirrors, a certificate authority or a login.
     public var registries: [RegistrySpec]?
+    /// If nil, machines connect directly.
+    @Boxed public var proxy: ProxySpec?
     /// Images that the user has loaded into the cluster.
     public var images: [ImageSpec]?
     /// If nil, no keeper runs on the control plane.
