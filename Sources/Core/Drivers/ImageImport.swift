@@ -102,7 +102,9 @@ public struct ImageImport: Sendable {
 
     /// Pulls an image on the machine from its registry or a configured mirror. Returns false on failure, so that the caller uploads it.
     private func pull(_ name: String, on endpoint: HostEndpoint) async throws -> Bool {
+        // Before containerd 2, ctr downloads the image itself.
         let script = """
+            \(ProxyFile.load)
             hosts=\(NodePaths.registries)
             [ -d $hosts ] && set -- --hosts-dir $hosts
             ctr --namespace k8s.io images pull "$@" \(name) >/dev/null && \(Self.pin(name))

@@ -14,10 +14,12 @@ extension MachineDriver {
         let packages = Set(RequiredTools.missing(in: checked.text).map(\.package)).sorted()
         if !packages.isEmpty {
             context.progress("installing \(packages.joined(separator: ", "))")
-            let endpoint = try await login.endpoint(machine, state: await context.state())
+            let state = await context.state()
+            let endpoint = try await login.endpoint(machine, state: state)
             let installer = MachineRequest.packageInstaller
             let installed = try await login.hosts.run(
-                "[ ! -x \(installer) ] || \(installer) \(packages.shellWords)", on: endpoint, timeout: Self.installTimeout)
+                (state.proxy?.exports ?? "") + "[ ! -x \(installer) ] || \(installer) \(packages.shellWords)", on: endpoint,
+                timeout: Self.installTimeout)
             log = (installed.text + installed.errorText).split(separator: "\n").suffix(15).map(String.init)
             checked = try await login.hosts.run(check, on: endpoint, timeout: .seconds(20))
         }

@@ -24,6 +24,7 @@ public struct NodeContentInput: Sendable, Hashable {
     /// The DNS server for pods, or nil if the cluster has none.
     public var dnsAddress: IPv4Address?
     public var registries: [RegistrySpec] = []
+    public var proxy: ProxyEnvironment?
     public var pullsFromECR = false
     public var backups = BackupSpec()
     public var keeper: KeeperSpec?
@@ -88,6 +89,7 @@ public struct NodeContentInput: Sendable, Hashable {
         podMTU = spec.cloud.settings.podMTU
         dnsAddress = spec.dnsAddress
         registries = spec.registries ?? []
+        proxy = ProxyEnvironment(spec)
         pullsFromECR = spec.pullsFromECR
         backups = spec.backups ?? BackupSpec()
         keeper = spec.keeper

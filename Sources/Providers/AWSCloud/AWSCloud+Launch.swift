@@ -70,7 +70,8 @@ extension AWSCloud {
         given[AWSTags.machine] = request.name
         let tags = AWSTags.owned(given, cluster: request.cluster, name: request.name)
         let userData = UserData(
-            machine: request.name, hostKey: request.hostKey, authorizedKeys: request.authorizedKeys, toolsCheck: request.toolsCheck)
+            machine: request.name, hostKey: request.hostKey, authorizedKeys: request.authorizedKeys, toolsCheck: request.toolsCheck,
+            proxy: request.proxy)
         let template = MachineTemplate(tags: request.tags)
         let run = EC2.RunInstancesRequest(
             blockDeviceMappings: [

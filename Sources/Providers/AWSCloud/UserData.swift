@@ -9,6 +9,7 @@ struct UserData: Sendable {
     var authorizedKeys: [String]
     /// See `MachineRequest.toolsCheck`.
     var toolsCheck: String?
+    var proxy: ProxyEnvironment?
 
     /// EC2's limit for user data.
     private static let maximumBytes = 16 << 10
@@ -40,15 +41,17 @@ struct UserData: Sendable {
         // Root has no password anyway, and sshd rejects all logins to a locked account.
         lines += ["users:", "  - name: root", "    lock_passwd: false", "    ssh_authorized_keys:"]
         lines += keyLines
-        lines += toolsCheck.map(Self.nodeLines) ?? Self.bastionLines
+        lines += toolsCheck.map(nodeLines) ?? Self.bastionLines
         return lines.joined(separator: "\n") + "\n"
     }
 
     /// Returns lines that install missing node programs from the distribution. An image that has them all boots without delay.
-    private static func nodeLines(_ check: String) -> [String] {
+    private func nodeLines(_ check: String) -> [String] {
         var lines = ["write_files:", "  - path: \(MachineRequest.packageInstaller)", "    permissions: '0755'", "    content: |"]
-        lines += packagesScript(check).split(separator: "\n", omittingEmptySubsequences: false).map { $0.isEmpty ? "" : "      \($0)" }
-        return lines + ["runcmd:", "  - [\(MachineRequest.packageInstaller)]"]
+        lines += Self.packagesScript(check).split(separator: "\n", omittingEmptySubsequences: false).map { $0.isEmpty ? "" : "      \($0)" }
+        // The installer outlives a change of the proxy, so the proxy is part of the command and not of the file.
+        let variables: [String] = proxy.map { ["env"] + $0.lowerCaseVariables.map { Self.quoted("\($0.0)=\($0.1)") } } ?? []
+        return lines + ["runcmd:", "  - [\((variables + [MachineRequest.packageInstaller]).joined(separator: ", "))]"]
     }
 
     /// Logins to all machines arrive at once, and by default sshd starts dropping connections above ten.

@@ -237,6 +237,8 @@ public struct MachineRequest: Sendable {
     public var cloud: CloudSpec?
     /// The user's tags for the machine's pool.
     public var poolTags: [String: String] = [:]
+    /// The proxy for installing packages at the first boot.
+    public var proxy: ProxyEnvironment?
 
     public init(
         cluster: ClusterIdentity, design: DesiredMachine, token: String, tags: [String: String], hostKey: Secret, authorizedKeys: [String],

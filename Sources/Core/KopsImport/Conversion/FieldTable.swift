@@ -297,7 +297,8 @@ enum FieldTable {
             ["spec.nodePortAccess"]),
         Row(.lost("machines and pods have only IPv4: clients must use that"), ["spec.subnets.*.ipv6CIDR"]),
         Row(.lost("custom routes are not created: add them to the new route tables"), ["spec.subnets.*.additionalRoutes"]),
-        Row(.lost("machines use no proxy: set mirrors in registries and assets.source"), ["spec.egressProxy", "spec.assets"]),
+        Row(.lost("set proxy.http and proxy.noProxy"), ["spec.egressProxy"]),
+        Row(.lost("set mirrors in registries and assets.source"), ["spec.assets"]),
         Row(.lost("the Service domain is cluster.local: change names that use another one"), ["spec.clusterDNSDomain"]),
         Row(.lost("there is no etcd-manager: for etcd itself, set components.etcd.flags"), ["spec.etcdClusters.*.manager.env"]),
         Row(

@@ -24,16 +24,16 @@ extension NodeRenderer {
                 content: .text("server = \"https://\(NodeImages.registry)\"\ncapabilities = [\"push\"]\n"), effect: .nothing, part: .pool))
         for registry in input.registries where registry.name != NodeImages.registry { addRegistry(registry) }
         addRegistryLogins()
-        addUnit(
-            .containerd, part: .pool,
-            try unitText(
-                NodeTemplates.containerdUnit,
-                values: [
-                    "facts": NodePaths.machineFacts, "config": target,
-                    "prepare": CommandText(NodePaths.script("slipway-containerd-config"), source, target).text,
-                    "program": "\(binaries ?? "/usr/bin")/containerd",
-                    "path": UnitQuoting.assignment("PATH", searchPath),
-                ]))
+        addProxyFile()
+        let unit = try unitText(
+            NodeTemplates.containerdUnit,
+            values: [
+                "facts": NodePaths.machineFacts, "config": target,
+                "prepare": CommandText(NodePaths.script("slipway-containerd-config"), source, target).text,
+                "program": "\(binaries ?? "/usr/bin")/containerd",
+                "path": UnitQuoting.assignment("PATH", searchPath),
+            ])
+        addUnit(.containerd, part: .pool, withProxy(unit))
     }
 }
 

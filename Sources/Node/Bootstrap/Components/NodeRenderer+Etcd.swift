@@ -78,9 +78,8 @@ extension NodeRenderer {
             NodeFile(
                 NodePaths.unit("\(EtcdBackup.scriptName).service"), mode: 0o600,
                 content: .text(
-                    try unitText(
-                        NodeTemplates.etcdBackupUnit,
-                        values: ["command": command, "defragment": Etcdctl.defragmentScript])),
+                    withProxy(
+                        try unitText(NodeTemplates.etcdBackupUnit, values: ["command": command, "defragment": Etcdctl.defragmentScript]))),
                 effect: .nothing, part: .pool))
         let every = input.backups.every.value
         addUnit(

@@ -46,7 +46,7 @@ extension NodeRenderer {
         let values: [String: String] = [
             "command": command.text, "environment": environment(variables), "own": "\(NodeKeeper.home)/environment",
         ]
-        let unit = try unitText(NodeTemplates.keeperUnit, values: values)
+        let unit = withProxy(try unitText(NodeTemplates.keeperUnit, values: values))
         addConfiguration(NodePaths.unit(NodeKeeper.unit), unit, part: .pool, effect: .nothing)
         // Kubelet's unit starts the keeper after a reboot, and on hosts after a `stop`.
         addConfiguration(NodeKeeper.dropIn, "[Unit]\nWants=\(NodeKeeper.unit)\n", part: .pool, effect: .nothing)

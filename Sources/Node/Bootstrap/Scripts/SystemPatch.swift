@@ -39,7 +39,7 @@ public enum SystemPatch {
     }
 
     /// A script that lists the available upgrades and changes nothing.
-    public static let checkScript = NodeTemplates.patchCheckScript
+    public static let checkScript = ProxyFile.load + NodeTemplates.patchCheckScript
 
     /// Returns a script that starts the upgrade or reports on it.
     /// - Parameters:
@@ -47,7 +47,7 @@ public enum SystemPatch {
     ///   - isFirst: whether to ignore the result of an upgrade that an earlier run left behind.
     public static func upgradeScript(to versions: [String: String], isFirst: Bool) -> String {
         let wanted = versions.map { "\($0.key)=\($0.value)" }.sorted().joined(separator: " ")
-        let upgrade = "WANTED=\(wanted.shellQuoted)\n" + NodeTemplates.patchUpgradeScript
+        let upgrade = "WANTED=\(wanted.shellQuoted)\n" + ProxyFile.load + NodeTemplates.patchUpgradeScript
         return upgradePrefix(isFirst: isFirst) + upgrade.shellQuoted + "\n" + NodeTemplates.patchRunScript
     }
 

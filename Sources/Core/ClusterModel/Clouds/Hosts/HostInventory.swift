@@ -20,6 +20,8 @@ public struct HostInventory: Sendable, Hashable {
 
     public var settings: HostsCloudSpec
     public var network: NetworkSpec
+    /// The proxy for installing packages on the hosts.
+    public var proxy: ProxyEnvironment?
     /// The hosts in the spec by address, with login defaults filled in.
     public var listed: [IPv4Address: HostSpec]
     /// The addresses of the hosts that the spec lists for the control plane.
@@ -50,6 +52,7 @@ public struct HostInventory: Sendable, Hashable {
         guard let settings = spec.cloud.hosts else { return nil }
         self.settings = settings
         network = spec.network
+        proxy = ProxyEnvironment(spec)
         listed = spec.listedHosts
         controlPlane = Set((spec.controlPlane.hosts ?? []).map(\.address))
         highWater = state?.highWater ?? [:]
