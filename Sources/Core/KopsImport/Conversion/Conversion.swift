@@ -30,6 +30,7 @@ struct Conversion {
         convertAWSAddons()
         convertPodNetwork()
         convertRegistries()
+        convertProxy()
         convertMachineGroups()
         convertFlags()
         cluster.spec.cloud.aws = aws

@@ -33,6 +33,7 @@ extension ClusterSpec {
             "images", listOf: \.images, blank: ImageSpec(name: ""), ImageSpec.fields, name: \.name,
             summary: { "of archive \($0.sha256.prefix(12))" },
             example: "{name: docker.io/library/web:1, sha256: DIGEST}", without: nil),
+        SpecField("proxy", \.proxy, blank: ProxySpec(), ProxySpec.fields, example: "{http: 'http://proxy.example.com:3128'}"),
         SpecField("assets", \.assets, AssetsSpec.fields, example: "{source: official}"),
         SpecField("backups", \.backups, blank: BackupSpec(), BackupSpec.fields, example: "{every: 1h, keep: 24}"),
         SpecField("keeper", \.keeper, blank: KeeperSpec(), KeeperSpec.fields, example: "{store: s3://BUCKET}"),

@@ -39,6 +39,7 @@ struct SpecRules {
         checkManifests()
         checkRegistries()
         checkImages()
+        checkProxy()
         checkAssets()
         checkBackups()
         checkKeeper()
