@@ -53,6 +53,7 @@ public struct SettingsChange: Sendable {
         switch name.prefix(while: { $0 != "." }) {
         case "featureGates": return [.apiserver, .controllerManager, .scheduler, .proxy, .kubelet]
         case "kubelet": return [.kubelet]
+        case "runtimes": return [.containerd]
         case NodeSettings.podSecurityName[...]: return [.apiserver]
         case let other: return FlagComponent(rawValue: String(other)).map { [$0.service] } ?? []
         }
@@ -89,6 +90,7 @@ extension NodeSettings {
         for (name, value) in kubelet { summary["kubelet.\(name)"] = CanonicalJSON.text(value) }
         for file in files { summary[Self.filePrefix + file.path] = Self.digest("\(file.permissions ?? 0) \(file.content)") }
         summary[Self.scriptName] = setupScript.map(Self.digest)
+        for runtime in runtimes ?? [] { summary["runtimes.\(runtime.name)"] = runtime.summary }
         summary[Self.podSecurityName] = podSecurity?.rawValue
         return summary
     }

@@ -255,6 +255,7 @@ public struct ControlPlaneSpec: Codable, Sendable, Equatable {
     public var kubelet: [String: JSONValue]?
     public var files: [FileSpec]?
     public var setupScript: String?
+    public var runtimes: [RuntimeSpec]?
     public var image: AWSImage?
     public var volumeSize: Int?
     public var volumeIOPS: Int?
@@ -318,6 +319,7 @@ public struct PoolSpec: Codable, Sendable, Equatable {
     public var kubelet: [String: JSONValue]?
     public var files: [FileSpec]?
     public var setupScript: String?
+    public var runtimes: [RuntimeSpec]?
     public var image: AWSImage?
     public var volumeSize: Int?
     public var volumeIOPS: Int?

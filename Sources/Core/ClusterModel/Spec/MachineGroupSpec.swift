@@ -5,6 +5,8 @@ public protocol MachineGroupSpec: Sendable {
     var files: [FileSpec]? { get set }
     /// A script that runs as root before the node joins, and again when it or `files` changes.
     var setupScript: String? { get set }
+    /// The container runtimes besides runc.
+    var runtimes: [RuntimeSpec]? { get set }
     /// Replaces `AWSCloudSpec.image` for these machines.
     var image: AWSImage? { get set }
     /// Replaces `AWSCloudSpec.volumeSize` for these machines.

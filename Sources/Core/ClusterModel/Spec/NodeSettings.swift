@@ -9,6 +9,7 @@ public struct NodeSettings: Codable, Sendable, Hashable {
     public var setupScript: String?
     /// Nil on machines without an API server.
     public var podSecurity: PodSecurityLevel?
+    public var runtimes: [RuntimeSpec]?
 
     public init() {}
 
@@ -22,6 +23,7 @@ public struct NodeSettings: Codable, Sendable, Hashable {
         kubelet = group?.kubelet ?? [:]
         files = (group?.files ?? []).sorted { $0.path < $1.path }
         setupScript = group?.setupScript
+        if group?.runtimes?.isEmpty == false { runtimes = group?.runtimes }
         if machine.role == .controlPlane { podSecurity = spec.podSecurity }
     }
 
