@@ -171,9 +171,10 @@ extension AddonInput {
 }
 
 extension ClusterSpec {
-    /// The desired add-ons: the built-in ones in spec order, then those for the spec's users, images and manifests.
+    /// The desired add-ons: the built-in ones in spec order, then those for the spec's users, runtimes, images and manifests.
     public var wantedAddons: [Addon] {
-        (addons ?? []).compactMap { Addon.named($0.name, on: cloud.provider) } + [Addon.people(access)].compactMap { $0 }
+        (addons ?? []).compactMap { Addon.named($0.name, on: cloud.provider) }
+            + [Addon.people(access), Addon.runtimeClasses(self)].compactMap { $0 }
             + (images?.isEmpty == false ? [.images(images ?? [])] : []) + (manifests ?? []).map(Addon.init)
     }
 

@@ -17,6 +17,7 @@ public enum DesiredNodes {
     ) -> DesiredNode {
         let gates = VersionGates(machine.version ?? version)
         var labels = pool?.labels ?? [:]
+        for runtime in pool?.runtimes ?? [] { labels[runtime.label] = "true" }
         labels[poolLabel] = machine.pool
         if let host = machine.host { labels[hostLabel] = host.labelValue }
         labels[zoneLabel] = machine.zone
@@ -39,6 +40,9 @@ public enum DesiredNodes {
     ) -> DesiredNode {
         let pool = machine.role == .worker ? spec.pools.first { $0.name == machine.pool } : nil
         var node = node(for: machine, pool: pool, version: version, region: region)
+        if machine.role == .controlPlane {
+            for runtime in spec.controlPlane.runtimes ?? [] { node.labels[runtime.label] = "true" }
+        }
         if machine.role == .controlPlane, let taints = spec.controlPlane.taints { node.taints = taints }
         if machine.role == .controlPlane, spec.cloud.provider.traits.cloudController != nil, spec.pools.contains(where: { $0.count > 0 }) {
             node.labels[DesiredNode.excludeFromLoadBalancersLabel] = ""

@@ -150,6 +150,10 @@ enum MachineScript {
             }
             return success(units.joined(separator: "\n"))
         }
+        if script.hasPrefix(RuntimeCheck.prefix) {
+            // Simulated machines have every program, except those in /missing.
+            return success(script.has(" /missing/") ? "a runtime lacks its program\n" : "")
+        }
         if script == SetupScript.runner {
             let first = machine.text(SetupScript.path).text(beforeAnyOf: "\n")
             machine.setupRuns = (machine.setupRuns ?? []) + [first]

@@ -16,6 +16,7 @@ extension PoolSpec {
         kubelet = try fields.decodeIfPresent([String: JSONValue].self, forKey: .kubelet)
         files = try fields.decodeIfPresent([FileSpec].self, forKey: .files)
         setupScript = try fields.decodeIfPresent(String.self, forKey: .setupScript)
+        runtimes = try fields.decodeIfPresent([RuntimeSpec].self, forKey: .runtimes)
         image = try fields.decodeIfPresent(AWSImage.self, forKey: .image)
         volumeSize = try fields.decodeIfPresent(Int.self, forKey: .volumeSize)
         volumeIOPS = try fields.decodeIfPresent(Int.self, forKey: .volumeIOPS)
@@ -43,6 +44,7 @@ extension PoolSpec {
         try fields.encodeIfPresent(kubelet, forKey: .kubelet)
         try fields.encodeIfPresent(files, forKey: .files)
         try fields.encodeIfPresent(setupScript, forKey: .setupScript)
+        try fields.encodeIfPresent(runtimes, forKey: .runtimes)
         try fields.encodeIfPresent(image, forKey: .image)
         try fields.encodeIfPresent(volumeSize, forKey: .volumeSize)
         try fields.encodeIfPresent(volumeIOPS, forKey: .volumeIOPS)
@@ -55,5 +57,6 @@ extension PoolSpec {
     private enum CodingKeys: CodingKey {
         case name, zones, count, min, max, instanceType, otherInstanceTypes, labels, taints, spot, update, repair, hosts
         case kubelet, files, setupScript, image, volumeSize, volumeIOPS, volumeThroughput, metadataHopLimit, tags, onDemandFallback
+        case runtimes
     }
 }

@@ -15,7 +15,8 @@ extension NodeRenderer {
                     effect: .nothing, part: .pool))
         }
         let plugins = gates.hasCNIFolderList ? "bin_dirs = [\"\(cniBinaries)\"]" : "bin_dir = \"\(cniBinaries)\""
-        addConfiguration(source, Containerd.configuration(plugins: plugins), part: .pool, effect: .restart([.containerd]))
+        let configuration = Containerd.configuration(plugins: plugins, runtimes: input.settings.runtimes ?? [])
+        addConfiguration(source, configuration, part: .pool, effect: .restart([.containerd]))
         addScript("slipway-containerd-config", NodeTemplates.containerdConfigScript, effect: .restart([.containerd]))
         // A server that can't resolve names makes a pull fail at once, without a DNS query or a request to a catch-all mirror.
         add(
@@ -90,7 +91,7 @@ extension NodeRenderer {
     }
 
     /// The unit's `PATH`. The release's own runtime comes first, because the system may have another version installed.
-    private var searchPath: String {
+    var searchPath: String {
         let own = companions.map { [NodeBinary.folder(.containerd, $0.containerd), NodeBinary.folder(.runc, $0.runc)] } ?? []
         return (own + ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"]).joined(separator: ":")
     }
@@ -106,7 +107,7 @@ enum Containerd {
     /// Returns the configuration in format version 2, which containerd 1.6 to 2.3 can read. It is valid as is, and
     /// `slipway-containerd-config` adjusts the two machine-dependent values.
     /// - Parameter plugins: The setting for the CNI plugin folder.
-    static func configuration(plugins: String) -> String {
+    static func configuration(plugins: String, runtimes: [RuntimeSpec]) -> String {
         """
         version = 2
         root = "/var/lib/containerd"
@@ -134,15 +135,39 @@ enum Containerd {
 
           [plugins."io.containerd.grpc.v1.cri".containerd]
             snapshotter = "overlayfs"
-            default_runtime_name = "runc"
+            default_runtime_name = "\(runtimes.first { $0.default == true }?.name ?? RuntimeSpec.builtIn)"
 
             [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc]
               runtime_type = "io.containerd.runc.v2"
 
               [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc.options]
                 SystemdCgroup = true
-
+        \(runtimes.map(section).joined())
         """
+    }
+
+    /// Returns a runtime's tables. The spec's rules admit no character that TOML would need escaped.
+    private static func section(for runtime: RuntimeSpec) -> String {
+        var settings = ["runtime_type = \"\(runtime.resolvedType)\""]
+        var options: [String] = []
+        if let binary = runtime.binary {
+            if runtime.replacesRunc {
+                options = ["BinaryName = \"\(binary)\"", "SystemdCgroup = true"]
+            } else {
+                settings.append("runtime_path = \"\(binary)\"")
+            }
+        }
+        // A privileged pod would otherwise pass every device of the host into its virtual machine.
+        if runtime.resolvedType.hasPrefix("io.containerd.kata") { settings.append("privileged_without_host_devices = true") }
+        if let path = runtime.configPath {
+            // gVisor's shim refuses a file without this type.
+            if runtime.isGVisor { options.append("TypeUrl = \"io.containerd.runsc.v1.options\"") }
+            options.append("ConfigPath = \"\(path)\"")
+        }
+        let table = "plugins.\"io.containerd.grpc.v1.cri\".containerd.runtimes.\(runtime.name)"
+        var lines = ["", "    [\(table)]"] + settings.map { "      \($0)" }
+        if !options.isEmpty { lines += ["", "      [\(table).options]"] + options.map { "        \($0)" } }
+        return lines.map { "\($0)\n" }.joined()
     }
 }
 
