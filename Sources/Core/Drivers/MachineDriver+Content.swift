@@ -140,6 +140,7 @@ extension MachineDriver {
             if effects.reloadsUnits { try await login.run("systemctl daemon-reload", on: machine, state: state, doing: "reloading units") }
             try await runSetupScript(on: machine, state: state, context: context)
         }
+        try await requireRuntimes(of: input, state: state)
         if let endpoint = try await endpointToLeave(restarting: effects.restart, on: machine, facts: facts, state: state) {
             try await outside(endpoint, machine: machine, state: state, context: context) {
                 try await execute(effects, isRisky: change != nil, delivery, context: context)

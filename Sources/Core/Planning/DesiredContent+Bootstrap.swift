@@ -40,6 +40,11 @@ extension DesiredContent {
         if desired.spec.images?.isEmpty == false {
             for manifest in desired.spec.manifests ?? [] { needs[manifest.name, default: []].insert(Addon.imagesName) }
         }
+        // The API refuses a pod whose RuntimeClass doesn't exist yet.
+        let manifests = (desired.spec.manifests ?? []).map(\.name)
+        if addons.contains(where: { $0.name == Addon.runtimeClassesName }), !manifests.contains(Addon.runtimeClassesName) {
+            for name in manifests { needs[name, default: []].insert(Addon.runtimeClassesName) }
+        }
         // A pod gets its role only if the webhook runs when the pod is created.
         if desired.spec.lists(addon: AddonSpec.podIdentityWebhook) {
             // The webhook needs the pod network, so the manifests that install it can't wait.

@@ -16,6 +16,9 @@ extension MachineGroupSpec {
                 "metadataHopLimit", \Self.metadataHopLimit, .integer(from: 1),
                 "On AWS: with 2 or more, every pod on these machines can use their IAM role. Default: 1."),
             SpecField("tags", \Self.tags, .labels, "On AWS: tags for these machines, in addition to cloud.aws.tags."),
+            SpecField(
+                "runtimes", listOf: \Self.runtimes, blank: RuntimeSpec(name: ""), RuntimeSpec.fields, name: \.name,
+                summary: { $0.summary }, example: "{name: crun, binary: /usr/bin/crun}", without: nil),
             SpecField("kubelet", \Self.kubelet, .object, "Fields of KubeletConfiguration, for example maxPods."),
             SpecField(
                 "files", listOf: \Self.files, blank: FileSpec(path: "", content: ""), FileSpec.fields, name: \.path,

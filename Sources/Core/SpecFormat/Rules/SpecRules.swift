@@ -34,6 +34,7 @@ struct SpecRules {
         checkControlPlane()
         checkPools()
         checkSettings()
+        checkRuntimes()
         checkNetwork()
         checkAddons()
         checkManifests()

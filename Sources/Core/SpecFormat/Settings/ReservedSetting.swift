@@ -136,7 +136,9 @@ struct ReservedSetting {
             /etc/kubernetes/kube-proxy.* /etc/kubernetes/scheduler.kubeconfig /etc/kubernetes/controller-manager.kubeconfig \
             /etc/kubernetes/credential-providers.yaml
             """, "Slipway writes this file", instead: "choose another name, and point a flag to it"),
-        ReservedSetting("/etc/containerd/* /var/lib/kubelet/config.json", "Slipway configures containerd", instead: "set spec.registries"),
+        ReservedSetting(
+            "/etc/containerd/* /var/lib/kubelet/config.json", "Slipway configures containerd",
+            instead: "set spec.registries, or a pool's runtimes"),
         ReservedSetting(
             "/root/.ssh/authorized_keys /etc/ssh/ssh_host_* /etc/passwd /etc/shadow /etc/group /etc/sudoers",
             "Slipway's own login depends on it", instead: "set access.sshPublicKeys, or add users in setupScript"),
