@@ -49,9 +49,78 @@ struct NodeSettingsTests {
             try await createPrivilegedPod(store, in: "default").expect(0)
             try check(try await store.on(workers[1], of: Self.name, "cat /etc/issue") == issue, "the original is not back")
             _ = try await until(within: .seconds(60), "both workers offer 110 pods") { try await podLimits() == "110 110" ? true : nil }
+            try await runPodUnderCrun(cluster)
             try await store.slipway("update", "cluster", Self.name, "--detailed-exit-code").expect(0)
             try await store.slipway("delete", "cluster", Self.name, "--yes").expect(0)
         }
+    }
+
+    /// Debian 12's crun refuses OCI versions after 1.1, and hosts that have controllers in both cgroup versions. The shim runs this in the
+    /// bundle's folder.
+    private static let crunWrapper = """
+        #!/bin/sh
+        case " $* " in *" create "*) ;; *) exec /usr/bin/crun "$@" ;; esac
+        sed -i 's/"ociVersion":"[^"]*"/"ociVersion":"1.0.2"/' config.json
+        if grep -qs . /sys/fs/cgroup/unified/cgroup.controllers; then
+            exec unshare --mount --propagation slave sh -c 'umount /sys/fs/cgroup/unified && exec /usr/bin/crun "$@"' crun "$@"
+        fi
+        exec /usr/bin/crun "$@"
+
+        """
+
+    private func runPodUnderCrun(_ cluster: TwoZoneCluster) async throws {
+        let (store, harness) = (cluster.store, cluster.harness)
+        let runtime = "pools.nodes.runtimes=[{name: crun, binary: /usr/local/bin/crun}]"
+        let selected = ["get", "nodes", "-l", "slipway.dev/runtime-crun", "-o", "jsonpath={.items[*].metadata.name}"]
+        func nodesWithCrun() async throws -> String {
+            try await store.run("kubectl", ["--context", Self.name] + selected).expect(0).output
+        }
+        try await update(store, 1, runtime).expectErrors(contain: "/usr/local/bin/crun")
+        try check(try await nodesWithCrun().isEmpty, "a node without crun attracts its pods")
+
+        let download = """
+            mkdir -p "$0/root" && cd "$0"
+            download() { apt-get -qq -o APT::Sandbox::User=root download crun libyajl2; }
+            download || { apt-get -qq update && download; }
+            for package in *.deb; do dpkg-deb --extract "$package" root; done
+            tar -cf crun.tar -C root usr
+            """
+        try await harness.run("sh", ["-euc", download, "\(harness.folder)/crun"]).expect(0)
+        let archive = Array(try Data(contentsOf: URL(filePath: "\(harness.folder)/crun/crun.tar")))
+        let workers = try await cluster.workers()
+        for worker in workers {
+            _ = try await store.on(worker, of: Self.name, "tar -xp -C / --keep-directory-symlink --no-overwrite-dir", input: archive)
+            _ = try await store.on(
+                worker, of: Self.name, "cat >/usr/local/bin/crun && chmod 755 /usr/local/bin/crun", input: Array(Self.crunWrapper.utf8))
+        }
+        try await update(store, 0, runtime)
+        try check(try await nodesWithCrun() == workers.joined(separator: " "), "the label is not on exactly the workers")
+
+        let pod = """
+            apiVersion: v1
+            kind: Pod
+            metadata: {name: crun}
+            spec:
+              runtimeClassName: crun
+              terminationGracePeriodSeconds: 1
+              containers: [{name: wait, image: "slipway.invalid/pause:1", imagePullPolicy: Never}]
+
+            """
+        try await cluster.kubectl("apply", "-f", "-", input: pod)
+        try await cluster.kubectl("wait", "--for=condition=Ready", "pod/crun", "--timeout=180s")
+        try check(
+            try await cluster.kubectl("get", "pod", "crun", "-o", "jsonpath={.spec.nodeSelector}").contains("runtime-crun"), "no selector")
+        let node = try await cluster.kubectl("get", "pod", "crun", "-o", "jsonpath={.spec.nodeName}")
+        let id = try await cluster.kubectl("get", "pod", "crun", "-o", "jsonpath={.status.containerStatuses[0].containerID}")
+        // crun can't read the state of a container that runc created.
+        let state = try await store.on(
+            node, of: Self.name, "/usr/bin/crun --root /run/containerd/runc/k8s.io state \(id.trimmingPrefix("containerd://"))")
+        try check(state.contains("\"running\""), "crun doesn't run the container: \(state)")
+
+        try await cluster.kubectl("delete", "pod", "crun")
+        try await update(store, 0, "pools.nodes.runtimes=")
+        try check(try await cluster.kubectl("get", "runtimeclasses", "-o", "name").isEmpty, "the RuntimeClass is left")
+        try check(try await nodesWithCrun().isEmpty, "a label is left")
     }
 
     /// A dry run on the server passes through admission, and leaves no pod behind.
