@@ -1,5 +1,5 @@
-/// Converts JSON for the YAML parser. Most JSON is valid YAML, with two exceptions: surrogate pair escapes for characters beyond U+FFFF,
-/// and several values in a row without a document separator.
+/// Converts JSON for the YAML parser. Most JSON is valid YAML, with three exceptions: surrogate pair escapes for characters beyond
+/// U+FFFF, characters that only YAML must escape, and several values in a row without a document separator.
 public enum JSONText {
     /// Returns each top-level value as YAML, or nil if the text isn't a JSON object or array.
     public static func values(_ text: String) -> [String]? {
@@ -22,6 +22,11 @@ public enum JSONText {
                     place += 2
                 }
                 continue
+            case 0x7F... where isQuoted:
+                guard let (escape, length) = escape(forFirstOf: bytes[place...]) else { break }
+                value += escape.utf8
+                place += length
+                continue
             case UInt8(ascii: "\""): isQuoted.toggle()
             case UInt8(ascii: "{"), UInt8(ascii: "["): depth += isQuoted ? 0 : 1
             case UInt8(ascii: "}"), UInt8(ascii: "]"): depth -= isQuoted ? 0 : 1
@@ -43,6 +48,18 @@ public enum JSONText {
         let (first, second) = (signs.first, signs.dropFirst().first)
         return first == UInt8(ascii: "{") && (second == UInt8(ascii: "\"") || second == UInt8(ascii: "}"))
             || first == UInt8(ascii: "[") && second == UInt8(ascii: "{")
+    }
+
+    /// Returns an escape and the byte length of a character that YAML forbids or reads as a line break.
+    private static func escape(forFirstOf bytes: ArraySlice<UInt8>) -> (String, Int)? {
+        guard let first = bytes.first, [0x7F, 0xC2, 0xE2, 0xEF].contains(first),
+            let scalar = String(decoding: bytes.prefix(3), as: UTF8.self).unicodeScalars.first
+        else { return nil }
+        switch scalar.value {
+        case 0x7F...0x9F: return ("\\x" + String(scalar.value, radix: 16), UTF8.width(scalar))
+        case 0x2028, 0x2029, 0xFEFF, 0xFFFE, 0xFFFF: return ("\\u" + String(scalar.value, radix: 16), 3)
+        default: return nil
+        }
     }
 
     /// Decodes a surrogate pair such as `\uD83D\uDE80` and returns its byte length. As in Go, a lone surrogate becomes U+FFFD.

@@ -45,7 +45,7 @@ public struct YAMLNodes {
             }
         }
         parser = read?.parser
-        roots = read?.roots ?? []
+        roots = ByteOrderMarks.restoring(read?.roots ?? [], from: text)
         renamedKeys = renamed
     }
 
@@ -66,7 +66,7 @@ public struct YAMLNodes {
         }
     }
 
-    private static func lineStarts(_ scalars: [Unicode.Scalar]) -> [Int] {
+    static func lineStarts(_ scalars: [Unicode.Scalar]) -> [Int] {
         var starts = [0]
         for (index, scalar) in scalars.enumerated() where isLineBreak(scalar) {
             if scalar == "\r", index + 1 < scalars.count, scalars[index + 1] == "\n" { continue }
