@@ -1,3 +1,5 @@
+import ClusterModel
+
 /// The output form of a part of a spec. Both the YAML and the diff of two specs are built from it.
 indirect enum SpecValue {
     /// A string that may need quotes in YAML.
@@ -28,5 +30,7 @@ indirect enum SpecValue {
         var isKept = false
         /// Whether the value follows from other fields. It is compared but not written, so that users don't have to keep it in sync.
         var isImplied = false
+        /// The member that `key` and `value` are the YAML source of, if any. Writers of other languages use it instead.
+        var member: (key: String, value: JSONValue)?
     }
 }

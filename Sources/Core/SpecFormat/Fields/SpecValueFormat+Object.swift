@@ -34,8 +34,11 @@ extension SpecValue {
     init(members: [String: JSONValue]) {
         self = .fields(
             members.sorted { $0.key < $1.key }.map { key, value in
-                if case .object(let inner) = value { return Entry(key: YAMLText.scalar(key), value: SpecValue(members: inner)) }
-                return Entry(key: YAMLText.scalar(key), value: .plain(value.text.map(YAMLText.scalar) ?? Self.flowText(value)))
+                let written: SpecValue =
+                    if case .object(let inner) = value { SpecValue(members: inner) } else {
+                        .plain(value.text.map(YAMLText.scalar) ?? Self.flowText(value))
+                    }
+                return Entry(key: YAMLText.scalar(key), value: written, member: (key, value))
             })
     }
 

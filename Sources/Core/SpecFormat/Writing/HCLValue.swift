@@ -10,9 +10,36 @@ indirect enum HCLValue {
     static func text(_ text: String) -> HCLValue { .expression(quoted(text)) }
 
     static func quoted(_ text: String) -> String {
-        let quoted = text.unicodeScalars.map { YAMLText.escape($0) ?? String($0) }.joined()
-        // Terraform would read these as the start of an expression.
-        return "\"\(quoted.replacing("${", with: "$${").replacing("%{", with: "%%{"))\""
+        let scalars = Array(text.unicodeScalars)
+        var quoted = ""
+        for (index, scalar) in scalars.enumerated() {
+            let next = index + 1 < scalars.count ? scalars[index + 1] : nil
+            if let escape = YAMLText.escape(scalar) {
+                quoted += escape
+            } else if scalar == "$" || scalar == "%", next == "{" {
+                // Terraform would read this as the start of an expression.
+                quoted += "\(scalar)\(scalar)"
+            } else if !YAMLText.isPrintableUnescaped(scalar) {
+                let digits = String(scalar.value, radix: 16, uppercase: true)
+                let length = scalar.value <= 0xFFFF ? 4 : 8
+                quoted += (length == 4 ? "\\u" : "\\U") + String(repeating: "0", count: length - digits.count) + digits
+            } else {
+                quoted.unicodeScalars.append(scalar)
+            }
+        }
+        return "\"\(quoted)\""
+    }
+
+    init(json value: JSONValue) {
+        switch value {
+        case .null: self = .expression("null")
+        case .bool(let flag): self = .expression("\(flag)")
+        case .int(let number): self = .expression("\(number)")
+        case .double(let number): self = .expression("\(number)")
+        case .string(let text): self = .text(text)
+        case .array(let elements): self = .list(elements.map { HCLValue(json: $0) })
+        case .object(let members): self = .object(members.sorted { $0.key < $1.key }.map { ($0.key, HCLValue(json: $0.value)) })
+        }
     }
 
     init(_ value: SpecValue) {
@@ -29,7 +56,11 @@ indirect enum HCLValue {
     }
 
     init(_ fields: [SpecValue.Entry]) {
-        self = .object(fields.compactMap { field in field.value.map { (field.key, HCLValue($0)) } })
+        self = .object(
+            fields.compactMap { field in
+                if let member = field.member { return (member.key, HCLValue(json: member.value)) }
+                return field.value.map { (field.key, HCLValue($0)) }
+            })
     }
 
     /// Returns a copy with the member at `path` replaced, or removed if `value` is nil.
