@@ -42,6 +42,26 @@ struct TerraformTests {
         try await terraform("destroy", "-auto-approve")
         #expect(try await account.listing() == before)
     }
+
+    @Test func `Valid specs come out of Terraform unchanged`() async throws {
+        func decode(_ text: String) throws -> Cluster { try SpecDecoder.decode(text, file: "spec").get().cluster }
+        let clusters = try (UInt64(1)...5).flatMap { seed in
+            try DeclaredSpecs(schema: SpecJSONSchema.document, seed: seed) { (try? decode($0)) != nil }.documents.map(decode)
+        }.filter { $0.spec.cloud.provider == .aws }
+        let outputs = try clusters.enumerated().map { index, cluster in
+            let value = DeclaredSpecs.terraformValue(in: try TerraformNetwork.configuration(for: cluster))
+            return "output \"spec\(index)\" {\n\(value.joined(separator: "\n"))\n}\n"
+        }
+        let terraform = try Terraform(outputs.joined(), try await Account())
+        defer { terraform.remove() }
+        try await terraform("apply", "-auto-approve")
+        for (index, var cluster) in clusters.enumerated() {
+            let output = try decode(try await terraform("output", "-json", "spec\(index)"))
+            // Terraform takes over the gateways.
+            cluster.spec.cloud.aws?.natGateways = output.spec.cloud.aws?.natGateways
+            #expect(SpecEncoder.yaml(output).utf8.elementsEqual(SpecEncoder.yaml(cluster).utf8), "\(outputs[index])")
+        }
+    }
 }
 
 /// A Terraform working directory for a mock account.
