@@ -59,7 +59,7 @@ import Yams
         ("disable-admission-plugins: LimitRanger", 0),
     ])
     func flagsThatWouldTurnItOffAreRefused(flag: String, count: Int) {
-        let components = "components: {apiServer: {flags: {\(flag)}}}"
+        let components = "components: {apiServer: {flags: {\(flag)}}}, controlPlane: {files: [{path: /etc/admission.yaml, content: a}]}"
         #expect(errors(components) == [])
         #expect(errors("podSecurity: baseline, \(components)").count == count)
     }

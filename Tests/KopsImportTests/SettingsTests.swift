@@ -71,6 +71,24 @@ import Testing
         }
     }
 
+    @Test func auditPolicyOfARemovedVersionIsLost() throws {
+        let policy = "fileAssets: [{path: /etc/audit.yaml, content: 'apiVersion: audit.k8s.io/v1beta1'}]"
+        let new = try Sample(cluster: "kubernetesVersion: 1.21.0, kubeAPIServer: {auditPolicyFile: /etc/audit.yaml}, \(policy)").imported()
+        #expect(new.spec.components == nil && new.note("spec.kubeAPIServer.auditPolicyFile").contains("change apiVersion"))
+    }
+
+    @Test func settingsAreJudgedTogether() throws {
+        let kubelet = "evictionSoft: 'pid.available<5%', evictionSoftGracePeriod: pid.available=1m, imageGCHighThresholdPercent: 70"
+        let short = "leaderElection: {leaderElectLeaseDuration: 8s, leaderElectRenewDeadlineDuration: 5s}"
+        let new = try Sample(
+            cluster: "kubeScheduler: {\(short)}, kubeControllerManager: {leaderElection: {leaderElectLeaseDuration: 8s}}",
+            nodes: "kubelet: {\(kubelet)}"
+        ).imported()
+        #expect(new.spec.pools[0].kubelet?.keys.sorted() == ["evictionSoft", "evictionSoftGracePeriod"])
+        #expect(new.spec.components?.scheduler?.flags?.count == 2 && new.spec.components?.controllerManager == nil)
+        #expect(new.report.lost.count == 2)
+    }
+
     @Test func gatesStayWithTheirComponentUnlessTheyWereRemoved() throws {
         let gates =
             "featureGates: {ImageVolume: 'true', TTLAfterFinished: 'true', EphemeralContainers: 'false', AnyVolumeDataSource: false}"

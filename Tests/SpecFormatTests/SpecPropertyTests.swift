@@ -163,8 +163,7 @@ enum RandomSpec {
 
     private static let registries = [
         RegistrySpec(name: "docker.io", mirrors: ["https://mirror.example.com", "http://10.0.0.1:5000/cache"]),
-        RegistrySpec(
-            name: RegistrySpec.others, certificateAuthority: "-----BEGIN CERTIFICATE-----\nMIIB: # no\n  =\n-----END CERTIFICATE-----\n"),
+        RegistrySpec(name: RegistrySpec.others, certificateAuthority: "Issuer: # no\n  =\n" + Specs.certificate),
     ]
 
     private static func pool(_ name: String, _ zones: [String], _ generator: inout SeededGenerator) -> PoolSpec {

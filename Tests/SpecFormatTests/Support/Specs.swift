@@ -13,6 +13,20 @@ enum Specs {
 
         """
 
+    static let certificate = """
+        -----BEGIN CERTIFICATE-----
+        MIIBbzCCARWgAwIBAgIUY+lRxq5KIrYN7gjjt2E8nul/Oi0wCgYIKoZIzj0EAwIw
+        DDEKMAgGA1UEAwwBdDAgFw0yNjEyMjcxMzAxMDBaGA8yMTI2MTIwMzEzMDEwMFow
+        DDEKMAgGA1UEAwwBdDBZMBMGByqGSM49AgEGCCqGSM49AwEHA0IABGC9qzhR1TjB
+        vAAL+wAsvhKmhdXUvF0KWAUoxU149HxcAfa7nCNHRAPqQi3EQkQCYHHUg1/8VrPP
+        ZBnAJ+dtle2jUzBRMB0GA1UdDgQWBBTf/FGKikF2sN48cQhM0xqaPLeYoTAfBgNV
+        HSMEGDAWgBTf/FGKikF2sN48cQhM0xqaPLeYoTAPBgNVHRMBAf8EBTADAQH/MAoG
+        CCqGSM49BAMCA0gAMEUCIDN7SAnDOljlxRzdNzShERh7DmRaEmYZK/mSNaCiqkUv
+        AiEA/oJef1Z7VwqEK2Z+M+Tn5I8l0WuzXkhwX7oA0/iurLA=
+        -----END CERTIFICATE-----
+
+        """
+
     /// Returns a valid document with `lines` added below `spec:`.
     static func text(_ lines: String = "") -> String {
         head + lines.split(separator: "\n", omittingEmptySubsequences: false).map { "  \($0)\n" }.joined()

@@ -1,4 +1,5 @@
 import ClusterModel
+import SpecFormat
 
 /// Converts the settings of the Kubernetes components and of etcd to flags.
 extension Conversion {
@@ -25,16 +26,32 @@ extension Conversion {
 
     mutating func convertFlags() {
         for (key, component) in Self.sections {
-            for field in old[key].children.flatMap({ $0.key == "leaderElection" ? $0.children : [$0] }) {
-                if FieldTable.isSetting(field, of: .cluster), !ledger.hasVerdict(on: field) { convertFlag(field, of: component) }
+            let fields = old[key].children.flatMap { $0.key == "leaderElection" ? $0.children : [$0] }
+            for field in fields where FieldTable.isSetting(field, of: .cluster) && !ledger.hasVerdict(on: field) {
+                convertFlag(field, of: component)
             }
+            dropConflicts(of: component, sources: fields.map { (Self.flagName(of: $0), $0) })
         }
         convertEtcdVariables()
         for object in input.all(.other) where object.value["kind"]?.text == Self.schedulerConfiguration { convertScheduler(object) }
     }
 
+    private static func flagName(of field: KopsValue) -> String { flagNames[field.key] ?? dashed(field.key) }
+
+    /// Removes the flags that the component refuses together with the others, and marks their sources as lost.
+    private mutating func dropConflicts(of component: FlagComponent, sources: [(flag: String, value: KopsValue)]) {
+        while let flags = cluster.spec.components?[keyPath: component.path]?.flags,
+            let conflict = SettingRules.conflicts(inFlags: flags, of: component).first
+        {
+            let rest = flags.filter { $0.key != conflict.name }
+            cluster.spec.components?[keyPath: component.path] = rest.isEmpty ? nil : ComponentSpec(flags: rest)
+            for source in sources where source.flag == conflict.name { ledger.record(all: source.value, .lost(conflict)) }
+        }
+        if cluster.spec.components == ComponentsSpec() { cluster.spec.components = nil }
+    }
+
     private mutating func convertFlag(_ field: KopsValue, of component: FlagComponent) {
-        let name = Self.flagNames[field.key] ?? Self.dashed(field.key)
+        let name = Self.flagName(of: field)
         if field.isBlank {
             ledger.record(field, FieldTable.empty)
         } else if name == "feature-gates" {
@@ -67,11 +84,22 @@ extension Conversion {
         let known = isItem ? flags[name] : nil
         flags[name] = known.map { "\($0),\(value)" } ?? value
         components[keyPath: component.path] = ComponentSpec(flags: flags)
-        if let reason = settingError(to: { $0.spec.components = components }) { return .lost(reason) }
-        // A component doesn't start without a file that it is told to read.
-        let isFile = name.hasSuffix("-file") || name == "authentication-config"
-        if isFile, cluster.spec.controlPlane.files?.contains(where: { $0.path == value }) != true {
+        let files = cluster.spec.controlPlane.files
+        // Only the imported files are known to be on the new machines, whatever kops had at that path.
+        if SettingRules.readsFile(flag: name), files?.contains(where: { $0.path == value }) != true,
+            SettingRules(release: cluster.spec.kubernetesVersion).problem(flag: name, value: value, of: component) == nil
+        {
             return .lost("the file is not among the imported ones: add it to controlPlane.files, and set the flag \(name)")
+        }
+        // Another flag may resolve a conflict, so `dropConflicts` judges those.
+        let own = flags.filter { $0.key == name }
+        if SettingRules.conflicts(inFlags: own, of: component).isEmpty {
+            let reason = settingError { trial in
+                trial.spec.components = ComponentsSpec()
+                trial.spec.components?[keyPath: component.path] = ComponentSpec(flags: own)
+                trial.spec.controlPlane.files = files
+            }
+            if let reason { return .lost(reason) }
         }
         cluster.spec.components = components
         return verdict ?? .carried(Self.place(of: component))
@@ -99,6 +127,7 @@ extension Conversion {
 
     /// Converts etcd-manager's environment, from which it passes the variables that start with `ETCD_` to etcd.
     private mutating func convertEtcdVariables() {
+        var sources: [(flag: String, value: KopsValue)] = []
         for etcd in old["etcdClusters"].children {
             for variable in etcd["manager.env"].children {
                 guard let name = variable["name"].text, name.hasPrefix("ETCD_"), let value = variable["value"].text else { continue }
@@ -107,13 +136,16 @@ extension Conversion {
                     guard name.hasSuffix("_BACKUPS_RETENTION") else { continue }
                     verdict = FieldTable.snapshots
                 } else if etcd["name"].text == "main" {
-                    verdict = add(name.dropFirst("ETCD_".count).lowercased().replacing("_", with: "-"), value, to: .etcd)
+                    let flag = name.dropFirst("ETCD_".count).lowercased().replacing("_", with: "-")
+                    verdict = add(flag, value, to: .etcd)
+                    sources.append((flag, variable))
                 } else {
                     verdict = .lost("there is one etcd, which has the settings of main: add this one to components.etcd.flags")
                 }
                 for key in ["name", "value"] { ledger.record(variable[key], verdict) }
             }
         }
+        dropConflicts(of: .etcd, sources: sources)
     }
 
     // MARK: The scheduler's configuration
@@ -132,4 +164,8 @@ extension Conversion {
             ledger.record(object.root, verdict ?? .lost("\(key) is not a number"))
         }
     }
+}
+
+extension Verdict {
+    static func lost(_ conflict: SettingRules.Conflict) -> Verdict { .lost("\(conflict.message) (\(conflict.suggestion))") }
 }

@@ -1,4 +1,5 @@
 import ClusterModel
+import SpecFormat
 
 /// Converts kops' kubelet settings to fields of `KubeletConfiguration`.
 extension Conversion {
@@ -19,11 +20,13 @@ extension Conversion {
 
     mutating func convertKubelet(of machines: MachineGroup) -> [String: JSONValue]? {
         let settings = shared(by: machines) { $0.kubeletSettings(of: $1, at: "\(machines.place).kubelet") }
+        let rules = SettingRules(release: cluster.spec.kubernetesVersion ?? SupportedVersions.example)
         var fields: [String: JSONValue] = [:]
         for setting in settings {
             let nested = setting.name.split(separator: ".").reversed().reduce(setting.value) { .object([String($1): $0]) }
             let own = nested.members
-            if let reason = settingError(to: { $0.spec.pools[0].kubelet = own }) {
+            // Another setting may resolve a conflict, so those are judged once all are merged.
+            if rules.conflicts(inKubelet: own, on: .aws).isEmpty, let reason = settingError(to: { $0.spec.pools[0].kubelet = own }) {
                 record(setting, .lost(reason))
             } else {
                 fields = JSONValue.object(fields).merging(nested).members
@@ -33,6 +36,10 @@ extension Conversion {
         if fields["shutdownGracePeriod"] != nil, fields["shutdownGracePeriodCriticalPods"] == nil, let group = machines.groups.first {
             fields["shutdownGracePeriodCriticalPods"] = "0s"
             ledger.choose("it is 0s, as in kops", for: group.spec["kubelet.shutdownGracePeriodCriticalPods"], of: group)
+        }
+        while let conflict = rules.conflicts(inKubelet: fields, on: .aws).first {
+            fields[conflict.name] = nil
+            for setting in settings where setting.name == conflict.name { record(setting, .lost(conflict)) }
         }
         return fields.isEmpty ? nil : fields
     }

@@ -22,8 +22,15 @@ extension ComponentsSpec {
     }
 
     private static func flagsField(_ component: FlagComponent) -> SpecField<ComponentSpec> {
-        SpecField("flags", \.flags, .labels, "Flags of \(component.service.rawValue), by name without the leading dashes.")
+        SpecField("flags", \.flags, .flags, "Flags of \(component.service.rawValue), by name without the leading dashes.")
     }
+}
+
+extension SpecValueFormat where Value == [String: String] {
+    /// Like `labels`, but a flag without a value is left out, so that it takes its default.
+    static let flags = SpecValueFormat(
+        read: { reader, entry in reader.map(entry) { SpecReader.isNull($1.node) ? nil : $0.text($1) } }, write: labels.write,
+        schema: labels.schema)
 }
 
 extension SpecValueFormat where Value == [String: Bool] {

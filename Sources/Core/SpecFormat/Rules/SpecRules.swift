@@ -35,6 +35,7 @@ struct SpecRules {
         checkPools()
         checkSettings()
         checkRuntimes()
+        checkMergedSettings()
         checkNetwork()
         checkAddons()
         checkManifests()
@@ -135,10 +136,8 @@ struct SpecRules {
     }
 
     mutating func checkCertificate(_ text: String?, at path: FieldPath) {
-        guard let text, !text.contains("-----BEGIN CERTIFICATE-----") else { return }
-        error(
-            path, "this is not a PEM certificate", "the text of the .crt or .pem file, after a |",
-            hidesSource: text.contains("PRIVATE KEY"))
+        guard let text, let problem = CertificateText.problem(text) else { return }
+        error(path, problem.message, problem.suggestion, hidesSource: text.contains("PRIVATE KEY"))
     }
 
     private mutating func checkImages() {

@@ -122,11 +122,16 @@ struct ReservedSetting {
         ReservedSetting("clusterDomain", "the API's certificate and the DNS add-on use cluster.local"),
     ]
 
-    static let paths = [
+    /// Whether the path is in one of Slipway's folders, or is one of its files.
+    static func isSlipways(path: String) -> Bool { ownPaths.contains { $0.matches(path) } }
+
+    private static let ownPaths = [
         ReservedSetting(
             """
             /etc/slipway/* /opt/slipway/* /var/lib/slipway* /var/lib/etcd/* /etc/kubernetes/pki/* *.slipway-new *zz-slipway.conf \
-            /etc/systemd/system/slipway-* /etc/systemd/system/kube* /etc/systemd/system/etcd.* /etc/systemd/system/containerd.* \
+            /etc/systemd/system/slipway-* /etc/systemd/system/etcd.* /etc/systemd/system/containerd.* /etc/systemd/system/kubelet.* \
+            /etc/systemd/system/kube-apiserver.* /etc/systemd/system/kube-controller-manager.* /etc/systemd/system/kube-scheduler.* \
+            /etc/systemd/system/kube-proxy.* /etc/systemd/system/kube-.* /etc/systemd/system/kubepods* \
             /usr/local/bin/ctr /usr/local/bin/crictl /usr/local/bin/etcdctl /usr/local/bin/etcdutl /etc/crictl.yaml \
             /etc/cni/net.d/10-slipway.conflist /var/lib/containerd/* /var/lib/kubelet/pki/* /var/lib/kubelet/pods/*
             """, "Slipway manages this path"),
@@ -136,6 +141,11 @@ struct ReservedSetting {
             /etc/kubernetes/kube-proxy.* /etc/kubernetes/scheduler.kubeconfig /etc/kubernetes/controller-manager.kubeconfig \
             /etc/kubernetes/credential-providers.yaml
             """, "Slipway writes this file", instead: "choose another name, and point a flag to it"),
+    ]
+
+    static let paths = ownPaths + otherPaths
+
+    private static let otherPaths = [
         ReservedSetting(
             "/etc/containerd/* /var/lib/kubelet/config.json", "Slipway configures containerd",
             instead: "set spec.registries, or a pool's runtimes"),

@@ -11,16 +11,17 @@ public struct SettingRules: Sendable {
         public var isReserved = false
     }
 
-    /// The Kubernetes minor release, or nil if it isn't chosen yet.
-    private let minor: Int?
+    /// The Kubernetes release, or nil if it isn't chosen yet.
+    let release: KubernetesVersion?
+    private var minor: Int? { release?.minor }
     /// Whether the release is newer than the lists of names. It may have other names, so only likely typos are refused.
-    private let acceptsUnknownNames: Bool
+    let acceptsUnknownNames: Bool
     /// Whether to look for the name that a typo stands for.
     var correctsTypos = true
 
     /// - Parameter release: the Kubernetes release, or nil to accept the names of every known release.
     public init(release: KubernetesVersion?) {
-        minor = release?.minor
+        self.release = release
         acceptsUnknownNames = release.map { !KnownSettings.minors.contains($0.minor) } ?? false
     }
 
@@ -35,12 +36,14 @@ public struct SettingRules: Sendable {
                 message: "\(TerminalText.quoted(name)) is not the name of a flag",
                 suggestion: near.map { "did you mean '\($0)'?" } ?? "write it in lower case, without the leading dashes")
         }
+        if OwnSettings.flags(of: component)[name] == value { return nil }
         if let problem = reserved(name, value: value, among: ReservedSetting.flags(of: component)) { return problem }
         if let problem = unknown(name, in: program, as: "flag", of: program) { return problem }
         if value.unicodeScalars.contains(where: { $0.value < 32 }) {
             return Problem(
                 message: "the value of \(name) has a line break or another control character", suggestion: "write it on one line")
         }
+        if let problem = problem(value: value, ofFlag: name, of: component) { return problem }
         if component == .kubeProxy { return problem(proxyFlag: name, value: value) }
         if component == .apiServer, name == "runtime-config" { return problem(runtimeConfig: value) }
         return component == .apiServer && name.hasSuffix("able-admission-plugins") ? problem(plugins: value, in: name) : nil
@@ -79,10 +82,12 @@ public struct SettingRules: Sendable {
     /// Returns the first problem with a field of `KubeletConfiguration` or with the fields inside it.
     /// - Parameter path: the field's name, with dots between the levels.
     public func problem(kubeletField path: String, value: JSONValue) -> Problem? {
+        if OwnSettings.kubelet[path] == value { return nil }
         if let problem = reserved(path, value: nil, among: ReservedSetting.kubelet) { return problem }
         if let type = KubeletFieldType(field: path), !type.accepts(value) {
             return Problem(message: "kubelet wouldn't start with this value of \(path)", suggestion: type.rawValue)
         }
+        if let problem = problem(value: value, ofKubeletField: path) { return problem }
         let fields = names(in: "kubelet")
         if fields.contains("\(path)[]") {
             guard case .array(let elements) = value else { return Problem(message: "\(path) takes a list", suggestion: "write it in [ ]") }
@@ -130,7 +135,7 @@ public struct SettingRules: Sendable {
     private func unknown(_ name: String, in list: String, as kind: String, of owner: String) -> Problem? {
         let known = names(in: list)
         guard !known.contains(name) else { return nil }
-        if acceptsUnknownNames, name.count > 64 || !known.contains(where: { Suggestion.distance(name, $0) <= 2 }) { return nil }
+        if acceptsUnknownNames, name.count > 64 || !known.contains(where: { Suggestion.isWithin(2, name, $0) }) { return nil }
         let message = "\(owner) has no \(kind) \(TerminalText.quoted(name))"
         if let minor, KnownSettings.names(in: list, minor: nil).contains(name) {
             return Problem(message: "\(message) in Kubernetes 1.\(minor)", suggestion: "leave it out")
