@@ -232,7 +232,7 @@ extension NetworkSpec {
 extension AddonSpec {
     fileprivate static let fields: [SpecField<AddonSpec>] = [
         SpecField("name", \.name, .text, required: "name: dns", "One of \(Suggestion.choice(Addon.names))."),
-        SpecField("flags", \.flags, .labels, "For autoscaler: flags of cluster-autoscaler, by name without the leading dashes."),
+        SpecField("flags", \.flags, .flags, "For autoscaler: flags of cluster-autoscaler, by name without the leading dashes."),
     ]
 }
 
