@@ -36,8 +36,11 @@ struct NodeSettingsTests {
             try await update(store, 65, "components.featureGates={NoSuchGate: true}").expectErrors(contain: "NoSuchGate")
             try check(try await store.on(Self.controlPlane, of: Self.name, process) == running, "the API server was restarted")
 
-            try await update(store, 1, "components.featureGates=", "components.apiServer.flags.audit-policy-file=/etc/missing")
-                .expectErrors(contain: "/etc/missing", "previous")
+            // A script might write the file, so the spec is accepted.
+            try await update(
+                store, 1, "components.featureGates=", "controlPlane.setupScript=date",
+                "components.apiServer.flags.audit-policy-file=/etc/missing"
+            ).expectErrors(contain: "/etc/missing", "previous")
             try await cluster.kubectl("get", "--raw", "/readyz")
 
             // Systemd reports this service as started before it exits.
@@ -45,7 +48,8 @@ struct NodeSettingsTests {
                 .expectErrors(contain: "kube-scheduler", "previous")
 
             try await update(
-                store, 0, "components=", "pools.nodes.kubelet=", "pools.nodes.files=", "pools.nodes.setupScript=", "podSecurity=")
+                store, 0, "components=", "pools.nodes.kubelet=", "pools.nodes.files=", "pools.nodes.setupScript=", "podSecurity=",
+                "controlPlane.setupScript=")
             try await createPrivilegedPod(store, in: "default").expect(0)
             try check(try await store.on(workers[1], of: Self.name, "cat /etc/issue") == issue, "the original is not back")
             _ = try await until(within: .seconds(60), "both workers offer 110 pods") { try await podLimits() == "110 110" ? true : nil }
