@@ -47,7 +47,7 @@ public struct DeletePool: Sendable {
     private static func spec(_ cluster: Cluster, without pool: String) throws -> Cluster {
         var changed = cluster
         changed.spec.pools.removeAll { $0.name == pool }
-        _ = try SpecValidation.check(changed)
+        _ = try SpecValidation.check(changed, since: cluster)
         return changed.resolved(as: cluster)
     }
 }

@@ -38,7 +38,8 @@ struct CreatePoolCommand: AsyncParsableCommand {
         try await CommandContext.building(name, store, run: run) { context in
             let stored = try await Inspect(context).spec(name)
             let text = try SpecEdit.setting(pool: pool, fields: given.compactMap { key, value in value.map { (key, $0) } }, in: stored)
-            let changed = try await SpecFile.decode(Array(text.utf8), file: "the changed spec", name: name).get().cluster
+            let changed = try await SpecFile.decode(Array(text.utf8), file: "the changed spec", name: name)
+                .tolerating(errorsOf: stored).get().cluster
             // An identical pool is that of an interrupted run, which this one resumes.
             if let old = stored.spec.pools.first(where: { $0.name == pool }), !changed.spec.pools.contains(old) {
                 throw SlipwayError(

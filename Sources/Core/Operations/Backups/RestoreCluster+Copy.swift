@@ -59,7 +59,7 @@ extension RestoreCluster {
             context.say("the copy hands out \(range) too: \(original.record.cluster.name) must not run on the same LAN")
         }
         try OpenToWorld.check(desired, stored: original.record.desired, allowed: false)
-        _ = try SpecValidation.check(desired)
+        _ = try SpecValidation.check(desired, since: original.record.desired)
         guard yes else {
             throw creationPreviewError(name, "a copy of \(original.record.cluster.name) would be created from", original.record)
         }

@@ -42,8 +42,15 @@ public struct Diagnostic: Codable, Sendable, Equatable {
 /// All diagnostics for one spec, in file order. When thrown, it contains at least one error.
 public struct SpecDiagnostics: Error, Sendable, Equatable {
     public var diagnostics: [Diagnostic]
+    /// The cluster that the rules were checked against, or nil if reading failed earlier.
+    var cluster: Cluster?
 
     public init(_ diagnostics: [Diagnostic]) { self.diagnostics = diagnostics }
+
+    init(_ diagnostics: [Diagnostic], of cluster: Cluster) {
+        self.diagnostics = diagnostics
+        self.cluster = cluster
+    }
 
     public var errors: [Diagnostic] { diagnostics.filter { $0.severity == .error } }
     public var warnings: [Diagnostic] { diagnostics.filter { $0.severity == .warning } }

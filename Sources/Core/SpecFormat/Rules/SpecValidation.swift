@@ -17,10 +17,32 @@ public enum SpecValidation {
         try report(diagnostics(for: cluster, instanceTypes: instanceTypes), of: cluster)
     }
 
+    /// Like `check`, for a change of a stored spec. Errors that the stored spec already has become warnings.
+    @discardableResult
+    public static func check(_ cluster: Cluster, since stored: Cluster) throws -> [Diagnostic] {
+        try report(tolerating(diagnostics(for: cluster), errorsOf: stored), of: cluster)
+    }
+
+    /// An older release may have stored a spec that this one refuses. That must not block other changes, such as the one that turns off
+    /// `deletionProtection`. Errors are matched by message, because removing an item changes the paths of the others.
+    fileprivate static func tolerating(_ found: [Diagnostic], errorsOf stored: Cluster) -> [Diagnostic] {
+        guard found.contains(where: { $0.severity == .error }) else { return found }
+        var known: [String: Int] = [:]
+        for diagnostic in diagnostics(for: stored) where diagnostic.severity == .error { known[diagnostic.message, default: 0] += 1 }
+        var result = found
+        for index in result.indices where result[index].severity == .error && known[result[index].message, default: 0] > 0 {
+            known[result[index].message, default: 0] -= 1
+            result[index].severity = .warning
+        }
+        return result
+    }
+
     /// Checks a release that Slipway chose after the rest of the spec was checked. Throws as `check` does.
     public static func checkRelease(of cluster: Cluster) throws {
         var rules = SpecRules(cluster, instanceTypes: nil, isWritten: { _ in true })
         rules.checkVersions()
+        rules.checkSettings()
+        rules.checkMergedSettings()
         _ = try report(rules.findings.map(FindingLocator.unknown.diagnostic), of: cluster)
     }
 
@@ -29,5 +51,14 @@ public enum SpecValidation {
         var error = SpecDiagnostics(diagnostics).slipwayError(doing: "checking the spec of \(TerminalText.clean(cluster.name))")
         error.address = Address(.cluster, TerminalText.clean(cluster.name))
         throw error
+    }
+}
+
+extension Result<ValidatedSpec, SpecDiagnostics> {
+    /// Turns the errors that the stored spec already has into warnings.
+    public func tolerating(errorsOf stored: Cluster) -> Self {
+        guard case .failure(let failure) = self, let cluster = failure.cluster else { return self }
+        let found = SpecDiagnostics(SpecValidation.tolerating(failure.diagnostics, errorsOf: stored))
+        return found.errors.isEmpty ? .success(ValidatedSpec(cluster: cluster, warnings: found.diagnostics)) : .failure(found)
     }
 }
