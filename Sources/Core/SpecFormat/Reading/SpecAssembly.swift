@@ -14,7 +14,7 @@ struct SpecAssembly {
         let found = findings + rules.findings.filter { concernsReadableFields($0) }
         let diagnostics = Self.sorted(found, locator)
         return diagnostics.contains { $0.severity == .error }
-            ? .failure(SpecDiagnostics(diagnostics)) : .success(ValidatedSpec(cluster: cluster, warnings: diagnostics))
+            ? .failure(SpecDiagnostics(diagnostics, of: cluster)) : .success(ValidatedSpec(cluster: cluster, warnings: diagnostics))
     }
 
     /// Returns false for a finding about a placeholder, because the unreadable value has already been reported.
