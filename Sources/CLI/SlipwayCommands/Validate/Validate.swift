@@ -82,13 +82,19 @@ struct ValidateClusterCommand: AsyncParsableCommand {
 struct ValidateSpecCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "spec", abstract: "Check a spec. Downloads the manifests it names, and changes nothing.",
-        usage: "slipway validate spec -f <file>",
+        usage: "slipway validate spec [-f] <file>",
         discussion: "Prints every error with file, line and column. Exits with 65 when there is one.")
 
     @Option(name: .shortAndLong, help: ArgumentHelp("A YAML spec file, or - for standard input.", valueName: "file"), completion: .file())
-    var file: String
+    var file: String?
+    @Argument(help: ArgumentHelp("The same as -f.", valueName: "file"), completion: .file()) var path: String?
 
     func run() async throws {
+        guard let file = file ?? path, self.file == nil || path == nil else {
+            throw SlipwayError(
+                .usage, doing: "reading the command line", cause: "name the spec either with -f or as an argument",
+                hint: "for example: slipway validate spec cluster.yaml")
+        }
         let console = Console.current
         let cluster = try await SpecFile.read(file, console: console)
         console.say("the spec of cluster \(cluster.name) is valid")
