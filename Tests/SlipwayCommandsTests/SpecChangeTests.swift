@@ -1,5 +1,6 @@
 import ClusterModel
 import Foundation
+import Operations
 import SimulatedCloud
 import StateStore
 import TestSupport
@@ -53,6 +54,37 @@ import Testing
             #expect(run.code == code, "\(run.messages)")
             #expect(run.messages.replacing(/\s+/, with: " ").contains(words), "\(run.messages)")
             #expect(await shell.run("get", "spec", "demo").output == before)
+        }
+    }
+
+    @Test func textFromAFileSurvivesSetAndASavedPlan() async throws {
+        try await withSpec { shell in
+            let script = "\u{FEFF}#!/bin/sh\n\techo \"${A}\" # b\r\n\n"
+            let file = "\(shell.folder)/setup.sh"
+            #expect(await shell.run("set", "cluster", "demo", "pools.nodes.setupScript=@\(file)").code == 66)
+            try Data(script.utf8).write(to: URL(filePath: file))
+            await shell.expectSuccess("set", "cluster", "demo", "pools.nodes.setupScript=@\(file)")
+            await shell.expectSuccess("validate", "spec", try shell.write(await shell.run("get", "spec", "demo").output, to: "demo.yaml"))
+            await shell.expectSuccess("plan", "cluster", "-f", "\(shell.folder)/demo.yaml", "--out", "\(shell.folder)/demo.plan")
+            let plan = try PlanFile.decode(Data(contentsOf: URL(filePath: "\(shell.folder)/demo.plan")), from: "demo.plan")
+            #expect(plan.desired.spec.pools[0].setupScript?.utf8.elementsEqual(script.utf8) == true)
+        }
+    }
+
+    @Test func specThatAnOlderReleaseAcceptedCanBeChangedAndDeleted() async throws {
+        try await withSpec { shell in
+            try await shell.stateStore.withLock("demo", as: .current(operation: "test", version: "0")) { session in
+                var old = try #require(await session.state).desired
+                old.spec.deletionProtection = true
+                old.spec.pools[0].kubelet = ["cpuManagerPolicy": "Static", "kubeReserved": ["memory": "1GB"]]
+                try await session.record(.desired(old))
+            }
+            #expect(await shell.run("get", "spec", "demo").output.contains("1GB"))
+            let unprotected = await shell.run("set", "cluster", "demo", "deletionProtection=false")
+            #expect(unprotected.code == 0 && unprotected.messages.contains("warning"), "\(unprotected.messages)")
+            #expect(await shell.run("set", "cluster", "demo", "controlPlane.kubelet.cpuManagerPolicy=Static").code == 65)
+            await shell.expectSuccess("set", "cluster", "demo", "pools.nodes.kubelet.cpuManagerPolicy=")
+            await shell.expectSuccess("delete", "cluster", "demo", "--yes")
         }
     }
 

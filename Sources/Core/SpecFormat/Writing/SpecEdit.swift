@@ -1,16 +1,22 @@
-import Addons
 public import ClusterModel
 import Yams
 
 /// Sets individual fields of a spec, such as `spec.pools[nodes].count=3` or `pools.nodes.count=3`.
 public enum SpecEdit {
+    /// Returns the content of the file that a value of the form `@FILE` names.
+    public typealias FileReader = (_ path: String) throws -> [UInt8]
+
     /// Returns the spec's YAML with the assignments applied in order. The result isn't validated.
     /// - Throws: `.usage` for a malformed assignment, or a path that doesn't exist.
-    public static func apply(_ assignments: [String], to cluster: Cluster) throws -> String {
+    public static func apply(_ assignments: [String], to cluster: Cluster, files: FileReader? = nil) throws -> String {
         var root = try nodes(of: cluster)
         for assignment in assignments {
-            let (path, value) = try split(assignment)
+            let (path, text) = try split(assignment)
             var steps = try components(path)
+            let value = try AssignedValue(path: path, field: steps.last ?? "").node(text) { file in
+                guard let files else { throw refuse("@\(file) can't be read here", "give the value itself") }
+                return try files(file)
+            }
             if let first = steps.first, !FieldNames.document.contains(first) { steps.insert("spec", at: 0) }
             root = try setting(root, steps[...], to: value, place: "")
         }
@@ -23,24 +29,24 @@ public enum SpecEdit {
         others.spec.pools.removeAll { $0.name == name }
         let root = try nodes(of: others)
         var pool = Node.Mapping([(Node("name"), Node(name, Yams.Tag(.str), .doubleQuoted))])
-        for (key, value) in fields { pool[Node(key)] = try split("\(key)=\(value)").value }
+        for (key, value) in fields { pool[Node(key)] = try AssignedValue(path: key, field: key).yaml(value) }
         var pools = Array(root["spec"]?["pools"]?.sequence ?? [])
         pools.insert(.mapping(pool), at: cluster.spec.pools.firstIndex { $0.name == name } ?? pools.endIndex)
         return try Yams.serialize(node: setting(root, ["spec", "pools"], to: .sequence(Node.Sequence(pools)), place: ""), sortKeys: false)
     }
 
     private static func nodes(of cluster: Cluster) throws -> Node {
-        guard let root = try Yams.compose(yaml: SpecEncoder.yaml(cluster), .basic) else {
+        guard let root = try AssignedValue.compose(SpecEncoder.yaml(cluster)) else {
             throw SlipwayError(.bug, doing: "reading the stored spec", cause: "the spec is empty")
         }
         return root
     }
 
-    private static func refuse(_ cause: String, _ hint: String) -> SlipwayError {
+    static func refuse(_ cause: String, _ hint: String) -> SlipwayError {
         SlipwayError(.usage, doing: "reading the command line", cause: cause, hint: hint)
     }
 
-    private static func split(_ assignment: String) throws -> (path: String, value: Node) {
+    private static func split(_ assignment: String) throws -> (path: String, value: String) {
         // A label's key may contain anything but a bracket, so split at the first '=' outside brackets.
         var depth = 0
         guard
@@ -52,17 +58,7 @@ public enum SpecEdit {
         else {
             throw refuse("'\(assignment)' is not a valid assignment", "write PATH=VALUE, for example spec.pools[nodes].count=3")
         }
-        let text = String(assignment[assignment.index(after: place)...])
-        if (try? AliasBudget.excess(text)) != nil { throw refuse(AliasBudget.problem, AliasBudget.advice) }
-        do {
-            let value = try Yams.compose(yaml: text, .basic) ?? Node("", Yams.Tag(.null), .plain)
-            return (String(assignment[..<place]), value)
-        } catch {
-            if case let problem = YAMLProblem(error), !problem.isSyntaxError { throw refuse(problem.message, "correct the value") }
-            throw refuse(
-                "the value of '\(assignment[..<place])' is not YAML", "put quotes around a text: \(YAMLText.doubleQuoted(text).shellQuoted)"
-            )
-        }
+        return (String(assignment[..<place]), String(assignment[assignment.index(after: place)...]))
     }
 
     /// No field of a spec is nested nearly this deep.
@@ -94,6 +90,10 @@ public enum SpecEdit {
             throw refuse(
                 "'\(path)' is not a valid spec path", "for example spec.pools[nodes].count; slipway get spec NAME shows every field")
         }
+        // A diff writes an eviction signal such as memory.available without brackets.
+        if let field = components.dropLast(2).last, field.hasPrefix("eviction"), components.dropLast(3).last == "kubelet" {
+            return components.dropLast(2) + [components.suffix(2).joined(separator: ".")]
+        }
         return components
     }
 
@@ -101,6 +101,7 @@ public enum SpecEdit {
         guard let step = path.first else { return value }
         let rest = path.dropFirst()
         let here = place.isEmpty ? step : "\(place).\(step)"
+        if place.hasSuffix(".files"), step.hasPrefix("/") { return try setting(file: step, in: node, rest, to: value, place: place) }
         switch node {
         case .mapping(var mapping):
             let key = mapping.keys.first { $0.string == step } ?? Node(step)
@@ -139,6 +140,23 @@ public enum SpecEdit {
         default:
             throw refuse("\(place) has no fields, so there is no \(here)", "set \(place) itself")
         }
+    }
+
+    /// Changes, adds or removes the item of `files` with this path.
+    private static func setting(file: String, in list: Node, _ path: ArraySlice<String>, to value: Node, place: String) throws -> Node {
+        var items = Array(list.sequence ?? [])
+        let index = items.firstIndex { $0["path"]?.string == file } ?? items.endIndex
+        if index == items.endIndex { items.append(.mapping(.init([]))) }
+        let changed = try setting(items[index], path, to: value, place: "\(place)[\(file)]")
+        if SpecReader.isNull(changed) {
+            items.remove(at: index)
+        } else if let fields = changed.mapping, fields["path"] == nil {
+            let first = (Node("path"), Node(file, Yams.Tag(.str), .doubleQuoted))
+            items[index] = .mapping(Node.Mapping([first] + fields.map { ($0.key, $0.value) }))
+        } else {
+            items[index] = changed
+        }
+        return .sequence(Node.Sequence(items))
     }
 
     /// Finds an item by name, key or address, or else by zero-based index.
