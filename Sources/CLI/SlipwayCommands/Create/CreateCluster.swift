@@ -27,8 +27,10 @@ struct CreateClusterCommand: AsyncParsableCommand {
             """)
 
     @Argument(help: "The cluster's name. Optional with -f.") var name: String?
-    @Option(name: .shortAndLong, help: ArgumentHelp("A YAML spec file, or - for standard input.", valueName: "file"), completion: .file())
-    var file: String?
+    @Option(
+        name: .shortAndLong, help: ArgumentHelp("A spec file, or - for standard input. Repeatable.", valueName: "file"), completion: .file()
+    )
+    var file: [String] = []
     @Option(help: ArgumentHelp("The cloud provider: \(CloudProvider.offeredText). Default: local.")) var cloud: String?
     @Option(help: ArgumentHelp("Comma-separated zones for the control plane and the workers.", valueName: "a,b,c")) var zones: String?
     @Option(help: ArgumentHelp("Control plane machines; must be odd.", valueName: "n")) var controlPlaneCount: Int?
@@ -56,9 +58,9 @@ struct CreateClusterCommand: AsyncParsableCommand {
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func run() async throws {
-        if name == nil, file == nil { throw MissingClusterName() }
+        if name == nil, file.isEmpty { throw MissingClusterName() }
         let console = Console.current
-        let cluster = if let file { try await spec(of: file, console) } else { try await spec(console) }
+        let cluster = if file.isEmpty { try await spec(console) } else { try await spec(of: file, console) }
         try OpenToWorld.check(cluster, allowed: openToWorld)
         if dryRun {
             switch run.output {
@@ -92,8 +94,8 @@ struct CreateClusterCommand: AsyncParsableCommand {
         return try SpecFile.check(flags.read(), console: console)
     }
 
-    /// Reads the spec from a file. Throws if flags also describe the cluster.
-    private func spec(of file: String, _ console: Console) async throws -> Cluster {
+    /// Reads the spec from files. Throws if flags also describe the cluster.
+    private func spec(of files: [String], _ console: Console) async throws -> Cluster {
         let given: [String?] = [
             cloud, zones, controlPlaneSize, nodeSize, kubernetesVersion, access, localCIDR, topology, podCIDR, serviceCIDR,
             controlPlaneCount?.description,
@@ -104,7 +106,7 @@ struct CreateClusterCommand: AsyncParsableCommand {
                 .usage, doing: "reading the command line", cause: "-f can't be combined with flags that describe the cluster",
                 hint: "use one or the other; slipway create cluster \(name ?? "NAME") FLAGS --dry-run -o yaml turns flags into a file")
         }
-        var cluster = try await SpecFile.read(file, name: name, console: console)
+        var cluster = try await SpecFile.read(files, name: name, console: console)
         if let assets { cluster.spec.assets.source = try AssetSources.canonical(assets) }
         return cluster
     }

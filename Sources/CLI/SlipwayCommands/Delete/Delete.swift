@@ -23,9 +23,10 @@ struct DeleteClusterCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("The cloud to search if the state was lost: \(CloudProvider.offeredText). Default: local."))
     var cloud: String?
     @Option(
-        name: .shortAndLong, help: ArgumentHelp("The cluster's spec. If the state was lost, it lists the hosts.", valueName: "file"),
+        name: .shortAndLong,
+        help: ArgumentHelp("The cluster's spec. If the state was lost, it lists the hosts. Repeatable.", valueName: "file"),
         completion: .file())
-    var file: String?
+    var file: [String] = []
     @Option(help: ArgumentHelp("Delete only the cluster with this uid, as shown in an error message.", valueName: "uid")) var uid: String?
     @Flag(help: "Forget machines the cloud doesn't list and unreachable hosts, even if they may still be running.")
     var forgetMachines = false

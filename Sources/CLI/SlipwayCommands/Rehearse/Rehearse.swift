@@ -30,8 +30,8 @@ struct RehearseClusterCommand: AsyncParsableCommand {
             """)
 
     @Argument(help: "The cluster's name. Optional with -f.") var name: String?
-    @Option(name: .shortAndLong, help: ArgumentHelp("The desired spec. Default: the stored one.", valueName: "file"))
-    var file: String?
+    @Option(name: .shortAndLong, help: ArgumentHelp("The spec. Default: the stored one. Repeatable.", valueName: "file"))
+    var file: [String] = []
     @Flag(name: .long, help: "Rehearse the delete.") var delete = false
     @Option(help: ArgumentHelp("Random seed for durations.", valueName: "n")) var seed: UInt64 = 1
     @Option(
@@ -43,7 +43,7 @@ struct RehearseClusterCommand: AsyncParsableCommand {
 
     mutating func validate() throws {
         guard (1...256).contains(parallelism ?? 1) else { throw ValidationError("--parallelism must be between 1 and 256") }
-        if delete, file != nil { throw ValidationError("-f can't be used with --delete") }
+        if delete, !file.isEmpty { throw ValidationError("-f can't be used with --delete") }
     }
 
     func run() async throws {

@@ -6,13 +6,33 @@ import HostsCloud
 import KopsImport
 import SpecFormat
 
-/// Reads a spec from a file, or from standard input for `-`.
+/// Reads a spec from files, or from standard input for `-`.
 enum SpecFile {
+    /// One file of a spec.
+    private struct Layer: Sendable {
+        var input: SpecInput
+        /// The base for its relative paths.
+        var folder: String
+    }
+
     /// - Parameters:
     ///   - name: The required cluster name, or nil to accept any.
     ///   - folder: The base for relative paths, or nil for the file's folder.
     /// - Throws: `SpecDiagnostics` with all problems; `.notFound` if the file can't be read; `.invalidSpec` for a kops file.
     static func read(_ path: String, name: String? = nil, folder: String? = nil, console: Console) async throws -> Cluster {
+        try check(await decode([layer(path, folder: folder)], name: name), console: console)
+    }
+
+    /// Reads the files and merges them, so that later ones win. Throws as for one file.
+    static func read(_ paths: [String], name: String? = nil, console: Console) async throws -> Cluster {
+        guard paths.count(where: { $0 == "-" }) <= 1 else {
+            throw SlipwayError(
+                .usage, doing: "reading the command line", cause: "standard input can be read only once", hint: "give -f - once")
+        }
+        return try check(await decode(paths.map { try layer($0, folder: nil) }, name: name), console: console)
+    }
+
+    private static func layer(_ path: String, folder: String?) throws -> Layer {
         let bytes: [UInt8]
         do {
             bytes = try path == "-" ? CommandEnvironment.current.input() : UserFile.read(path, limit: .spec)
@@ -32,7 +52,7 @@ enum SpecFile {
                 .invalidSpec, doing: "reading the spec \(file)", cause: "this is a kops file, not a Slipway spec",
                 hint: "convert it to a spec: \(command: "slipway import kops \(path)")")
         }
-        return try check(await decode(bytes, file: file, name: name, folder: folder ?? beside), console: console)
+        return Layer(input: SpecInput(name: file, bytes: bytes), folder: folder ?? beside)
     }
 
     /// Decodes a spec and reads the files that it refers to.
@@ -43,17 +63,22 @@ enum SpecFile {
     static func decode(
         _ bytes: [UInt8], file: String, name: String?, folder: String = FileManager.default.currentDirectoryPath
     ) async throws -> Result<ValidatedSpec, SpecDiagnostics> {
+        try await decode([Layer(input: SpecInput(name: file, bytes: bytes), folder: folder)], name: name)
+    }
+
+    private static func decode(_ layers: [Layer], name: String?) async throws -> Result<ValidatedSpec, SpecDiagnostics> {
         let assets = try CommandEnvironment.current.variable("SLIPWAY_ASSETS").map(AssetSources.canonical)
         let console = Console.current
-        let manifests = ManifestFiles(folder: folder, environment: CommandEnvironment.current.environment, warn: { console.say($0) })
+        let environment = CommandEnvironment.current.environment
+        let manifests = layers.map { ManifestFiles(folder: $0.folder, environment: environment, warn: { console.say($0) }) }
         let localUser = Operator(CommandEnvironment.current)
         return try await BlockingWork.run {
             var failedDownloads: [SlipwayError] = []
             let result = SpecDecoder.decode(
-                bytes, file: file, expectedName: name, assetsSource: assets,
-                files: { path, release in
+                layers.map(\.input), expectedName: name, assetsSource: assets,
+                files: { path, release, input in
                     do {
-                        return try BlockingWork.wait { try await manifests.read(path, for: release) }
+                        return try BlockingWork.wait { try await manifests[input].read(path, for: release) }
                     } catch let error as SlipwayError where error.code == .unreachable {
                         failedDownloads.append(error)
                         throw error
@@ -72,6 +97,17 @@ enum SpecFile {
     static func target(name: String?, file: String?, console: Console) async throws -> (name: String, spec: Cluster?) {
         if let file {
             let spec = try await read(file, name: name, console: console)
+            return (spec.name, spec)
+        }
+        guard let name else { throw MissingClusterName() }
+        return (name, nil)
+    }
+
+    /// Resolves the target cluster of a command that takes a name, spec files, or both.
+    /// - Throws: `MissingClusterName` if both are missing, and any error from `read`.
+    static func target(name: String?, file paths: [String], console: Console) async throws -> (name: String, spec: Cluster?) {
+        if !paths.isEmpty {
+            let spec = try await read(paths, name: name, console: console)
             return (spec.name, spec)
         }
         guard let name else { throw MissingClusterName() }

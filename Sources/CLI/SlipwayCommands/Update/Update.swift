@@ -20,12 +20,13 @@ struct UpdateClusterCommand: AsyncParsableCommand {
               slipway update cluster demo          # shows what would be done
               slipway update cluster demo --yes
               slipway update cluster -f demo.yaml --yes        # uses the file's spec
+              slipway update cluster -f base.yaml -f prod.yaml # merges the two files
               slipway update cluster demo --recover            # the store lost its state
             """)
 
     @Argument(help: "The cluster's name. Optional with -f.", completion: NameCompletion.clusters) var name: String?
-    @Option(name: .shortAndLong, help: ArgumentHelp("A new spec, stored with --yes.", valueName: "file"), completion: .file()) var file:
-        String?
+    @Option(name: .shortAndLong, help: ArgumentHelp("A new spec, stored with --yes. Repeatable.", valueName: "file"), completion: .file())
+    var file: [String] = []
     @Flag(help: "Create the cluster of -f if the store doesn't have it.") var create = false
     @Flag(help: "Let the file open the API or SSH to everyone.") var openToWorld = false
     @OptionGroup var resets: AddonResets
@@ -35,7 +36,7 @@ struct UpdateClusterCommand: AsyncParsableCommand {
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func validate() throws {
-        if create, file == nil { throw ValidationError("--create needs a spec: specify it with -f") }
+        if create, file.isEmpty { throw ValidationError("--create needs a spec: specify it with -f") }
     }
 
     func run() async throws {

@@ -25,10 +25,13 @@ public struct NamedText: Sendable, Equatable {
     }
 }
 
-/// Reads a spec file, and reports all of its errors at once, each with its location.
+/// Reads a spec from one or more files, and reports all of its errors at once, each with its location.
 public enum SpecDecoder {
     /// Returns the text of a file that a spec refers to, or of the files in a folder, for the spec's Kubernetes release if it has one.
     public typealias FileReader = (_ path: String, _ release: KubernetesVersion?) throws -> [NamedText]
+
+    /// Like `FileReader`, for a path in the file with the index `input`.
+    public typealias LayerFileReader = (_ path: String, _ release: KubernetesVersion?, _ input: Int) throws -> [NamedText]
 
     /// Returns the address of a host that is listed by name.
     public typealias HostResolver = @Sendable (_ name: String) throws -> IPv4Address
@@ -49,24 +52,37 @@ public enum SpecDecoder {
         _ bytes: [UInt8], file: String, expectedName: String? = nil, instanceTypes: [InstanceType]? = nil, assetsSource: String? = nil,
         files: FileReader = SpecDecoder.noFiles, resolveHost: HostResolver? = nil
     ) -> Result<ValidatedSpec, SpecDiagnostics> {
-        do throws(SpecDiagnostics) {
-            let source = try SpecText(bytes, file: file)
-            let document = try SpecDocument(source, file: file)
-            var reader = SpecReader(renamedKeys: document.renamedKeys)
-            reader.resolveHost = resolveHost
-            guard var draft = reader.cluster(document.root) else {
-                let locator = FindingLocator(file: file, lines: source.lines, marks: reader.marks)
-                return .failure(SpecDiagnostics(reader.findings.map(locator.diagnostic)))
-            }
-            reader.fillManifests(&draft.cluster.spec, read: files)
-            if let assetsSource, !draft.given.contains(.assetsSource) { draft.cluster.spec.assets.source = assetsSource }
-            return SpecAssembly(
-                draft: draft, findings: reader.findings, unreadable: reader.unreadable,
-                locator: FindingLocator(file: file, lines: source.lines, marks: reader.marks, pieces: reader.pieces)
-            ).result(expectedName: expectedName, instanceTypes: instanceTypes)
+        decode(
+            [SpecInput(name: file, bytes: bytes)], expectedName: expectedName, instanceTypes: instanceTypes, assetsSource: assetsSource,
+            files: { path, release, _ in try files(path, release) }, resolveHost: resolveHost)
+    }
+
+    /// Merges the files in order and reads the result. The other parameters are those for a single file.
+    public static func decode(
+        _ inputs: [SpecInput], expectedName: String? = nil, instanceTypes: [InstanceType]? = nil, assetsSource: String? = nil,
+        files: LayerFileReader, resolveHost: HostResolver? = nil
+    ) -> Result<ValidatedSpec, SpecDiagnostics> {
+        let layers: SpecLayers
+        do {
+            layers = try SpecLayers(inputs)
         } catch {
             return .failure(error)
         }
+        func shown(_ diagnostics: [Diagnostic]) -> [Diagnostic] { diagnostics.map(layers.placed) }
+        var reader = SpecReader(layers)
+        reader.resolveHost = resolveHost
+        guard var draft = reader.cluster(layers.root) else {
+            let locator = FindingLocator(file: inputs.first?.name, lines: layers.lines, marks: reader.marks)
+            return .failure(SpecDiagnostics(shown(reader.findings.map(locator.diagnostic))))
+        }
+        reader.fillManifests(&draft.cluster.spec, read: files)
+        if let assetsSource, !draft.given.contains(.assetsSource) { draft.cluster.spec.assets.source = assetsSource }
+        let assembly = SpecAssembly(
+            draft: draft, findings: reader.findings, unreadable: reader.unreadable,
+            locator: FindingLocator(file: inputs.first?.name, lines: layers.lines, marks: reader.marks, pieces: reader.pieces))
+        return assembly.result(expectedName: expectedName, instanceTypes: instanceTypes)
+            .map { ValidatedSpec(cluster: $0.cluster, warnings: shown($0.warnings)) }
+            .mapError { SpecDiagnostics(shown($0.diagnostics)) }
     }
 
     public static func decode(

@@ -9,7 +9,8 @@ struct SpecDocument {
     let renamedKeys: [SourceMark: String]
 
     /// Throws diagnostics if the text is not exactly one YAML document.
-    init(_ source: SpecText, file: String) throws(SpecDiagnostics) {
+    /// - Parameter linesBefore: the number that is added to the line of every node, but not of a diagnostic.
+    init(_ source: SpecText, file: String, linesBefore: Int) throws(SpecDiagnostics) {
         let nodes: YAMLNodes
         do {
             if let place = try AliasBudget.excess(source.text) {
@@ -45,8 +46,14 @@ struct SpecDocument {
                 ],
                 source, file)
         }
-        root = first
-        renamedKeys = nodes.renamedKeys
+        guard linesBefore > 0 else {
+            (root, renamedKeys) = (first, nodes.renamedKeys)
+            return
+        }
+        guard let moved = try? YAMLNodes(String(repeating: "\n", count: linesBefore) + source.text), let node = moved.roots.first else {
+            throw SpecDiagnostics([Diagnostic(.error, path: "", message: "the file cannot be merged with the earlier ones", file: file)])
+        }
+        (root, renamedKeys) = (node, moved.renamedKeys)
     }
 
     private static func diagnostics(

@@ -12,7 +12,7 @@ struct ManifestSourceFile {
 extension SpecReader {
     /// Replaces each manifest's `files` with their content.
     /// - Parameter read: reads one entry of `files`. Its errors are reported at that entry.
-    mutating func fillManifests(_ spec: inout ClusterSpec, read: SpecDecoder.FileReader) {
+    mutating func fillManifests(_ spec: inout ClusterSpec, read: SpecDecoder.LayerFileReader) {
         for index in spec.manifests?.indices ?? 0..<0 {
             let path = FieldPath.manifests.index(index)
             let given = spec.manifests?[index].files
@@ -27,7 +27,7 @@ extension SpecReader {
             var texts: [NamedText] = []
             for (position, file) in files.enumerated() where !file.isEmpty {
                 do {
-                    let found = try read(file, spec.kubernetesVersion)
+                    let found = try read(file, spec.kubernetesVersion, self.file(of: path.field("files")))
                     for text in found {
                         let content = given == nil ? try PublishedManifests.text(text.text, of: name, for: spec.network) : text.text
                         texts.append(NamedText(name: text.name, text: content))

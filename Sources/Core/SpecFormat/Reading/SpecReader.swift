@@ -22,9 +22,15 @@ struct SpecReader {
     private(set) var pieces: [FieldPath: [ManifestSourceFile]] = [:]
     /// Nil if names of hosts can't be resolved here.
     var resolveHost: SpecDecoder.HostResolver?
-    private let renamedKeys: [SourceMark: String]
+    private let layers: SpecLayers
 
-    init(renamedKeys: [SourceMark: String] = [:]) { self.renamedKeys = renamedKeys }
+    init(_ layers: SpecLayers) {
+        self.layers = layers
+        findings = layers.findings
+    }
+
+    /// Returns the index of the file that set a field.
+    func file(of path: FieldPath) -> Int { marks[path]?.value.map { layers.file(at: $0.line) } ?? 0 }
 
     // MARK: Findings
 
@@ -58,7 +64,7 @@ struct SpecReader {
         return ["", "~", "null", "Null", "NULL"].contains(scalar.string)
     }
 
-    private static func mark(_ node: Node) -> SourceMark? {
+    static func mark(_ node: Node) -> SourceMark? {
         node.mark.map { SourceMark(line: $0.line, column: $0.column) }
     }
 
@@ -112,7 +118,7 @@ struct SpecReader {
     private mutating func isFirst(_ name: String, _ key: SourceMark?, _ path: FieldPath, _ seen: inout [String: SourceMark?]) -> Bool {
         guard let first = seen.updateValue(key, forKey: name) else { return true }
         seen[name] = first
-        let where_ = first.map { ", first on line \($0.line)" } ?? ""
+        let where_ = first.map { ", first on line \(layers.ownNumber(of: $0.line))" } ?? ""
         report(
             path, "\(TerminalText.quoted(name)) is given twice\(where_)", suggestion: "keep one of them", at: key, unreadable: false)
         return false
@@ -142,7 +148,7 @@ struct SpecReader {
                 report(entry.path, "a key must be text, found \(Self.describe(key))", at: place, unreadable: false)
                 continue
             }
-            let name = place.flatMap { renamedKeys[$0] } ?? scalar.string
+            let name = place.flatMap { layers.renamedKeys[$0] } ?? scalar.string
             pairs.append((name, place, value))
         }
         return pairs
