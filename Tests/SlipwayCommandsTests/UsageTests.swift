@@ -67,7 +67,7 @@ import Testing
 
     @Test(arguments: [
         (["create", "cluster", "demo", "--node-count", "1", "--node-count", "3"], "--node-count is given 2 times: 1, 3"),
-        (["validate", "spec", "-f", "one.yaml", "--file=two.yaml"], "--file is given 2 times: one.yaml, two.yaml"),
+        (["get", "clusters", "-o", "json", "--output=yaml"], "--output is given 2 times: json, yaml"),
         (["get", "clusters", "-o", "json", "-o", "yaml"], "--output is given 2 times: json, yaml"),
     ]) func otherRepeatedOptionsAreRefused(_ arguments: [String], _ words: String) async throws {
         try await Shell.with { shell in

@@ -32,14 +32,14 @@ struct RestoreClusterCommand: AsyncParsableCommand {
                 + "machine or in a backup.",
             valueName: "id|file"))
     var backup: String?
-    @Option(name: .shortAndLong, help: ArgumentHelp("With --from: the copy's spec.", valueName: "file"), completion: .file())
-    var file: String?
+    @Option(name: .shortAndLong, help: ArgumentHelp("With --from: the copy's spec. Repeatable.", valueName: "file"), completion: .file())
+    var file: [String] = []
     @OptionGroup var run: RunOptions
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     mutating func validate() throws {
         if from == name { throw ValidationError("--from must name a different cluster") }
-        if file != nil, from == nil { throw ValidationError("-f needs --from; to change the spec before a restore, use slipway replace") }
+        if !file.isEmpty, from == nil { throw ValidationError("-f needs --from; to change the spec before a restore, use slipway replace") }
     }
 
     func run() async throws {

@@ -92,17 +92,6 @@ enum SpecFile {
         }
     }
 
-    /// Resolves the target cluster of a command that takes a name, a spec file, or both.
-    /// - Throws: `MissingClusterName` if both are missing, and any error from `read`.
-    static func target(name: String?, file: String?, console: Console) async throws -> (name: String, spec: Cluster?) {
-        if let file {
-            let spec = try await read(file, name: name, console: console)
-            return (spec.name, spec)
-        }
-        guard let name else { throw MissingClusterName() }
-        return (name, nil)
-    }
-
     /// Resolves the target cluster of a command that takes a name, spec files, or both.
     /// - Throws: `MissingClusterName` if both are missing, and any error from `read`.
     static func target(name: String?, file paths: [String], console: Console) async throws -> (name: String, spec: Cluster?) {

@@ -31,7 +31,8 @@ struct PlanClusterCommand: AsyncParsableCommand {
             """)
 
     @Argument(help: "The cluster's name. Optional with -f.", completion: NameCompletion.clusters) var name: String?
-    @Option(name: .shortAndLong, help: ArgumentHelp("Plan for this spec.", valueName: "file"), completion: .file()) var file: String?
+    @Option(name: .shortAndLong, help: ArgumentHelp("Plan for this spec. Repeatable.", valueName: "file"), completion: .file()) var file:
+        [String] = []
     @Flag(help: "If the store doesn't have the cluster of -f, store its spec and plan its creation.") var create = false
     @Flag(help: "With --create, let the file open the API or SSH to everyone.") var openToWorld = false
     @Flag(help: "Print the plan as a Graphviz graph.") var graph = false
@@ -46,7 +47,7 @@ struct PlanClusterCommand: AsyncParsableCommand {
 
     mutating func validate() throws {
         if graph, output != .table { throw ValidationError("-o can't be used with --graph") }
-        if create, file == nil { throw ValidationError("--create needs a spec: specify it with -f") }
+        if create, file.isEmpty { throw ValidationError("--create needs a spec: specify it with -f") }
         guard target != nil else { return }
         if out == nil { throw ValidationError("--target needs an output folder: specify it with --out") }
         if graph || create || output != .table || detailedExitCode {
@@ -62,7 +63,7 @@ struct PlanClusterCommand: AsyncParsableCommand {
             return try TerraformFolder(path: out).write(text, cluster: name, console: console)
         }
         let preview = Preview(console: console, output: output, detailedExitCode: detailedExitCode, isVerbose: verbose)
-        let source = (file.map { ["-f", $0] } ?? []) + resets.words
+        let source = file.flatMap { ["-f", $0] } + resets.words
         let next: ShellCommand =
             if let out { "slipway apply \(out) --yes" } else { "slipway update cluster \(name) \(words: source) --yes" }
         try await CommandContext.with(store) { context in

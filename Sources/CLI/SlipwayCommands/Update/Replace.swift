@@ -10,8 +10,10 @@ struct Replace: AsyncParsableCommand {
         usage: "slipway replace -f <file> [options]",
         discussion: "No machines are changed: slipway update cluster NAME previews the effect.")
 
-    @Option(name: .shortAndLong, help: ArgumentHelp("A YAML spec file, or - for standard input.", valueName: "file"), completion: .file())
-    var file: String
+    @Option(
+        name: .shortAndLong, help: ArgumentHelp("A spec file, or - for standard input. Repeatable.", valueName: "file"), completion: .file()
+    )
+    var file: [String]
     @Flag(help: "Let the file open the API or SSH to everyone.") var openToWorld = false
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 

@@ -26,7 +26,8 @@ struct ValidateClusterCommand: AsyncParsableCommand {
     @Flag(help: "Also send traffic to temporary pods, and mount a volume.") var deep = false
     @Option(help: ArgumentHelp("A label for the pods of --deep. Repeatable.", valueName: "k=v")) var deepLabel: [String] = []
     @Option(help: ArgumentHelp("The namespace for the pods of --deep.", valueName: "ns")) var deepNamespace: String?
-    @Option(name: .shortAndLong, help: ArgumentHelp("Compare with this spec.", valueName: "file"), completion: .file()) var file: String?
+    @Option(name: .shortAndLong, help: ArgumentHelp("Compare with this spec. Repeatable.", valueName: "file"), completion: .file())
+    var file: [String] = []
     @Option(name: .shortAndLong, help: "table, json or yaml.") var output: OutputFormat = .table
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
@@ -85,18 +86,20 @@ struct ValidateSpecCommand: AsyncParsableCommand {
         usage: "slipway validate spec [-f] <file>",
         discussion: "Prints every error with file, line and column. Exits with 65 when there is one.")
 
-    @Option(name: .shortAndLong, help: ArgumentHelp("A YAML spec file, or - for standard input.", valueName: "file"), completion: .file())
-    var file: String?
+    @Option(
+        name: .shortAndLong, help: ArgumentHelp("A spec file, or - for standard input. Repeatable.", valueName: "file"), completion: .file()
+    )
+    var file: [String] = []
     @Argument(help: ArgumentHelp("The same as -f.", valueName: "file"), completion: .file()) var path: String?
 
     func run() async throws {
-        guard let file = file ?? path, self.file == nil || path == nil else {
+        guard file.isEmpty != (path == nil) else {
             throw SlipwayError(
                 .usage, doing: "reading the command line", cause: "name the spec either with -f or as an argument",
                 hint: "for example: slipway validate spec cluster.yaml")
         }
         let console = Console.current
-        let cluster = try await SpecFile.read(file, console: console)
+        let cluster = try await SpecFile.read(path.map { [$0] } ?? file, console: console)
         console.say("the spec of cluster \(cluster.name) is valid")
     }
 }
@@ -113,8 +116,10 @@ struct ValidateHostsCommand: AsyncParsableCommand {
             A key that has changed is never accepted.
             """)
 
-    @Option(name: .shortAndLong, help: ArgumentHelp("A YAML spec file, or - for standard input.", valueName: "file"), completion: .file())
-    var file: String
+    @Option(
+        name: .shortAndLong, help: ArgumentHelp("A spec file, or - for standard input. Repeatable.", valueName: "file"), completion: .file()
+    )
+    var file: [String]
     @Flag(help: "Add the keys of unknown hosts to your known_hosts file.") var acceptHostKeys = false
     @Option(name: .shortAndLong, help: "table, json or yaml.") var output: OutputFormat = .table
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
