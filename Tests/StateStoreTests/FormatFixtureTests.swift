@@ -529,6 +529,7 @@ import Testing
         newer.desired.spec.controlPlane.kubelet = [:]
         newer.desired.spec.controlPlane.files = [FileSpec(path: "/etc/motd", content: "hello", mode: "0600")]
         newer.desired.spec.controlPlane.setupScript = "date"
+        newer.desired.spec.nodeDefaults = NodeDefaults()
         newer.desired.spec.controlPlane.volumeIOPS = 4000
         newer.desired.spec.controlPlane.volumeThroughput = 250
         newer.desired.spec.controlPlane.metadataHopLimit = 2

@@ -28,6 +28,8 @@ public struct ClusterSpec: Codable, Sendable, Equatable {
     @Boxed public var components: ComponentsSpec?
     @Boxed public var cloud: CloudSpec
     @Boxed public var access: AccessSpec
+    /// Read a machine's settings through `group(_:)` or `resolvingNodeDefaults`, which include these.
+    @Boxed public var nodeDefaults: NodeDefaults?
     @Boxed public var controlPlane: ControlPlaneSpec
     public var pools: [PoolSpec]
     @Boxed public var network: NetworkSpec

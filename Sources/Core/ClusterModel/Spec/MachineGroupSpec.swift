@@ -1,10 +1,14 @@
-/// The settings that the control plane and each pool have in common.
-public protocol MachineGroupSpec: Sendable {
+/// The settings that `nodeDefaults`, the control plane and each pool have in common.
+public protocol NodeSettingsSpec: Sendable {
     /// Fields of `KubeletConfiguration`, which are merged into Slipway's own.
     var kubelet: [String: JSONValue]? { get set }
     var files: [FileSpec]? { get set }
     /// A script that runs as root before the node joins, and again when it or `files` changes.
     var setupScript: String? { get set }
+}
+
+/// The settings that the control plane and each pool have in common.
+public protocol MachineGroupSpec: NodeSettingsSpec {
     /// The container runtimes besides runc.
     var runtimes: [RuntimeSpec]? { get set }
     /// Replaces `AWSCloudSpec.image` for these machines.
@@ -50,9 +54,11 @@ public struct FileSpec: Codable, Sendable, Hashable {
 }
 
 extension ClusterSpec {
-    /// Returns the control plane or the pool with this name. Returns nil for the bastion, and for a pool that has left the spec.
+    /// Returns the control plane or the pool with this name, including what it inherits from `nodeDefaults`. Returns nil for the bastion,
+    /// and for a pool that has left the spec.
     public func group(_ pool: String) -> (any MachineGroupSpec)? {
-        pool == MachineRole.controlPlanePool ? controlPlane : pools.first { $0.name == pool }
+        if pool == MachineRole.controlPlanePool { return controlPlane.inheriting(nodeDefaults) }
+        return pools.first { $0.name == pool }?.inheriting(nodeDefaults)
     }
 
     /// Returns the launch settings of a pool's machines, or nil if the cloud offers no choice.

@@ -24,6 +24,8 @@ enum RecoveredSpec {
 
     private static func withoutScripts(_ cluster: Cluster) -> Cluster {
         var bare = cluster
+        bare.spec.nodeDefaults?.setupScript = nil
+        bare.spec.nodeDefaults?.files = nil
         bare.spec.controlPlane.setupScript = nil
         bare.spec.controlPlane.files = nil
         for index in bare.spec.pools.indices {

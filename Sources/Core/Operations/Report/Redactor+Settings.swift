@@ -26,6 +26,7 @@ extension Redactor {
             addon.flags = addon.flags.map { keepSafe(flags: $0) }
             return addon
         }
+        spec.nodeDefaults = spec.nodeDefaults.map { keepSafeValues(ofGroup: $0) }
         spec.controlPlane = keepSafeValues(ofGroup: spec.controlPlane)
         spec.pools = spec.pools.map { keepSafeValues(ofGroup: $0) }
         // The query of a download's URL is usually what authorizes it.
@@ -60,7 +61,7 @@ extension Redactor {
         return redact(prefix + names.map { String($0.1) }.joined(separator: ", ") + " (values left out)")
     }
 
-    private mutating func keepSafeValues<Group: MachineGroupSpec>(ofGroup original: Group) -> Group {
+    private mutating func keepSafeValues<Group: NodeSettingsSpec>(ofGroup original: Group) -> Group {
         let omitted = "(left out of the report)"
         var group = original
         group.files = group.files?.map { FileSpec(path: $0.path, content: omitted, mode: $0.mode) }

@@ -20,8 +20,9 @@ public struct TemplateNode: Sendable, Equatable {
         let ofKubelet = ["kubernetes.io/hostname": name, "kubernetes.io/os": "linux", "kubernetes.io/arch": architecture.rawValue]
         labels = design.labels.merging(ofKubelet) { _, new in new }
         taints = design.taints
+        let pods = NodeSettings(of: machine, in: spec).kubelet["maxPods"]?.number ?? 110
         func quantities(_ resources: ComputeResources) -> [String: String] {
-            ["cpu": resources.cpuQuantity, "memory": resources.memoryQuantity, "pods": "\(pool.kubelet?["maxPods"]?.number ?? 110)"]
+            ["cpu": resources.cpuQuantity, "memory": resources.memoryQuantity, "pods": "\(pods)"]
         }
         capacity = quantities(type.resources)
         allocatable = quantities(type.allocatable(.worker, sharesHost: spec.cloud.provider.traits.sharesHost))

@@ -13,6 +13,7 @@ extension ClusterSpec {
         SpecField("components", \.components, blank: ComponentsSpec(), ComponentsSpec.fields, example: "{runc: {version: 1.4.3}}"),
         SpecField("cloud", \.cloud, CloudSpec.fields, required: "cloud: {provider: local}", example: "{provider: local}"),
         SpecField("access", \.access, AccessSpec.fields, example: "{api: [10.0.0.0/8]}"),
+        SpecField("nodeDefaults", \.nodeDefaults, blank: NodeDefaults(), NodeDefaults.settingsFields, example: "{kubelet: {maxPods: 200}}"),
         SpecField("controlPlane", \.controlPlane, ControlPlaneSpec.fields, example: "{count: 1}"),
         SpecField(
             "pools", listOf: \.pools, blank: PoolSpec.blank, PoolSpec.fields, name: \.name, summary: { $0.summary },
@@ -165,6 +166,7 @@ extension UpdateSpec {
 }
 
 extension FieldPath {
+    static let nodeDefaults = spec.field("nodeDefaults")
     static let controlPlane = spec.field("controlPlane")
     static let controlPlaneCount = controlPlane.field("count")
     static let controlPlaneZones = controlPlane.field("zones")

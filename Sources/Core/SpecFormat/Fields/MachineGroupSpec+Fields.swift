@@ -3,7 +3,7 @@ import ClusterModel
 /// The fields that `controlPlane` and each pool have in common.
 extension MachineGroupSpec {
     static var groupFields: [SpecField<Self>] {
-        [
+        let own: [SpecField<Self>] = [
             SpecField("image", \Self.image, .image, "On AWS: the image of these machines. Default: cloud.aws.image."),
             SpecField(
                 "volumeSize", \Self.volumeSize, .integer(from: 8),
@@ -19,6 +19,14 @@ extension MachineGroupSpec {
             SpecField(
                 "runtimes", listOf: \Self.runtimes, blank: RuntimeSpec(name: ""), RuntimeSpec.fields, name: \.name,
                 summary: { $0.summary }, example: "{name: crun, binary: /usr/bin/crun}", without: nil),
+        ]
+        return own + settingsFields
+    }
+}
+
+extension NodeSettingsSpec {
+    static var settingsFields: [SpecField<Self>] {
+        [
             SpecField("kubelet", \Self.kubelet, .object, "Fields of KubeletConfiguration, for example maxPods."),
             SpecField(
                 "files", listOf: \Self.files, blank: FileSpec(path: "", content: ""), FileSpec.fields, name: \.path,

@@ -9,9 +9,8 @@ struct SpecAssembly {
 
     func result(expectedName: String?, instanceTypes: [InstanceType]?) -> Result<ValidatedSpec, SpecDiagnostics> {
         let cluster = draft.filled
-        var rules = SpecRules(cluster, instanceTypes: instanceTypes, isWritten: locator.isWritten)
-        rules.checkAll(expectedName: expectedName)
-        let found = findings + rules.findings.filter { concernsReadableFields($0) }
+        let broken = SpecRules.findings(in: cluster, instanceTypes: instanceTypes, isWritten: locator.isWritten, expectedName: expectedName)
+        let found = findings + broken.filter { concernsReadableFields($0) }
         let diagnostics = Self.sorted(found, locator)
         return diagnostics.contains { $0.severity == .error }
             ? .failure(SpecDiagnostics(diagnostics, of: cluster)) : .success(ValidatedSpec(cluster: cluster, warnings: diagnostics))

@@ -11,7 +11,10 @@ extension ClusterSpec {
         // Behind a cloud's load balancer, a healthy kubelet may need 45 seconds to notice that its API server is gone.
         let failsOverQuickly = cloud.provider.traits.sharesAPIAddress || cloud.provider.traits.usesExistingHosts
         // Kubelet renews its lease after a quarter of the duration, so a longer lease means fewer heartbeats.
-        let setsNodeLease = ([controlPlane.kubelet] + pools.map(\.kubelet)).contains { $0?["nodeLeaseDurationSeconds"] != nil }
+        let resolved = resolvingNodeDefaults
+        let setsNodeLease = ([resolved.controlPlane.kubelet] + resolved.pools.map(\.kubelet)).contains {
+            $0?["nodeLeaseDurationSeconds"] != nil
+        }
         return controlPlane.runsWorkloads && failsOverQuickly && !setsNodeLease
     }
 }
