@@ -6,9 +6,8 @@ public enum SpecValidation {
     /// Returns all errors and warnings, located by path, in the order of the spec's fields.
     /// - Parameter instanceTypes: the types that the cloud offers, or nil for the built-in list.
     public static func diagnostics(for cluster: Cluster, instanceTypes: [InstanceType]? = nil) -> [Diagnostic] {
-        var rules = SpecRules(cluster, instanceTypes: instanceTypes, isWritten: { _ in true })
-        rules.checkAll(expectedName: nil)
-        return rules.findings.map(FindingLocator.unknown.diagnostic)
+        SpecRules.findings(in: cluster, instanceTypes: instanceTypes, isWritten: { _ in true }, expectedName: nil).map(
+            FindingLocator.unknown.diagnostic)
     }
 
     /// Throws `.invalidSpec` if the spec has errors, and otherwise returns its warnings.
