@@ -44,8 +44,10 @@ enum SpecFile {
                 .notFound, doing: "reading the spec \(path)", cause: problem.readMessage,
                 hint: "specify a file with -f, or - for standard input")
         }
+        // Standard input and a shell's <(...) have no folder.
+        let isStream = path == "-" || UserFile.descriptor(path) != nil
         let beside =
-            path == "-" ? FileManager.default.currentDirectoryPath : (UserFile.absolute(path) as NSString).deletingLastPathComponent
+            isStream ? FileManager.default.currentDirectoryPath : (UserFile.absolute(path) as NSString).deletingLastPathComponent
         let file = path == "-" ? "standard input" : path
         guard !KopsFile(name: file, bytes: bytes).looksLikeKops else {
             throw SlipwayError(
@@ -84,6 +86,7 @@ enum SpecFile {
                         throw error
                     }
                 },
+                sources: { path, input in try SourceFiles(folder: layers[input].folder).read(path) },
                 resolveHost: { name in try BlockingWork.wait { try await localUser.address(of: name) } })
             if case .failure(let found) = result, let first = failedDownloads.first, found.errors.count <= failedDownloads.count {
                 throw first

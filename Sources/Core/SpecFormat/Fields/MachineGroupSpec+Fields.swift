@@ -42,6 +42,8 @@ extension FileSpec {
     fileprivate static let fields: [SpecField<FileSpec>] = [
         SpecField("path", \.path, .text, required: "path: /etc/motd", "The file's absolute path on the machines."),
         SpecField("mode", \.mode, .text, "The file's permissions, in octal. Default: \(defaultMode)."),
-        SpecField("content", \.content, .text, required: "content: TEXT, or '' for an empty file", "The file's text."),
+        SpecField("content", \.content, .text, "The file's text."),
+        SpecField(
+            "source", \.source, .text, "Instead of content: a file in the spec's folder or below it. Read once and kept as `content`."),
     ]
 }

@@ -33,6 +33,9 @@ public enum SpecDecoder {
     /// Like `FileReader`, for a path in the file with the index `input`.
     public typealias LayerFileReader = (_ path: String, _ release: KubernetesVersion?, _ input: Int) throws -> [NamedText]
 
+    /// Returns the exact text of a `files[].source` in the file with the index `input`.
+    public typealias SourceReader = (_ path: String, _ input: Int) throws -> String
+
     /// Returns the address of a host that is listed by name.
     public typealias HostResolver = @Sendable (_ name: String) throws -> IPv4Address
 
@@ -40,6 +43,9 @@ public enum SpecDecoder {
     public static func noFiles(_ path: String, _ release: KubernetesVersion?) throws -> [NamedText] {
         throw SlipwayError(.usage, doing: "reading \(path)", cause: "only a spec that was read from a file can refer to other files")
     }
+
+    /// A `SourceReader` that always throws, like `noFiles`.
+    public static func noSources(_ path: String, _ input: Int) throws -> String { try noFiles(path, nil).map(\.text).joined() }
 
     /// - Parameters:
     ///   - bytes: the file's contents, up to `SpecText.maximumBytes`.
@@ -60,7 +66,7 @@ public enum SpecDecoder {
     /// Merges the files in order and reads the result. The other parameters are those for a single file.
     public static func decode(
         _ inputs: [SpecInput], expectedName: String? = nil, instanceTypes: [InstanceType]? = nil, assetsSource: String? = nil,
-        files: LayerFileReader, resolveHost: HostResolver? = nil
+        files: LayerFileReader, sources: SourceReader = SpecDecoder.noSources, resolveHost: HostResolver? = nil
     ) -> Result<ValidatedSpec, SpecDiagnostics> {
         let layers: SpecLayers
         do {
@@ -76,6 +82,7 @@ public enum SpecDecoder {
             return .failure(SpecDiagnostics(shown(reader.findings.map(locator.diagnostic))))
         }
         reader.fillManifests(&draft.cluster.spec, read: files)
+        reader.fillFiles(&draft.cluster.spec, read: sources)
         if let assetsSource, !draft.given.contains(.assetsSource) { draft.cluster.spec.assets.source = assetsSource }
         let assembly = SpecAssembly(
             draft: draft, findings: reader.findings, unreadable: reader.unreadable,
