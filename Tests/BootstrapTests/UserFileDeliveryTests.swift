@@ -17,9 +17,13 @@ import Testing
 
     /// - Parameter finishes: Whether the delivery is recorded, as opposed to interrupted.
     @discardableResult
-    private func deliver(_ texts: [String: String], finishes: Bool = true) async throws -> NodeSettings {
+    private func deliver(_ texts: [String: String], finishes: Bool = true, isSecret: Bool = false) async throws -> NodeSettings {
         var input = try Fixture.input(.worker)
         input.settings.files = texts.map { FileSpec(path: "\(folder.path)/\($0)", content: $1) }.sorted { $0.path < $1.path }
+        for index in input.settings.files.indices where isSecret {
+            input.settings.files[index].isSecret = true
+            input.settings.files[index].secretVersion = "0123456789abcdef"
+        }
         var content = try NodeContent.render(input)
         content.files.removeAll { !$0.path.hasPrefix(folder.path) }
         let files = content.delivered(secret: Fixture.secret, certificate: Fixture.certificate)
@@ -30,11 +34,23 @@ import Testing
         #expect(delivered.status == 0, "\(delivered.output)")
         var manifest = ContentManifest(content, delivered: files + [own])
         manifest.settings = input.settings
+        #expect(!isSecret || !files.contains { manifest.finishScript.contains($0.path) }, "its checksum is in a command line")
         if finishes { #expect(try await run(manifest.finishScript, input: manifest.finishInput) == (0, "")) }
         return input.settings
     }
 
     private func facts() async throws -> HostFacts { try ObservationScript.facts(from: try await run(ObservationScript.text).output) }
+
+    @Test func secretFilesArePrivateAndTheirDamageIsFound() async throws {
+        defer { folder.remove() }
+        let settings = try await deliver(["token": ""], isSecret: true)
+        let modes = try await run("cd \(folder.path) && stat -c %a token etc/content.sha256 etc/content.settings")
+        #expect(modes.output == "600\n600\n600\n")
+        #expect(try ContentManifest.settings(from: try await run(ContentManifest.settingsScript).output) == settings)
+        #expect(try await facts().damagedFiles.isEmpty)
+        _ = try await run("echo changed >\(folder.path)/token")
+        #expect(try await facts().damagedFiles == ["\(folder.path)/token"])
+    }
 
     @Test func originalsComeBackAndNewFilesGo() async throws {
         defer { folder.remove() }

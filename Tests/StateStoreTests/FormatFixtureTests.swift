@@ -530,6 +530,9 @@ import Testing
         newer.desired.spec.controlPlane.files = [FileSpec(path: "/etc/motd", content: "hello", mode: "0600")]
         newer.desired.spec.controlPlane.setupScript = "date"
         newer.desired.spec.nodeDefaults = NodeDefaults()
+        var secretFile = FileSpec(path: "/etc/token", content: "")
+        (secretFile.isSecret, secretFile.secretVersion) = (true, "0123456789abcdef")
+        newer.desired.spec.nodeDefaults?.files = [secretFile]
         newer.desired.spec.controlPlane.volumeIOPS = 4000
         newer.desired.spec.controlPlane.volumeThroughput = 250
         newer.desired.spec.controlPlane.metadataHopLimit = 2

@@ -1,5 +1,6 @@
 import Bootstrap
 import ClusterModel
+import PKI
 import Synchronization
 
 /// Checks and applies the user's flags and setup script, and takes back settings that break a machine.
@@ -26,6 +27,11 @@ extension MachineDriver {
         guard result.exitStatus != 0 else { return }
         let isSharedKernel = state.desired.spec.cloud.provider.traits.sharesHost && result.text.contains("sysctl: ")
         let isLate = SetupScript.timeoutStatuses.contains(result.exitStatus)
+        // A script can print any part of a secret file in any form, so no filter would be enough.
+        let output: [String] =
+            try await secretsCache.secrets().files.isEmpty
+            ? (result.text + result.errorText).split(separator: "\n").map { TerminalText.clean(String($0)) }
+            : ["its output may contain secret files, so it is only in /run/slipway/setup.log on the machine"]
         throw SlipwayError(
             .failed, at: Address(.host, machine), doing: "running setupScript",
             cause: isLate
@@ -33,7 +39,7 @@ extension MachineDriver {
                 : "setupScript ended with status \(result.exitStatus)",
             hint: (isSharedKernel ? "local machines can't change the kernel that they share with this host; " : "")
                 + Self.correction(state),
-            log: (result.text + result.errorText).split(separator: "\n").map { TerminalText.clean(String($0)) })
+            log: output)
     }
 
     /// Refuses a policy that kubelet can't change under running pods, or makes way for it if kubelet is stopped.

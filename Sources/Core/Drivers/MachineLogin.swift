@@ -60,7 +60,8 @@ public struct MachineLogin: Sendable {
         guard let machine, let endpoint = try? await endpoint(machine, state: state) else { return [] }
         let script = UnitLog.script(for: service, lines: 500)
         let result = try? await hosts.run(script, on: endpoint, timeout: .seconds(20))
-        return Self.excerpt(of: result?.text.split(separator: "\n").map(String.init) ?? [])
+        let log = Self.excerpt(of: result?.text.split(separator: "\n").map(String.init) ?? [])
+        return (try? await secretsCache.secrets())?.hidingFiles(in: log) ?? []
     }
 
     /// Returns the lines up to systemd's last report of a crash, and the latest lines. Neither is enough alone: a service that has just

@@ -25,9 +25,12 @@ public struct ReplaceSpec: Sendable {
                     hint: "review it with: slipway get spec \(cluster.name), then run the same command again")
             }
             try OpenToWorld.check(cluster, stored: stored, allowed: opensToWorld)
-            let cluster = try await context.identifyingMovedHosts(in: cluster.resolved(as: stored), state: try await session.known())
+            let versioned = try await context.versioningSecretFiles(in: cluster.resolved(as: stored))
+            let cluster = try await context.identifyingMovedHosts(in: versioned, state: try await session.known())
             try await ImageStore(cluster.name, in: context.store).check(cluster, stored: stored)
             try Planner.checkUnchangeable(try await session.known(), desired: cluster)
+            // A spec that a preview stored is no different, but its content is still missing.
+            try await context.saveSecretFiles(of: cluster, in: session)
             let differences = SpecDiff.differences(old: stored, new: cluster)
             guard !differences.isEmpty else { return [] }
             try await AppliedSpec.keep(of: try await session.known(), in: context.store)

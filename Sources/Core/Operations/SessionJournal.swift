@@ -44,6 +44,7 @@ extension Cluster {
         if spec.backups?.login == nil, spec.backups?.endpoint == stored.spec.backups?.endpoint {
             cluster.spec.backups?.login = stored.spec.backups?.storedLogin
         }
+        cluster.spec.keepSecretFiles(of: stored.spec)
         return cluster
     }
 }

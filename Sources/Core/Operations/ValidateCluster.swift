@@ -51,8 +51,8 @@ public struct ValidateCluster: Sendable {
             let rules = ProbeRules(
                 state: state, probes: probes, nodes: observation.cluster.nodes, pods: observation.cluster.workload?.pods ?? [])
             if rules.hasNetworkFault { observation.cluster.names = nil }
-            let desired = (spec ?? state.desired).resolved(as: state.desired)
             let known = try await clients.secretsCache.existing()
+            let desired = (spec ?? state.desired).resolved(as: state.desired).versioningSecretFiles(with: known)
             let content = try DesiredContent(
                 desired: desired, state: state, secretsVersion: known?.versionID, digests: context.digests)
             let metadata = try await ClusterMetadata.read(for: state, in: context.store)

@@ -1,5 +1,4 @@
 public import ClusterModel
-import Drivers
 public import Operations
 import PKI
 import Planning
@@ -38,8 +37,9 @@ public struct RehearseCluster: Sendable {
         } else {
             var desired = (spec ?? state.desired).resolved(as: state.desired)
             desired.spec.kubernetesVersion = try await version(desired)
-            let version = try await SecretsCache(load: { secrets }, save: { _ in }).existing()?.versionID
-            let content = try DesiredContent(desired: desired, state: state, secretsVersion: version)
+            let known = try secrets.map { try ClusterSecrets(decoding: $0) }
+            desired = desired.versioningSecretFiles(with: known)
+            let content = try DesiredContent(desired: desired, state: state, secretsVersion: known?.versionID)
             plan = try Planner.converge(
                 PlanningInput(
                     desired: desired, state: state, observation: observation, hasSecrets: secrets != nil, content: content,

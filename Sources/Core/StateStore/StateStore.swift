@@ -57,6 +57,9 @@ public protocol StateStore: Sendable {
     /// Decrypts data returned by `sealedSecrets`. Throws as `readSecrets` does.
     func openSecrets(_ sealed: [UInt8], cluster: String) async throws -> [String: Secret]
 
+    /// Encrypts values with the key of the cluster's secrets, for `openSecrets`, and stores nothing. A key is created as by `prepareKey`.
+    func seal(_ values: [String: Secret], cluster: String) async throws -> (sealed: [UInt8], key: KeyInfo)
+
     /// Re-encrypts data returned by `sealedSecrets` with the store's current key. Throws as `readSecrets` does.
     func resealSecrets(_ sealed: [UInt8], cluster: String) async throws -> (sealed: [UInt8], key: KeyInfo)
 
@@ -99,6 +102,10 @@ public struct HistoryEntry: Sendable, Equatable {
 
 extension StateStore {
     public func id() async throws -> String? { nil }
+
+    public func seal(_ values: [String: Secret], cluster: String) async throws -> (sealed: [UInt8], key: KeyInfo) {
+        throw SlipwayError(.failed, at: Address(.secrets, cluster), doing: "encrypting secret files", cause: "this store has no key")
+    }
 
     public func resealSecrets(_ sealed: [UInt8], cluster: String) async throws -> (sealed: [UInt8], key: KeyInfo) {
         throw SlipwayError(.failed, at: Address(.secrets, cluster), doing: "re-encrypting the secrets", cause: "this store has no key")

@@ -16,8 +16,10 @@ public struct ContentManifest: Codable, Sendable, Equatable {
     public var specDigest: String
     /// The hex SHA-256 digest of `checksums`.
     public var contentDigest: String
-    /// The checksums of the delivered files, in the format of `sha256sum --check`.
+    /// The checksums of the delivered files, in the format of `sha256sum --check`. The user's secret files aren't among them.
     public var checksums: String
+    /// The checksums of the user's secret files. They could confirm a guess, so they stay out of the script, which a process list shows.
+    private var secretChecksums: String
     /// The earliest expiry of the delivered certificates as a Unix time, or nil if there are none.
     public var certificatesUntil: Int?
     /// The mark of the secrets that the content was rendered with.
@@ -37,8 +39,13 @@ public struct ContentManifest: Codable, Sendable, Equatable {
         var sums: [String: String] = [:]
         for certificate in keeping { sums.merge(certificate.checksums) { $1 } }
         for file in delivered { sums[file.path] = SHA256.hash(data: file.bytes.reveal()).hexadecimal }
-        checksums = content.files.filter(\.inDigest).sorted { $0.path < $1.path }
-            .compactMap { file in sums[file.path].map { "\($0)  \(file.path)\n" } }.joined()
+        func lines(_ files: [NodeFile]) -> String {
+            files.filter(\.inDigest).sorted { $0.path < $1.path }
+                .compactMap { file in sums[file.path].map { "\($0)  \(file.path)\n" } }.joined()
+        }
+        func isSecretFile(_ file: NodeFile) -> Bool { if case .secret(.file) = file.content { true } else { false } }
+        checksums = lines(content.files.filter { !isSecretFile($0) })
+        secretChecksums = lines(content.files.filter(isSecretFile))
         contentDigest = SHA256.hash(data: Array(checksums.utf8)).hexadecimal
         specDigest = content.specDigest
     }
@@ -60,7 +67,7 @@ public struct ContentManifest: Codable, Sendable, Equatable {
         umask 077
         printf '%s' \(checksums.shellWord) >\(Self.checksumsPath).new
         printf '%s' \(json.shellWord) >\(Self.path).new
-        \(settings.isEmpty ? "rm -f \(Self.settingsPath)" : "cat >\(Self.settingsPath).new; mv -f \(Self.settingsPath).new \(Self.settingsPath)")
+        \(storeSettings)
         mv -f \(Self.checksumsPath).new \(Self.checksumsPath)
         for record in /etc/slipway/originals/*/path; do
             [ ! -e "$record" ] || cut -c 67- \(Self.checksumsPath) | grep -qxFf "$record" || mv -T "${record%/*}" "$(mktemp -d /etc/slipway/originals/.old.XXXXXX)"
@@ -73,14 +80,24 @@ public struct ContentManifest: Codable, Sendable, Equatable {
         """
     }
 
-    /// The standard input for `finishScript`. Files can be too large for a command line.
-    public var finishInput: [UInt8] { settings.isEmpty ? [] : Array(CanonicalJSON.text(settings).utf8) }
+    private var storeSettings: String {
+        guard !settings.isEmpty else { return "rm -f \(Self.settingsPath)" }
+        let addChecksums = secretChecksums.isEmpty ? "" : "sed 1d \(Self.settingsPath).new >>\(Self.checksumsPath).new; "
+        return "cat >\(Self.settingsPath).new; \(addChecksums)mv -f \(Self.settingsPath).new \(Self.settingsPath)"
+    }
+
+    /// The standard input for `finishScript`: the settings on one line, and then the checksums of any secret files. Files can be too large
+    /// for a command line.
+    public var finishInput: [UInt8] {
+        settings.isEmpty ? [] : Array((CanonicalJSON.text(settings) + (secretChecksums.isEmpty ? "" : "\n" + secretChecksums)).utf8)
+    }
 
     /// A script that prints the settings of the last complete delivery.
     public static let settingsScript = "[ ! -e \(settingsPath) ] || cat \(settingsPath)"
 
     /// Parses the output of `settingsScript`.
     public static func settings(from output: String) throws -> NodeSettings {
-        output.isEmpty ? NodeSettings() : try JSONDecoder().decode(NodeSettings.self, from: Data(output.utf8))
+        guard !output.isEmpty else { return NodeSettings() }
+        return try JSONDecoder().decode(NodeSettings.self, from: Data(output.utf8.prefix { $0 != UInt8(ascii: "\n") }))
     }
 }

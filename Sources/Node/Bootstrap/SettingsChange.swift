@@ -79,6 +79,7 @@ extension NodeSettings {
     fileprivate static let scriptName = "setupScript"
     fileprivate static let podSecurityName = "podSecurity"
     fileprivate static let filePrefix = "file "
+    private static let secretPrefix = "secret "
 
     /// The settings by name, with digests in place of files and scripts. Machines report it as `HostFacts.settings`.
     public var summary: [String: String] {
@@ -88,11 +89,21 @@ extension NodeSettings {
             for (name, value) in flags { summary["\(component.rawValue).flags.\(name)"] = value.isEmpty ? "''" : value }
         }
         for (name, value) in kubelet { summary["kubelet.\(name)"] = CanonicalJSON.text(value) }
-        for file in files { summary[Self.filePrefix + file.path] = Self.digest("\(file.permissions ?? 0) \(file.content)") }
+        for file in files {
+            let mode = file.permissions ?? 0
+            summary[Self.filePrefix + file.path] =
+                file.isSecret ? "\(Self.secretPrefix)\(mode) \(file.secretVersion ?? "")" : Self.digest("\(mode) \(file.content)")
+        }
         summary[Self.scriptName] = setupScript.map(Self.digest)
         for runtime in runtimes ?? [] { summary["runtimes.\(runtime.name)"] = runtime.summary }
         summary[Self.podSecurityName] = podSecurity?.rawValue
         return summary
+    }
+
+    /// Returns the versions of the secret files in a summary.
+    public static func secretVersions(in summary: [String: String]) -> [String] {
+        summary.filter { $0.key.hasPrefix(filePrefix) && $0.value.hasPrefix(secretPrefix) }
+            .map { String($0.value.suffix(FileSpec.versionDigits)) }
     }
 
     /// Returns whether the setup script must run because one of these paths was rewritten.

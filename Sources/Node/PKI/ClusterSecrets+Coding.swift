@@ -11,6 +11,7 @@ extension ClusterSecrets {
         static let sshKey = "ssh.key"
         static let hostKeySeed = "host-key.seed"
         static let registryLogin = "registry-login."
+        static let file = "file."
         /// The number of the key in `encryptionKey`. Absent for the first key.
         static let encryptionNumber = "encryption.number"
         /// The prefix for other encryption keys, followed by the key's number.
@@ -47,6 +48,7 @@ extension ClusterSecrets {
             if let other = rotation.sshKey { parts[Part.other + Part.sshKey] = other.privateKeyFile }
         }
         for (id, login) in registryLogins { parts[Part.registryLogin + id] = login }
+        for (version, content) in files { parts[Part.file + version] = content }
         return parts
     }
 
@@ -87,10 +89,14 @@ extension ClusterSecrets {
             encryption: EncryptionKey(number: number, bytes: encryptionKey),
             otherEncryptionKeys: others.sorted { $0.number > $1.number }, generation: generation, rotation: rotation, sshKey: sshKey,
             hostKeySeed: hostKeySeed,
-            registryLogins: parts.reduce(into: [:]) { logins, part in
-                guard part.key.hasPrefix(Part.registryLogin) else { return }
-                logins[String(part.key.dropFirst(Part.registryLogin.count))] = part.value
-            })
+            registryLogins: Self.parts(parts, under: Part.registryLogin), files: Self.parts(parts, under: Part.file))
+    }
+
+    /// Returns the parts whose names have the prefix, by the rest of their names.
+    private static func parts(_ parts: [String: Secret], under prefix: String) -> [String: Secret] {
+        parts.reduce(into: [:]) { found, part in
+            if part.key.hasPrefix(prefix) { found[String(part.key.dropFirst(prefix.count))] = part.value }
+        }
     }
 }
 

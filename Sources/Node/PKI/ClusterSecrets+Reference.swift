@@ -13,6 +13,8 @@ extension ClusterSecrets {
         case .sshPublicKey: Secret(authorizedKeys(comment: "").joined(separator: "\n"))
         // If the login is missing, the registry reports the problem when an image is pulled.
         case .registryLogin(let id): registryLogins[id]?.base64 ?? Secret("")
+        // A delivery checks with `including(_:)` first that the content exists.
+        case .file(let version): files[version] ?? Secret("")
         }
     }
 }

@@ -26,6 +26,8 @@ public struct ClusterSecrets: Sendable, Equatable {
     let hostKeySeed: Secret
     /// `USER:PASSWORD` for registries, by `RegistrySpec.login`.
     public private(set) var registryLogins: [String: Secret] = [:]
+    /// The content of the user's secret files, by `FileSpec.secretVersion`.
+    public internal(set) var files: [String: Secret] = [:]
 
     static let symmetricKeySize = 32
 
@@ -47,6 +49,7 @@ public struct ClusterSecrets: Sendable, Equatable {
         copy.encryption = EncryptionKey(number: nextEncryptionNumber)
         copy.otherEncryptionKeys = allEncryptionKeys.sorted { $0.number > $1.number }
         copy.registryLogins = registryLogins
+        copy.files = files
         return copy
     }
 

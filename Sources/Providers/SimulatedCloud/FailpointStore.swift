@@ -21,6 +21,10 @@ public struct FailpointStore: StateStore {
     public var keepers: any FileStorage { base.keepers }
     public func sealedSecrets(_ cluster: String) async throws -> [UInt8]? { try await base.sealedSecrets(cluster) }
     public func spareSecrets(_ cluster: String) async throws -> [UInt8]? { try await base.spareSecrets(cluster) }
+    public func seal(_ values: [String: Secret], cluster: String) async throws -> (sealed: [UInt8], key: KeyInfo) {
+        try await base.seal(values, cluster: cluster)
+    }
+
     public func resealSecrets(_ sealed: [UInt8], cluster: String) async throws -> (sealed: [UInt8], key: KeyInfo) {
         try await base.resealSecrets(sealed, cluster: cluster)
     }

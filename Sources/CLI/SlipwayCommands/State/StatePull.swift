@@ -7,8 +7,8 @@ struct StatePull: AsyncParsableCommand {
         commandName: "pull", abstract: "Print a cluster's state. Changes nothing.",
         usage: "slipway state pull <name> [--serial <n>] [-o <output>] [options]",
         discussion: """
-            The state records the cluster's identity, machines, high-water marks and spec. It holds no secrets. It can't be pushed \
-            back: only cluster operations change it.
+            The state records the cluster's identity, machines, high-water marks and spec. It has no keys, logins or secret files, but it \
+            shows the spec's scripts and other files. It can't be pushed back: only cluster operations change it.
             """)
 
     @Argument(help: "The cluster's name.", completion: NameCompletion.clusters) var name: String

@@ -1,5 +1,5 @@
-/// The stored state of a cluster: its identity, ownership, high-water marks and etcd marks. It contains no secrets. Everything else is read
-/// from the cloud and the machines on each run.
+/// The stored state of a cluster: its identity, ownership, high-water marks and etcd marks. Its spec is unencrypted, and only
+/// refers to logins and secret files. Everything else is read from the cloud and the machines on each run.
 public struct ClusterState: Codable, Sendable, Equatable {
     public static let currentFormatVersion = 1
 

@@ -51,4 +51,6 @@ public enum SecretReference: Codable, Sendable, Hashable {
     case sshPublicKey
     /// Base64 of `USER:PASSWORD` for a registry; the value is `RegistrySpec.login`.
     case registryLogin(String)
+    /// The content of a user's file; the value is `FileSpec.secretVersion`.
+    case file(String)
 }

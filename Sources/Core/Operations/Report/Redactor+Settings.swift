@@ -64,7 +64,7 @@ extension Redactor {
     private mutating func keepSafeValues<Group: NodeSettingsSpec>(ofGroup original: Group) -> Group {
         let omitted = "(left out of the report)"
         var group = original
-        group.files = group.files?.map { FileSpec(path: $0.path, content: omitted, mode: $0.mode) }
+        group.files = group.files?.map { $0.isSecret ? $0 : FileSpec(path: $0.path, content: omitted, mode: $0.mode) }
         if group.setupScript != nil { group.setupScript = omitted }
         group.kubelet = group.kubelet?.reduce(into: [String: JSONValue]()) { $0[$1.key] = keepSafe(kubeletField: $1.key, $1.value) }
         return group

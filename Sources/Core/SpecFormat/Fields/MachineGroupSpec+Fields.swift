@@ -30,7 +30,8 @@ extension NodeSettingsSpec {
             SpecField("kubelet", \Self.kubelet, .object, "Fields of KubeletConfiguration, for example maxPods."),
             SpecField(
                 "files", listOf: \Self.files, blank: FileSpec(path: "", content: ""), FileSpec.fields, name: \.path,
-                summary: { YAMLText.lineCount($0.content) }, example: "{path: /etc/motd, content: hello}", without: nil),
+                summary: { $0.isSecret ? "secret" : YAMLText.lineCount($0.content) }, example: "{path: /etc/motd, content: hello}",
+                without: nil),
             SpecField(
                 "setupScript", \Self.setupScript, .nonEmptyText,
                 "A script that runs as root before the node joins, and again when it or one of the files changes."),
@@ -41,9 +42,24 @@ extension NodeSettingsSpec {
 extension FileSpec {
     fileprivate static let fields: [SpecField<FileSpec>] = [
         SpecField("path", \.path, .text, required: "path: /etc/motd", "The file's absolute path on the machines."),
-        SpecField("mode", \.mode, .text, "The file's permissions, in octal. Default: \(defaultMode)."),
-        SpecField("content", \.content, .text, "The file's text."),
+        SpecField("mode", \.mode, .text, "The file's permissions, in octal. Default: \(defaultMode), or \(secretMode) for a secret file."),
+        SpecField("content", \.publicContent, .text, "The file's text."),
         SpecField(
             "source", \.source, .text, "Instead of content: a file in the spec's folder or below it. Read once and kept as `content`."),
+        SpecField(
+            "secret", \.isSecret, .flag, where: { isSecret, _ in isSecret },
+            "Whether the content is stored with the cluster's encrypted secrets instead of in the spec. Default: false."),
+        SpecField(
+            "secretVersion", \.secretVersion,
+            .text(
+                like: "^[0-9a-f]{\(versionDigits)}$",
+                accepted: { $0.utf8.count == FileSpec.versionDigits && $0.utf8.allSatisfy("0123456789abcdef".utf8.contains) },
+                explain: { _ in SpecTextProblem("this is not a version that Slipway has assigned", "leave secretVersion out") }),
+            "The stored content of a secret file. Slipway sets it. Absent, and without source or content: as before."),
     ]
+
+    private var publicContent: String? {
+        get { isSecret ? nil : content }
+        set { content = newValue ?? "" }
+    }
 }

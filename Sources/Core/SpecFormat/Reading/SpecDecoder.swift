@@ -72,9 +72,9 @@ public enum SpecDecoder {
         do {
             layers = try SpecLayers(inputs)
         } catch {
-            return .failure(error)
+            return .failure(SpecDiagnostics(SecretExcerpts.hidden(in: error.diagnostics, of: inputs)))
         }
-        func shown(_ diagnostics: [Diagnostic]) -> [Diagnostic] { diagnostics.map(layers.placed) }
+        func shown(_ diagnostics: [Diagnostic]) -> [Diagnostic] { SecretExcerpts.hidden(in: diagnostics.map(layers.placed), of: inputs) }
         var reader = SpecReader(layers)
         reader.resolveHost = resolveHost
         guard var draft = reader.cluster(layers.root) else {
@@ -89,7 +89,11 @@ public enum SpecDecoder {
             locator: FindingLocator(file: inputs.first?.name, lines: layers.lines, marks: reader.marks, pieces: reader.pieces))
         return assembly.result(expectedName: expectedName, instanceTypes: instanceTypes)
             .map { ValidatedSpec(cluster: $0.cluster, warnings: shown($0.warnings)) }
-            .mapError { SpecDiagnostics(shown($0.diagnostics)) }
+            .mapError { found in
+                var found = found
+                found.diagnostics = shown(found.diagnostics)
+                return found
+            }
     }
 
     public static func decode(

@@ -10,7 +10,9 @@ struct SpecMerge {
     private static let directive = "$patch"
 
     /// The fields of a list's items that exclude each other, by list. Setting one discards the others.
-    private static let alternatives: [String: Set<String>] = ["manifests": ["files", "content"], "files": ["content", "source"]]
+    private static let alternatives: [String: Set<String>] = [
+        "manifests": ["files", "content"], "files": ["content", "source", "secretVersion"],
+    ]
 
     private static let documentFields = [
         FieldOutline(key: "metadata", schema: .null, fields: FieldNames.metadata.map { FieldOutline(key: $0, schema: .null) }),

@@ -1,7 +1,7 @@
 import ClusterModel
 
 extension SpecReader {
-    /// Replaces the `source` of each file for nodes with its content.
+    /// Replaces the `source` of each file for nodes with its content, and moves secret content to where it is never printed or stored.
     mutating func fillFiles(_ spec: inout ClusterSpec, read: SpecDecoder.SourceReader) {
         var total = 0
         if var defaults = spec.nodeDefaults {
@@ -24,10 +24,18 @@ extension SpecReader {
                 report(source, "the file has both 'source' and 'content'", suggestion: "keep one of them")
             } else if let path = written.source {
                 file.content = text(at: path, for: source, total: &total, read: read) ?? ""
-            } else if !isGiven(content), !isGiven(source) {
+            } else if !isGiven(content), !isGiven(source), !file.isSecret {
                 report(
                     content, marks[content] == nil ? "'\(content)' is missing" : "'content' has no value",
                     suggestion: "source: FILE, content: TEXT, or content: '' for an empty file")
+            }
+            if file.isSecret, isGiven(content) || isGiven(source) {
+                // An empty secret is what a CI job writes when its variable isn't set.
+                let field = isGiven(source) ? source : content
+                if file.content.isEmpty, !unreadable.contains(field) {
+                    report(field, "the secret file is empty", suggestion: "give it its content")
+                }
+                (file.secretContent, file.content, file.secretVersion) = (Secret(file.content), "", nil)
             }
             return file
         }

@@ -12,6 +12,14 @@ extension FileStateStore {
         return try await BlockingWork.run { try files.read(folder.secretsCopy) }
     }
 
+    public func seal(_ values: [String: Secret], cluster: String) async throws -> (sealed: [UInt8], key: KeyInfo) {
+        let folder = try folder(cluster)
+        return try await BlockingWork.run {
+            let seal = try self.seal(for: cluster, in: folder)
+            return (try SecretsDocument(sealing: values, lineage: SecretsDocument.noLineage, with: seal).bytes(), seal.use)
+        }
+    }
+
     public func resealSecrets(_ sealed: [UInt8], cluster: String) async throws -> (sealed: [UInt8], key: KeyInfo) {
         try await BlockingWork.run { try key.reseal(sealed, cluster: cluster, files) }
     }

@@ -7,6 +7,11 @@ extension S3StateStore {
 
     public func spareSecrets(_ cluster: String) async throws -> [UInt8]? { try await objects.get(try keys(cluster).secretsCopy)?.bytes }
 
+    public func seal(_ values: [String: Secret], cluster: String) async throws -> (sealed: [UInt8], key: KeyInfo) {
+        let seal = try await self.seal(for: cluster, own: try await sealedSecrets(cluster))
+        return (try SecretsDocument(sealing: values, lineage: SecretsDocument.noLineage, with: seal).bytes(), seal.use)
+    }
+
     public func resealSecrets(_ sealed: [UInt8], cluster: String) async throws -> (sealed: [UInt8], key: KeyInfo) {
         try await BlockingWork.run { [key] in try key.reseal(sealed, cluster: cluster) }
     }

@@ -7,6 +7,8 @@ struct SecretsDocument: Codable, Sendable {
     /// The newest version. Documents without an envelope are still written as version 1, so that older releases can read them.
     static let formatVersion = 2
     private static let versionWithoutEnvelope = 1
+    /// The lineage of values that aren't a cluster's secrets, so that no state accepts them as its own.
+    static let noLineage = "none"
 
     var formatVersion: Int
     /// The lineage, in plaintext so that the secrets can be opened when the state is lost.

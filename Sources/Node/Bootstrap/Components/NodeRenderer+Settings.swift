@@ -55,9 +55,8 @@ extension NodeRenderer {
                     cause: "Slipway writes \(file.path) itself, or its mode is invalid", hint: "remove it from the spec's files")
             }
             let users = settings.services(reading: file.path)
-            add(
-                NodeFile(
-                    file.path, mode: mode, content: .text(file.content), effect: users.isEmpty ? .nothing : .restart(users), part: .pool))
+            let content: FileContent = file.isSecret ? .secret(.file(file.secretVersion ?? "")) : .text(file.content)
+            add(NodeFile(file.path, mode: mode, content: content, effect: users.isEmpty ? .nothing : .restart(users), part: .pool))
         }
         if let script = settings.setupScript {
             add(NodeFile(SetupScript.path, mode: 0o700, content: .text(script), effect: .nothing, part: .pool))
