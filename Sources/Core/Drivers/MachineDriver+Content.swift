@@ -80,7 +80,8 @@ extension MachineDriver {
     func deliver(_ content: NodeContent, of input: NodeContentInput, change: SettingsChange?, _ delivery: Delivery, context: StepContext)
         async throws
     {
-        let (machine, state, secrets, facts) = (delivery.machine, delivery.state, delivery.secrets, delivery.facts)
+        let (machine, state, facts) = (delivery.machine, delivery.state, delivery.facts)
+        let secrets = try delivery.secrets.including(input.settings.files)
         let kept = try await keptCertificates(
             content, facts: facts, secrets: secrets, on: machine, state: state, context: context)
         let keptNames = Set(kept.map(\.name))

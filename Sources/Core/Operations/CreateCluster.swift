@@ -28,7 +28,8 @@ public struct CreateCluster: Sendable {
     private func create(_ wanted: Cluster, yes: Bool, preview: @Sendable (Plan) -> Void) async throws -> OperationResult {
         let result: OperationResult? = try await context.locked(wanted.name, "create") { session in
             let (stored, previewed) = (await session.state?.desired, try await context.isOnlyPreviewed(await session.state))
-            let cluster = try await RunContext.waiting { try await resolved(wanted, stored: previewed ? nil : stored, yes: yes) }
+            let filled = try await RunContext.waiting { try await resolved(wanted, stored: previewed ? nil : stored, yes: yes) }
+            let cluster = try await context.versioningSecretFiles(in: filled)
             if previewed, let stored, try await forget(stored, for: cluster, in: session) { return nil }
             let isNew = await session.state == nil
             // Don't store a cluster that can't be created here.
@@ -42,7 +43,8 @@ public struct CreateCluster: Sendable {
             if isNew { try await ImageStore(cluster.name, in: context.store).check(cluster) }
             try await store(cluster, in: session)
             let run = PlanRun(
-                command: .create(isNew: isNew), planners: [{ open, desired, _ in try await open.plan(desired, intent: .create) }])
+                command: .create(isNew: isNew), planners: [{ open, desired, _ in try await open.plan(desired, intent: .create) }],
+                desired: { $0.desired.attaching(secretContents: cluster.spec.secretContents) })
             return try await context.execute(run, in: session, yes: yes, preview: preview).finalResult
         }
         // A nil result means that the previewed spec was removed, so start over.

@@ -32,7 +32,9 @@ enum StoredSpec {
     static func printChanges(by file: Cluster?, context: OperationContext, console: Console) async {
         // With --recover, there is no state to compare with yet.
         guard context.recovery == nil, let file, let state = try? await context.store.readState(file.name) else { return }
-        let differences = SpecDiff.differences(old: state.desired, new: file.resolved(as: state.desired).keepingHostKeys(of: state))
+        // The command itself reports missing content.
+        guard let wanted = try? await context.versioningSecretFiles(in: file.resolved(as: state.desired)) else { return }
+        let differences = SpecDiff.differences(old: state.desired, new: wanted.keepingHostKeys(of: state))
         guard !differences.isEmpty else { return }
         console.say((["the file changes the spec:"] + differences.map { "  \($0)" }).joined(separator: "\n"))
     }

@@ -48,6 +48,7 @@ extension RestoreCluster {
     func begin(_ name: String, as original: Original, spec: Cluster?, yes: Bool) async throws {
         var desired = try spec.map { try Self.copySpec($0, of: original.record.desired) } ?? original.record.desired
         desired.metadata.name = name
+        desired = desired.versioningSecretFiles(with: original.secrets)
         // Two clusters cannot share a DNS name, so the original keeps it.
         if let dnsName = desired.spec.cloud.settings.dnsName, dnsName == original.record.desired.spec.cloud.settings.dnsName {
             desired.spec.cloud = desired.spec.cloud.withoutCustomAPIName
@@ -65,6 +66,7 @@ extension RestoreCluster {
         }
         if desired.spec.cloud.provider.traits.usesExistingHosts { try await checkHosts(of: desired, isOwnSpec: spec != nil) }
         let secrets = try original.secrets.forCopy(named: name, now: context.run.now(), keepsTokens: desired.spec.hasNonExpiringTokens)
+            .including(desired.spec.secretFiles)
         var state = ClusterState(lineage: UUID().uuidString.lowercased(), uid: context.run.randomHex(8), desired: desired)
         state.restoring = RestoreRecord(
             id: RestoreRecord.newID(context.run), backup: original.record.id, from: original.record.cluster.name)
