@@ -14,7 +14,7 @@ public struct ApplyPlan: Sendable {
         return try await context.locked(name, "plan") { session in
             let state = try await session.known()
             let wanted = try await context.identifyingMovedHosts(in: (spec ?? state.desired).resolved(as: state.desired), state: state)
-            let desired = try await context.readingMirrorVersions(of: wanted, state: state)
+            let desired = try await context.versioningSecretFiles(in: context.readingMirrorVersions(of: wanted, state: state))
             return try await ClusterSession.open(context, session, place: session.known().place(towards: desired)) { open in
                 // Without the check, the plan would take hosts that refuse the login for hosts that are down.
                 if open.cloud.provider.traits.usesExistingHosts, !state.machines.isEmpty {
@@ -22,6 +22,7 @@ public struct ApplyPlan: Sendable {
                 }
                 var file = try await planned(towards: desired, by: open, drain: drain)
                 file.plan.location = await open.location(of: state, region: desired.spec.cloud.place.region)
+                file.secretFiles = try await context.sealSecretFiles(of: desired)
                 return file
             }
         }
@@ -33,13 +34,14 @@ public struct ApplyPlan: Sendable {
         _ file: PlanFile, opensToWorld: Bool = false, yes: Bool, preview: @Sendable (Plan) -> Void
     ) async throws -> OperationResult {
         let name = file.plan.cluster.name
+        let desired = try await context.openSecretFiles(file.secretFiles, into: file.desired)
         let run = PlanRun(
             command: .apply(planDigest: try file.digest), planners: [{ open, _, before in try await same(file, by: open, before: before) }],
             desired: { state in
                 guard state.lineage == file.lineage else {
                     throw refusal(of: file, "the plan was created for another cluster of that name")
                 }
-                return file.desired
+                return desired
             }, drain: file.drain ?? DrainOverrides(), consents: opensToWorld ? [.openToWorld] : [])
         return try await context.execute(run, on: name, yes: yes, preview: preview).finalResult
     }

@@ -24,6 +24,8 @@ public struct PlanFile: Codable, Sendable, Equatable {
     public var stored: Cluster
     /// The desired spec, which `apply` stores.
     public var desired: Cluster
+    /// The content of new secret files, encrypted with the store's key.
+    public var secretFiles: String?
     public var plan: Plan
     /// The drain options, or nil if none were given.
     public var drain: DrainOverrides?

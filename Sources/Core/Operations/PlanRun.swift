@@ -57,6 +57,7 @@ extension OperationContext {
         let applied = command.isNarrow ? try await AppliedSpec.read(for: stored, in: store) : nil
         let state = applied.map { stored.showing($0.cluster) } ?? stored
         var desired = try run.desired(state)
+        if command.appliesSpec { desired = try await versioningSecretFiles(in: desired) }
         let hidesStoredSpec: Bool = command.isNarrow && desired != stored.desired
         let session: any StateSession = hidesStoredSpec ? AppliedSpecSession(session, stored: stored, showing: desired) : session
         if state.desired != stored.desired { say("the stored spec has changes that stay pending: slipway update cluster \(state.name)") }
@@ -129,6 +130,7 @@ struct Phases {
         try await reportNewAPIURL(replacing: formerURL)
         try await verifyDNSReset()
         try await warnOfAddressConflict(after: results.map(\.plan))
+        if command.appliesSpec { try await open.dropUnusedSecretFiles() }
         return results
     }
 
@@ -203,6 +205,7 @@ struct Phases {
         try await open.prepareEtcdUpgrade(to: desired, for: plan)
         if command.appliesSpec { try await AppliedSpec.begin(desired, on: try await session.known(), in: open.context.store) }
         if let digest = command.savedPlan { try await session.record(.planBegun(digest)) }
+        if command.appliesSpec { try await open.saveSecretFiles(of: desired) }
         if command.appliesSpec, try await session.known().desired != desired { try await session.record(.desired(desired)) }
         let state = try await session.known()
         if command.rollsAll, !plan.isEmpty, state.rolling == nil { try await session.record(.rolling(state.highWater)) }
