@@ -1,0 +1,123 @@
+import ClusterModel
+import Foundation
+import SimulatedCloud
+import StateStore
+import TestSupport
+import Testing
+
+/// Plants secret files, and searches every output and stored file for them.
+@Suite struct SecretFileTests {
+    private static let path = "/etc/app/token"
+    private static let tokens = ["first-7f3a9c1e5b2d8046-planted", "second-c04e61b7a9f3d285-planted", "third-95d1e8b3c7a0f642-planted"]
+    private static let base = """
+        apiVersion: slipway.dev/v1alpha1
+        kind: Cluster
+        metadata: {name: demo}
+        spec: {cloud: {provider: local}, assets: {source: /mirror}}
+
+        """
+    private static let forms: [Data] = tokens.flatMap { token in
+        SecretEncodings.of(Array(token.utf8)) + [Data(SimulatedFile(token).sha256.prefix(16).utf8)]
+    }
+
+    /// Returns the options for a spec whose nodes have this token.
+    private func spec(_ shell: Shell, token: Int, more: String = "") throws -> [String] {
+        _ = try shell.write(Self.tokens[token], to: "token")
+        let later = "spec: {nodeDefaults: {files: [{path: \(Self.path), source: token, secret: true}]\(more)}}"
+        return ["-f", try shell.write(Self.base, to: "base.yaml"), "-f", try shell.write(later, to: "later.yaml")]
+    }
+
+    private func expectClean(_ data: Data, _ place: String) {
+        #expect(!Self.forms.contains { data.range(of: $0) != nil }, "a secret is in \(place)")
+    }
+
+    @discardableResult
+    private func run(_ shell: Shell, _ arguments: [String], code: Int32 = 0) async throws -> String {
+        let run = await shell.run(arguments)
+        try #require(run.code == code, "\(arguments): \(run)")
+        expectClean(Data((run.output + run.messages).utf8), "the output of \(arguments)")
+        return run.output + run.messages
+    }
+
+    private func expectCleanFiles(_ shell: Shell) throws {
+        for path in try FileManager.default.subpathsOfDirectory(atPath: shell.folder) where path != "token" {
+            expectClean(FileManager.default.contents(atPath: "\(shell.folder)/\(path)") ?? Data(), path)
+        }
+    }
+
+    private func nodesHave(_ token: Int, _ shell: Shell) -> Bool {
+        let wanted = SimulatedFile(Self.tokens[token])
+        return shell.simulator.with { !$0.machines.isEmpty && $0.machines.values.allSatisfy { $0.files[Self.path] == wanted } }
+    }
+
+    /// Returns the tokens that the cluster's secrets have.
+    private func stored(_ shell: Shell) async throws -> [Int] {
+        let values = Array((try await shell.stateStore.readSecrets("demo") ?? [:]).values)
+        return Self.tokens.indices.filter { values.contains(Secret(Self.tokens[$0])) }
+    }
+
+    @Test func contentReachesOnlyTheNodesAndTheSecrets() async throws {
+        try await Shell.with { shell in
+            let (create, update, plan) = (["create", "cluster"], ["update", "cluster", "demo"], "\(shell.folder)/demo.plan")
+            try await run(shell, create + spec(shell, token: 0) + ["--dry-run", "-o", "json"])
+            try await run(shell, create + spec(shell, token: 0))
+            #expect(try await stored(shell) == [])
+            #expect(try await run(shell, update + ["--yes"], code: 65).contains(Self.path))
+            try await run(shell, create + spec(shell, token: 0) + ["--yes"])
+            #expect(nodesHave(0, shell))
+            try await run(shell, update + spec(shell, token: 0) + ["--detailed-exit-code"])
+
+            // Neither the printed spec nor one without the version changes anything.
+            let printed = await shell.run("get", "spec", "demo").output
+            for text in [printed, printed.replacing(/\n +secretVersion: .*/, with: "")] {
+                #expect(try await run(shell, ["replace", "-f", shell.write(text, to: "printed.yaml")]).contains("no changes"))
+            }
+
+            try await run(shell, ["plan", "cluster", "--out", plan, "--detailed-exit-code"] + spec(shell, token: 1), code: 2)
+            #expect(try await stored(shell) == [0])
+            try FileManager.default.removeItem(atPath: "\(shell.folder)/token")
+            try await run(shell, ["apply", plan, "--yes"])
+            #expect(nodesHave(1, shell))
+            #expect(try await stored(shell) == [1])
+
+            try FileManager.default.removeItem(atPath: "\(shell.folder)/state/demo/secrets.enc")
+            try await run(shell, update + ["--recover", "--yes"])
+            #expect(try await stored(shell).contains(1))
+
+            try await run(shell, ["backup", "cluster", "demo"])
+            try await run(shell, ["state", "pull", "demo"])
+            _ = try await shell.report()
+
+            let failure = try await run(shell, update + spec(shell, token: 2, more: ", setupScript: 'false'") + ["--yes"], code: 1)
+            #expect(failure.contains("setup.log") && nodesHave(1, shell), "\(failure)")
+
+            try await run(shell, update + ["-f", "\(shell.folder)/base.yaml", "--yes"])
+            #expect(try await stored(shell) == [])
+            try expectCleanFiles(shell)
+        }
+    }
+
+    @Test func aSavedPlanCreatesTheCluster() async throws {
+        try await Shell.with { shell in
+            let plan = "\(shell.folder)/demo.plan"
+            try await run(shell, ["plan", "cluster", "--create", "--out", plan] + spec(shell, token: 0))
+            #expect(try await stored(shell) == [])
+            try await run(shell, ["apply", plan, "--yes"])
+            #expect(nodesHave(0, shell))
+            try expectCleanFiles(shell)
+        }
+    }
+
+    @Test(arguments: [
+        ("content: TOKEN, mode: '0644'", "every user"), ("content: TOKEN, mdoe: 1", "unknown key"), ("content: TOKEN, [", "later.yaml:"),
+        ("content: ''", "is empty"), ("content: TOKEN, secretVersion: 1", "not a version"),
+    ]) func errorsDoNotQuoteTheContent(_ fields: String, _ words: String) async throws {
+        try await Shell.with { shell in
+            var shell = shell
+            shell.width = 200
+            let later = "spec: {controlPlane: {files: [{path: /etc/a, secret: true, \(fields.replacing("TOKEN", with: Self.tokens[0]))}]}}"
+            let files = ["-f", try shell.write(Self.base, to: "base.yaml"), "-f", try shell.write(later, to: "later.yaml")]
+            #expect(try await run(shell, ["validate", "spec"] + files, code: 65).contains(words))
+        }
+    }
+}
