@@ -101,7 +101,7 @@ extension SpecRules {
                     Finding(
                         severity: .warning, path: item.field("content"),
                         message: "the spec is stored unencrypted, and this is a private key",
-                        suggestion: "fetch it from a secret store in setupScript", hidesSource: true))
+                        suggestion: "add secret: true to the file", hidesSource: true))
             }
             if file.permissions == nil {
                 error(item.field("mode"), "\(TerminalText.quoted(file.mode ?? "")) is not a valid mode", "octal, for example 0600 or 0755")
