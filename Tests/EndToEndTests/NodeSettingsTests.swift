@@ -47,6 +47,8 @@ struct NodeSettingsTests {
             try await update(store, 1, "components.apiServer.flags.audit-policy-file=", "components.scheduler.flags.config=/etc/missing")
                 .expectErrors(contain: "kube-scheduler", "previous")
 
+            try await deliverSecretFile(cluster, to: workers[1])
+
             try await update(
                 store, 0, "components=", "pools.nodes.kubelet=", "pools.nodes.files=", "pools.nodes.setupScript=", "podSecurity=",
                 "controlPlane.setupScript=")
@@ -132,6 +134,39 @@ struct NodeSettingsTests {
         try await store.run(
             "kubectl",
             ["--context", Self.name, "--namespace", namespace, "run", "root", "--image=none", "--privileged", "--dry-run=server"])
+    }
+
+    /// Merges a second spec with a secret file for every node, undoes a bad change of it, and takes it away again.
+    private func deliverSecretFile(_ cluster: TwoZoneCluster, to worker: String) async throws {
+        let (store, folder) = (cluster.store, cluster.harness.folder)
+        let (first, second) = ("planted-\(UUID().uuidString)", "planted-\(UUID().uuidString)")
+        func apply(_ token: String, script: String, status: Int32) async throws {
+            let defaults = "{files: [{path: /etc/app/token, source: token, secret: true}], setupScript: '\(script)'}"
+            try Data("\u{FEFF}\(token)\r\n".utf8).write(to: URL(filePath: "\(folder)/token"))
+            try Data("spec: {nodeDefaults: \(defaults)}".utf8).write(to: URL(filePath: "\(folder)/secret.yaml"))
+            let result = try await store.slipway("update", "cluster", "-f", "\(folder)/base.yaml", "-f", "\(folder)/secret.yaml", "--yes")
+                .expect(status)
+            try check(!(result.output + result.errors).contains(token), "the output has the secret")
+        }
+        // The scheduler's flag from the last step is still pending.
+        try await update(store, 0, "components.scheduler=")
+        let spec = try await store.slipway("get", "spec", Self.name).expect(0).output
+        try Data(spec.utf8).write(to: URL(filePath: "\(folder)/base.yaml"))
+        try await apply(first, script: "exit 0", status: 0)
+        try await apply(second, script: "cat /etc/app/token; false", status: 1)
+        let expected = "600 " + Data("\u{FEFF}\(first)\r\n".utf8).base64EncodedString()
+        let search = """
+            sum=$(sha256sum </etc/app/token | cut -c 1-64)
+            find /etc /run/slipway /opt/slipway/libexec /var/log -type f -perm -004 -exec grep -lse planted- -e "$sum" {} + || :
+            """
+        for machine in [Self.controlPlane, worker] {
+            let found = try await store.on(machine, of: Self.name, "echo $(stat -c %a /etc/app/token) $(base64 -w0 /etc/app/token)")
+            try check(found.hasPrefix(expected), "\(machine) doesn't have the first content with mode 600")
+            let readable = try await store.on(machine, of: Self.name, search)
+            try check(readable.allSatisfy(\.isWhitespace), "every user can read the secret or its digest in \(readable)")
+        }
+        try await update(store, 0, "nodeDefaults=")
+        _ = try await store.on(worker, of: Self.name, "test ! -e /etc/app/token")
     }
 
     @discardableResult
