@@ -97,13 +97,27 @@ import Testing
         }
     }
 
-    @Test func aSavedPlanCreatesTheCluster() async throws {
+    @Test func aSavedPlanCreatesTheClusterAndABackupCopiesIt() async throws {
         try await Shell.with { shell in
             let plan = "\(shell.folder)/demo.plan"
             try await run(shell, ["plan", "cluster", "--create", "--out", plan] + spec(shell, token: 0))
             #expect(try await stored(shell) == [])
             try await run(shell, ["apply", plan, "--yes"])
-            #expect(nodesHave(0, shell))
+            try await run(shell, ["backup", "cluster", "demo"])
+            try await run(shell, ["restore", "cluster", "copy", "--from", "demo", "--yes"])
+            #expect(shell.simulator.with { $0.machines.count } == 4 && nodesHave(0, shell))
+            try expectCleanFiles(shell)
+        }
+    }
+
+    @Test func terraformGetsOnlyTheEntry() async throws {
+        try await Shell.with { shell in
+            let aws = "spec: {cloud: {provider: aws}, access: {api: [10.0.0.0/8], ssh: [10.0.0.0/8]}, controlPlane: {zones: [us-east-1a]}}"
+            let files = try spec(shell, token: 0) + ["-f", shell.write(aws, to: "aws.yaml"), "-f", "-"]
+            let arguments = ["plan", "cluster", "--target", "terraform", "--out", "\(shell.folder)/network"] + files
+            let run = await shell.run(arguments, input: "spec: {assets: null}")
+            try #require(run.code == 0, "\(run)")
+            #expect(try String(contentsOfFile: "\(shell.folder)/network/main.tf", encoding: .utf8).contains(Self.path))
             try expectCleanFiles(shell)
         }
     }

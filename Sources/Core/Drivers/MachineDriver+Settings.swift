@@ -31,7 +31,7 @@ extension MachineDriver {
         let output: [String] =
             try await secretsCache.secrets().files.isEmpty
             ? (result.text + result.errorText).split(separator: "\n").map { TerminalText.clean(String($0)) }
-            : ["its output may contain secret files, so it is only in /run/slipway/setup.log on the machine"]
+            : ["see /run/slipway/setup.log on the machine; it may show secret files"]
         throw SlipwayError(
             .failed, at: Address(.host, machine), doing: "running setupScript",
             cause: isLate
