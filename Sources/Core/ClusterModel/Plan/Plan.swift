@@ -38,10 +38,12 @@ public struct Plan: Codable, Sendable, Equatable {
     public var outages: [Outage]?
     /// The losses that the user has allowed. Nil if there are none.
     public var consents: [Consent]?
+    /// Set only in the preview of a saved plan that covers later phases too.
+    public var limits: PlanLimits?
 
     private enum CodingKeys: String, CodingKey {
         case formatVersion, intent, cluster, steps, tokens, warnings, notes, deletesVolumes, needsRoll, givesHostsBack, networkSummary
-        case deferrals, forecast, opensTheWay, location, outages, consents
+        case deferrals, forecast, opensTheWay, location, outages, consents, limits
     }
 
     public init(
