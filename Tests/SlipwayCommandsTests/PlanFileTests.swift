@@ -138,7 +138,7 @@ import Testing
             #expect(await shell.run("apply", file, "--yes").code == 66)
             #expect(await shell.run(LifecycleTests.create).code == 0)
             let run = await shell.run("apply", file, "--yes")
-            #expect(run.code == 77 && run.messages.replacing(/\s+/, with: " ").contains("another cluster of that name"))
+            #expect(run.code == 77 && run.messages.replacing(/\s+/, with: " ").contains("a later plan or create has replaced"))
             #expect(shell.simulator.isEmpty)
         }
     }

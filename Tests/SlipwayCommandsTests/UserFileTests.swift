@@ -40,14 +40,16 @@ import Testing
         }
     }
 
-    @Test func planFollowsSymlinksAndKeepsPermissions() async throws {
+    @Test func planFollowsSymlinksAndIsPrivate() async throws {
         try await Shell.withCluster { shell in
             let real = try shell.write("old", to: "real.plan")
             chmod(real, 0o640)
             symlink("real.plan", "\(shell.folder)/link.plan")
             #expect(await shell.run("plan", "cluster", "demo", "--out", "\(shell.folder)/link.plan").code == 0)
             #expect(try status("\(shell.folder)/link.plan").st_mode & S_IFMT == S_IFLNK)
-            #expect(try text(real).contains("\"plan\"") && status(real).st_mode & 0o777 == 0o640)
+            #expect(try text(real).contains("\"plan\"") && status(real).st_mode & 0o777 == 0o600)
+            #expect(await shell.run("plan", "cluster", "demo", "--out", "\(shell.folder)/new.plan").code == 0)
+            #expect(try status("\(shell.folder)/new.plan").st_mode & 0o777 == 0o600)
         }
     }
 

@@ -16,6 +16,8 @@ struct ClusterMetadata: Codable, Equatable, Sendable {
     var upgradeTarget: KubernetesVersion?
     /// The applications that `start` has to bring back. See `StoppedApplications`.
     var stoppedApplications: [Application]?
+    /// The progress of the saved plan with limits that was started last.
+    var planProgress: PlanProgress?
     /// The store that the cluster was moved here from, and when. A cloud may show the previous tags for a while.
     var movedFrom: String?
     var movedAt: Date?

@@ -30,6 +30,10 @@ struct ClusterSession: Sendable {
         private(set) var drain = DrainOverrides()
         /// The applications that were running when the command first read the pods.
         private(set) var runningApplications: Set<Application>?
+        /// The saved plan whose limits apply to this session.
+        private(set) var review: PlanReview?
+
+        func track(_ review: PlanReview) { self.review = review }
 
         func track(_ observation: Observation) {
             self.observation = observation
@@ -174,10 +178,11 @@ struct ClusterSession: Sendable {
         }
     }
 
-    /// Audits a plan against the observation that it was based on.
+    /// Audits a plan against the observation that it was based on, and against the limits of a saved plan.
     func audit(_ plan: Plan, towards desired: Cluster? = nil, permissions: Permissions) async throws -> AuditedPlan {
-        try AuditedPlan(
-            plan, state: try await session.known(), desired: desired, observation: try await lastObservation(), permissions: permissions)
+        let (state, seen) = (try await session.known(), try await lastObservation())
+        try await memory.review?.check(plan, seen: seen)
+        return try AuditedPlan(plan, state: state, desired: desired, observation: seen, permissions: permissions)
     }
 
     func clusterAccess(_ state: ClusterState) async throws -> any ClusterAccess { try await clients.api.access(state) }

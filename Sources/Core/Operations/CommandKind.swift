@@ -7,6 +7,8 @@ enum CommandKind: Equatable {
     case create(isNew: Bool)
     case update
     case apply(planDigest: String)
+    /// A saved plan with limits.
+    case applyPhases(planDigest: String)
     case roll(RollSelection)
     case upgrade
     case reconcile
@@ -28,7 +30,7 @@ enum CommandKind: Equatable {
         switch self {
         case .create: "create"
         case .update, .deletePool: "update"
-        case .apply: "apply"
+        case .apply, .applyPhases: "apply"
         case .roll, .deleteMachine: "rolling-update"
         case .upgrade: "upgrade"
         case .reconcile: "reconcile"
@@ -48,7 +50,7 @@ enum CommandKind: Equatable {
         case .stop, .start: []
         case .patch: [.rollMachines]
         case .create, .update, .apply, .rotateKeys, .restore, .delete, .deletePool: [.removeMachines]
-        case .roll, .upgrade, .reconcile: [.removeMachines, .rollMachines, .introduceRelease]
+        case .applyPhases, .roll, .upgrade, .reconcile: [.removeMachines, .rollMachines, .introduceRelease]
         case .rotateMachines, .deleteMachine, .keeper(.hung): [.removeMachines, .rollMachines]
         case .keeper(let repair): repair.scales ? [.removeMachines, .scaleDown] : [.removeMachines]
         }
@@ -57,7 +59,7 @@ enum CommandKind: Equatable {
     /// Whether the command makes its spec the stored one. The others work with the machines as they are.
     var appliesSpec: Bool {
         switch self {
-        case .create, .update, .apply, .roll, .upgrade, .reconcile, .rotateKeys, .rotateMachines, .restore: true
+        case .create, .update, .apply, .applyPhases, .roll, .upgrade, .reconcile, .rotateKeys, .rotateMachines, .restore: true
         case .patch, .stop, .start, .delete, .deleteMachine, .deletePool, .keeper: false
         }
     }
@@ -66,7 +68,7 @@ enum CommandKind: Equatable {
     var isNarrow: Bool {
         switch self {
         case .patch, .start, .deleteMachine, .deletePool: true
-        case .create, .update, .apply, .roll, .upgrade, .reconcile, .rotateKeys, .rotateMachines, .restore: false
+        case .create, .update, .apply, .applyPhases, .roll, .upgrade, .reconcile, .rotateKeys, .rotateMachines, .restore: false
         // These install nothing, and the keeper repairs nothing while changes are pending.
         case .stop, .delete, .keeper: false
         }
@@ -75,7 +77,7 @@ enum CommandKind: Equatable {
     /// Whether a successful run also completes a restore that was interrupted.
     var finishesRestore: Bool {
         switch self {
-        case .update, .restore, .roll, .upgrade, .reconcile: true
+        case .update, .applyPhases, .restore, .roll, .upgrade, .reconcile: true
         case .create, .apply, .rotateKeys, .rotateMachines, .patch, .stop, .start, .delete, .deleteMachine, .deletePool, .keeper: false
         }
     }
@@ -83,7 +85,7 @@ enum CommandKind: Equatable {
     /// Whether the command waits for applications after its last step, and fails if one stays down.
     var awaitsApplications: Bool {
         switch self {
-        case .create, .update, .apply, .roll, .upgrade, .reconcile, .rotateKeys, .rotateMachines, .restore: true
+        case .create, .update, .apply, .applyPhases, .roll, .upgrade, .reconcile, .rotateKeys, .rotateMachines, .restore: true
         case .patch, .start, .deleteMachine, .deletePool: true
         case .stop, .delete: false
         // Waiting would hold the lock and delay other repairs, and a failure would count against a repair that has worked.
@@ -94,8 +96,16 @@ enum CommandKind: Equatable {
     /// Whether the cloud's preflight checks run first. They don't matter to commands that create nothing.
     var checksCloud: Bool { ![.create(isNew: true), .patch, .stop, .delete, .keeper(.shrink)].contains(self) }
 
-    /// The digest of the saved plan. Such a plan was reviewed as it is, so it is never planned again.
-    var savedPlan: String? { if case .apply(let digest) = self { digest } else { nil } }
+    /// The digest of the saved plan that the command applies.
+    var planDigest: String? {
+        switch self {
+        case .apply(let digest), .applyPhases(let digest): digest
+        default: nil
+        }
+    }
+
+    /// Whether the steps themselves were reviewed, so that they are never planned again.
+    var hasFixedSteps: Bool { if case .apply = self { true } else { false } }
 
     /// Whether every machine is replaced, whether or not it differs from the spec.
     var rollsAll: Bool { self == .roll(.all) || self == .rotateMachines }
@@ -104,7 +114,8 @@ enum CommandKind: Equatable {
     func commandAcceptingLosses(on cluster: String) -> String? {
         switch self {
         case .create, .restore, .start: "slipway update cluster \(cluster) --yes"
-        case .apply: "slipway plan cluster \(cluster) --out FILE"
+        // A saved plan knows the command that created it.
+        case .apply, .applyPhases: nil
         case .keeper: "slipway reconcile cluster \(cluster) --yes"
         case .update, .roll, .upgrade, .reconcile, .rotateKeys, .rotateMachines, .patch, .stop, .delete, .deleteMachine, .deletePool: nil
         }

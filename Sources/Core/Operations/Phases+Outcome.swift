@@ -22,7 +22,7 @@ extension Phases {
         switch run.command {
         case .create, .update, .apply, .rotateKeys, .restore, .patch, .deleteMachine, .deletePool: .stepsOnly
         case .roll(let selection): .rolled(selection)
-        case .upgrade, .reconcile, .rotateMachines: .rolled(.differing)
+        case .applyPhases, .upgrade, .reconcile, .rotateMachines: .rolled(.differing)
         case .stop: .allStopped
         case .start: .allRunning
         // A delete has no state left to compare with, and the keeper observes again in its next round.

@@ -40,7 +40,7 @@ extension Phases {
                 try await open.checkRemovedAPIs(of: desired, run: run)
                 plan.notes = ["a backup is taken before the first machine gets the new release"] + (plan.notes ?? [])
             }
-            if run.command.savedPlan == nil {
+            if !run.command.hasFixedSteps {
                 forecast.unknown += (plan.deferrals?.map(\.explanation) ?? []).filter { !forecast.unknown.contains($0) } + run.unplanned
             }
             if forecast != Forecast() { plan.forecast = forecast }
@@ -61,10 +61,10 @@ extension Phases {
     /// Refuses a command whose later roll would lose pods or lacks a permission, before the command has changed anything.
     /// - Returns: that roll, or nil if it can't be planned yet.
     @discardableResult
-    func checkLaterRoll() async throws -> Plan? {
+    func checkLaterRoll() async throws -> AuditedPlan? {
         guard case .success(let roll) = try await laterRoll() else { return nil }
-        try await open.refuseLosses(roll.plan, accepting: nil)
-        return roll.plan
+        try await open.refuseLosses(roll.plan, accepting: run.savedPlan?.planCommand)
+        return roll
     }
 
     /// Plans the command's later roll now, or returns a blocker that earlier phases may still remove. Returns nil if there is no roll.

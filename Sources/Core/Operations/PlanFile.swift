@@ -4,13 +4,16 @@ public import Foundation
 public import Planning
 import SpecFormat
 
-/// A saved plan that can be reviewed and applied later: the steps, the desired spec, and the state it was based on. Contains no secrets.
+/// A saved plan that can be reviewed and applied later: the steps, the desired spec, and the state it was based on. It has nothing from
+/// the encrypted secrets, but it does have the spec's scripts and ordinary files.
 public struct PlanFile: Codable, Sendable, Equatable {
-    public static let currentFormatVersion = 1
+    /// The format of a plan with limits. Releases that don't know limits refuse it, instead of applying only a part. Other plans are
+    /// still version 1.
+    public static let currentFormatVersion = 2
 
     public var apiVersion = Cluster.apiVersion
     public var kind = "PlanFile"
-    public var formatVersion = PlanFile.currentFormatVersion
+    public var formatVersion: Int
     /// The lineage of the state that the plan was based on.
     public var lineage: String
     public var serial: Int
@@ -29,9 +32,17 @@ public struct PlanFile: Codable, Sendable, Equatable {
     public var plan: Plan
     /// The drain options, or nil if none were given.
     public var drain: DrainOverrides?
+    /// The SHA-256 of the plan's limits, or nil if it has none.
+    public var limitsDigest: String?
+    /// True if a new release may be installed while clients use APIs that it has removed.
+    public var breaksClients: Bool?
+    /// The options of `slipway plan` that named the change, such as `-f`. Hints repeat them.
+    public var options: [String]?
 
     /// - Parameter facts: the observation that the planner used.
     init(state: ClusterState, desired: Cluster, facts: Observation, plan: Plan, drain: DrainOverrides) throws {
+        formatVersion = plan.limits == nil ? 1 : PlanFile.currentFormatVersion
+        limitsDigest = try plan.limits.map { try PlanFile.digest($0) }
         lineage = state.lineage
         serial = state.serial
         specDigest = try PlanFile.digest(desired)
@@ -64,10 +75,13 @@ public struct PlanFile: Codable, Sendable, Equatable {
         guard let head = try? JSONDecoder().decode(Head.self, from: data), head.kind == "PlanFile" else {
             throw refuse("the file is not a plan file")
         }
-        guard head.formatVersion == currentFormatVersion else {
-            throw refuse("its format is version \(head.formatVersion), and this Slipway reads version \(currentFormatVersion)")
+        guard (1...currentFormatVersion).contains(head.formatVersion) else {
+            throw refuse("its format is version \(head.formatVersion), and this Slipway reads up to version \(currentFormatVersion)")
         }
-        guard let file = try? JSONDecoder().decode(PlanFile.self, from: data) else { throw refuse("the file is damaged") }
+        guard let file = try? JSONDecoder().decode(PlanFile.self, from: data), (file.formatVersion == 1) == (file.plan.limits == nil) else {
+            throw refuse("the file is damaged")
+        }
+        guard file.limitsDigest == (try file.plan.limits.map { try digest($0) }) else { throw refuse("its limits were modified") }
         guard file.specDigest == (try digest(file.desired)) else { throw refuse("its spec is not the one that it was created for") }
         guard file.observed == (try digest(file.facts.withoutWorkload)) else { throw refuse("the observation saved in it was modified") }
         return file
@@ -93,11 +107,16 @@ public struct PlanFile: Codable, Sendable, Equatable {
             }
     }
 
-    /// Returns one line for each change since the plan was created. Empty if the plan can be applied as it is.
+    /// Returns one line for each change of the stored spec or the cluster since the plan was created.
+    func changes(stored now: Cluster, facts seen: Observation) throws -> [String] {
+        try SpecDiff.differences(old: stored, new: now).map { "the stored spec: \($0)" }
+            + FactDiff.differences(old: facts.withoutWorkload, new: seen.withoutWorkload)
+    }
+
+    /// Returns one line for each change since the plan was created, including those of its steps. Empty if the plan can be applied as it is.
     /// - Parameter now: a fresh plan, created with this plan's pods and budgets.
     func differences(from now: PlanFile) throws -> [String] {
-        var lines = SpecDiff.differences(old: stored, new: now.stored).map { "the stored spec: \($0)" }
-        lines += try FactDiff.differences(old: facts.withoutWorkload, new: now.facts.withoutWorkload)
+        var lines = try changes(stored: now.stored, facts: now.facts)
         let before = Dictionary(plan.steps.map { ($0.id, $0) }, uniquingKeysWith: { first, _ in first })
         let after = Dictionary(now.plan.steps.map { ($0.id, $0) }, uniquingKeysWith: { first, _ in first })
         for step in plan.steps where after[step.id] == nil { lines.append("no longer to be done: \(step.id) (\(step.reason))") }

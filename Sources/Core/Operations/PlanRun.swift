@@ -33,6 +33,7 @@ struct PlanRun {
     var unplanned: [String] = []
     /// Whether the store must have the archives of the images that the spec names.
     var needsImages = true
+    var savedPlan: PlanFile?
 }
 
 extension OperationContext {
@@ -62,7 +63,7 @@ extension OperationContext {
         let session: any StateSession = hidesStoredSpec ? AppliedSpecSession(session, stored: stored, showing: desired) : session
         if state.desired != stored.desired { say("the stored spec has changes that stay pending: slipway update cluster \(state.name)") }
         // A saved plan has its own component versions.
-        if command.appliesSpec, command.checksCloud, command.savedPlan == nil {
+        if command.appliesSpec, command.checksCloud, run.savedPlan == nil {
             desired = try await readingMirrorVersions(of: desired, state: state)
             desired = try await identifyingMovedHosts(in: desired, state: state)
         }
@@ -76,6 +77,7 @@ extension OperationContext {
             if command.checksCloud, yes || isOnHosts || open.cloud.provider.traits.isCheckedInPreview {
                 try await open.cloud.preflight(desired.sized(by: state))
             }
+            if let file = run.savedPlan, let limits = file.plan.limits { try await open.adopt(file, limits: limits) }
             let phases = Phases(run: run, open: open, desired: desired)
             let location = await open.location(of: state, region: desired.spec.cloud.place.region)
             func show(_ plan: Plan) {
@@ -96,10 +98,15 @@ struct Phases {
 
     private var session: any StateSession { open.session }
     private var command: CommandKind { run.command }
+    private var commandAcceptingLosses: String? { run.savedPlan?.planCommand ?? command.commandAcceptingLosses(on: desired.name) }
 
     func apply(show: (Plan) -> Void) async throws -> [OperationResult] {
         try await Admission(open.context).takeOverIfRecovering(try await session.known(), in: open.cloud)
-        if command == .upgrade { try await open.prepareUpgrade(to: desired, for: try await checkLaterRoll(), run: run) }
+        if command == .upgrade { try await open.prepareUpgrade(to: desired, for: try await checkLaterRoll()?.plan, run: run) }
+        // Whatever would refuse the roll of a saved plan has to do so before its update has changed anything.
+        if run.savedPlan != nil, let roll = try await checkLaterRoll(), roll.newRelease != nil {
+            try await open.prepareUpgrade(to: desired, for: roll.plan, run: run)
+        }
         let formerURL = try await exportedAPIURL()
         let isResumed = await !session.unfinishedSteps.isEmpty
         var results: [OperationResult] = []
@@ -120,6 +127,8 @@ struct Phases {
                     hint: "run the same command again to resume")
             }
         }
+        // A spec that takes no step still replaces the stored one, which may have pending changes.
+        if results.isEmpty, try await session.known().desired != desired { try await storeSpec() }
         // This comes before the run's marks are cleared, so that a rerun after an interrupt doesn't roll or restore again.
         try await verifyOutcome(of: results)
         if command.rollsAll, try await session.known().rolling != nil { try await session.record(.rolling(nil)) }
@@ -128,6 +137,7 @@ struct Phases {
         if command.permissions.contains(.introduceRelease) { try await open.finishUpgrade() }
         if command.awaitsApplications { try await awaitApplications(after: results.map(\.plan), isResumed: isResumed) }
         try await reportNewAPIURL(replacing: formerURL)
+        try await open.recordProgress { $0.isFinished = true }
         try await verifyDNSReset()
         try await warnOfAddressConflict(after: results.map(\.plan))
         if command.appliesSpec { try await open.dropUnusedSecretFiles() }
@@ -180,7 +190,7 @@ struct Phases {
         while true {
             do {
                 return try await apply(plan)
-            } catch let failure as RunFailure where command.savedPlan == nil {
+            } catch let failure as RunFailure where !command.hasFixedSteps {
                 if !wasStale, !open.context.interrupt.isRequested, failure.report.errors.allSatisfy(\.isStalePlan) {
                     wasStale = true
                     open.context.say("the cluster has changed since the plan was created: planning again")
@@ -199,14 +209,12 @@ struct Phases {
 
     private func apply(_ plan: Plan) async throws -> OperationResult {
         let audited = try await open.audit(plan, towards: desired, permissions: command.permissions)
-        try await open.refuseLosses(plan, accepting: command.commandAcceptingLosses(on: desired.name))
+        try await open.refuseLosses(plan, accepting: commandAcceptingLosses)
         if command.checksCloud { try await open.cloud.preflight(plan.newMachines, of: desired) }
         if audited.newRelease != nil { try await open.prepareUpgrade(to: desired, for: plan, run: run) }
         try await open.prepareEtcdUpgrade(to: desired, for: plan)
-        if command.appliesSpec { try await AppliedSpec.begin(desired, on: try await session.known(), in: open.context.store) }
-        if let digest = command.savedPlan { try await session.record(.planBegun(digest)) }
-        if command.appliesSpec { try await open.saveSecretFiles(of: desired) }
-        if command.appliesSpec, try await session.known().desired != desired { try await session.record(.desired(desired)) }
+        try await open.recordCreator(of: plan)
+        try await storeSpec()
         let state = try await session.known()
         if command.rollsAll, !plan.isEmpty, state.rolling == nil { try await session.record(.rolling(state.highWater)) }
         // Applying a spec in any other way abandons an interrupted roll of all machines. Stopping and starting doesn't.
@@ -225,12 +233,21 @@ struct Phases {
             report = try await open.runCleaningUpOnFailure(audited, operation: name, removes: run.consents.contains(.removeFailedMachines))
         } catch let failure as RunFailure {
             throw await open.addingLostQuorum(to: failure, plannedWith: seen)
-                .namingCommandForFlags(command.commandAcceptingLosses(on: desired.name))
+                .namingCommandForFlags(commandAcceptingLosses)
                 .advisingToSkipAddons(after: plan, of: desired)
                 .advisingToReplace(brokenIn: seen, after: plan, state: await session.state ?? state)
         }
         if command.rollsAll, plan.isDeferred { try await recordPoolsChangedInPlace(by: plan) }
         return OperationResult(plan: plan, report: report)
+    }
+
+    /// Makes the command's spec the stored one, if the command applies a spec.
+    private func storeSpec() async throws {
+        guard command.appliesSpec else { return }
+        try await AppliedSpec.begin(desired, on: try await session.known(), in: open.context.store)
+        if let digest = command.planDigest { try await session.record(.planBegun(digest)) }
+        try await open.saveSecretFiles(of: desired)
+        if try await session.known().desired != desired { try await session.record(.desired(desired)) }
     }
 
     /// Records the pools that are finished. Machines changed in place keep their ordinals, so later plans would roll them again.

@@ -9,8 +9,12 @@ public struct ReconcileCluster: Sendable {
     public init(_ context: OperationContext) { self.context = context }
 
     /// Without `yes`, shows one plan with every machine that the command would disrupt.
+    /// - Parameters:
+    ///   - spec: the spec to store and apply, or nil for the stored one.
+    ///   - opensToWorld: whether `spec` may open the cluster to the whole internet.
     public func callAsFunction(
-        _ name: String, options: RollCluster.Options = RollCluster.Options(), yes: Bool, preview: @Sendable (Plan) -> Void
+        _ name: String, spec: Cluster? = nil, opensToWorld: Bool = false, options: RollCluster.Options = RollCluster.Options(), yes: Bool,
+        preview: @Sendable (Plan) -> Void
     ) async throws -> [OperationResult] {
         let planners: [(PlanningInput) throws -> Plan] = [
             { try Planner.repair($0) }, { try Planner.converge($0, intent: .update) }, { try Planner.roll($0, options.selection) },
@@ -18,7 +22,8 @@ public struct ReconcileCluster: Sendable {
         let run = PlanRun(
             command: .reconcile,
             planners: planners.map { planner in { open, desired, _ in try await open.plan(desired, drain: options.drain, planner) } },
-            drain: options.drain, consents: options.consents, laterRoll: .lastPhase)
-        return try await context.execute(run, on: name, yes: yes, preview: preview)
+            desired: { spec?.resolved(as: $0.desired) ?? $0.desired }, drain: options.drain,
+            consents: options.consents.union(opensToWorld ? [.openToWorld] : []), laterRoll: .lastPhase)
+        return try await context.execute(run, on: name, spec: spec, yes: yes, preview: preview)
     }
 }

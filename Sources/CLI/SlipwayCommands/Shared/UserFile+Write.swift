@@ -3,12 +3,13 @@ import Glibc
 import HostFiles
 
 extension UserFile {
-    /// Replaces a file's contents, and keeps its permissions.
+    /// Replaces a file's contents.
+    /// - Parameter mode: The new permissions; nil keeps the current ones.
     /// - Throws: `Problem`, or the refusal of `OutputPath`.
-    static func write(_ bytes: [UInt8], to path: String) throws {
+    static func write(_ bytes: [UInt8], to path: String, mode: mode_t? = nil) throws {
         if descriptor(path) != nil { return try send(bytes, to: Descriptor(taking: try open(path, O_WRONLY), path)) }
         do {
-            try Draft(bytes, for: OutputPath(path), mode: nil, tag: "\(getpid())").commit()
+            try Draft(bytes, for: OutputPath(path), mode: mode, tag: "\(getpid())").commit()
         } catch let error as SystemError {
             throw Problem(number: error.number)
         }

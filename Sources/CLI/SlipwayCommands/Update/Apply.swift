@@ -11,6 +11,9 @@ struct Apply: AsyncParsableCommand {
             The file comes from slipway plan cluster NAME --out FILE. Slipway inspects the cluster again. If the plan would be the same \
             now, --yes applies it. If anything differs, Slipway shows the difference and changes nothing (exit code 77). Run the same \
             command again to resume an interrupted plan.
+
+            A plan that was created with --reconcile also rolls and upgrades machines. Its phases are planned one after the other, and \
+            Slipway refuses to drain or delete a machine that the plan's limits don't name.
             """)
 
     @Argument(help: "Plan file.", completion: .file()) var file: String

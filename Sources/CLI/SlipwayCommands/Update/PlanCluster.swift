@@ -15,18 +15,19 @@ enum PlanTarget: String, ExpressibleByArgument, CaseIterable {
 
 struct PlanClusterCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "cluster", abstract: "Show what an update would do, and change nothing.",
-        usage: "slipway plan cluster [<name>] [-f <file>] [--out <file>] [options]",
+        commandName: "cluster", abstract: "Show what an update would do, and change no machine.",
+        usage: "slipway plan cluster [<name>] [-f <file>] [--reconcile] [--out <file>] [options]",
         discussion: """
-            The same as update without --yes. With --detailed-exit-code it exits with 2 if there are changes. With --out the \
-            plan is also saved to a file, which slipway apply accepts as long as the cluster has not changed.
+            The same as update without --yes. With --reconcile the plan also covers rolling updates and upgrades. With --out it is \
+            saved to a file, which slipway apply accepts as long as the cluster has not changed. The spec of -f isn't stored, unless \
+            --create finds that the cluster is new.
 
             --target terraform writes the network of a cluster on AWS to the folder --out, for Terraform to create. Terraform's output is \
             then the spec of the cluster in that network.
 
             Examples:
               slipway plan cluster demo --graph | dot -Tsvg > demo.svg
-              slipway plan cluster demo -f demo.yaml --out demo.plan
+              slipway plan cluster demo -f demo.yaml --reconcile --out demo.plan
               slipway plan cluster demo -f demo.yaml --target terraform --out network
             """)
 
@@ -35,6 +36,8 @@ struct PlanClusterCommand: AsyncParsableCommand {
         [String] = []
     @Flag(help: "If the store doesn't have the cluster of -f, store its spec and plan its creation.") var create = false
     @Flag(help: "With --create, let the file open the API or SSH to everyone.") var openToWorld = false
+    @Flag(help: "Also plan the replacement and upgrade of machines that differ from the spec.") var reconcile = false
+    @Flag(help: "With --reconcile, install a new release even if clients use APIs that it has removed.") var breakClients = false
     @Flag(help: "Print the plan as a Graphviz graph.") var graph = false
     @Option(help: ArgumentHelp("Write the plan to this file, for slipway apply.", valueName: "file"), completion: .file()) var out: String?
     @Option(help: ArgumentHelp("terraform: write the network's configuration to --out.", valueName: "program")) var target: PlanTarget?
@@ -48,10 +51,12 @@ struct PlanClusterCommand: AsyncParsableCommand {
     mutating func validate() throws {
         if graph, output != .table { throw ValidationError("-o can't be used with --graph") }
         if create, file.isEmpty { throw ValidationError("--create needs a spec: specify it with -f") }
+        if breakClients, !reconcile { throw ValidationError("--break-clients needs --reconcile") }
+        if reconcile, !resets.names.isEmpty { throw ValidationError("--reset-addon can't be used with --reconcile") }
         guard target != nil else { return }
         if out == nil { throw ValidationError("--target needs an output folder: specify it with --out") }
-        if graph || create || output != .table || detailedExitCode {
-            throw ValidationError("--target can't be used with --graph, --create, -o or --detailed-exit-code")
+        if graph || create || reconcile || output != .table || detailedExitCode {
+            throw ValidationError("--target can't be used with --graph, --create, --reconcile, -o or --detailed-exit-code")
         }
     }
 
@@ -64,8 +69,9 @@ struct PlanClusterCommand: AsyncParsableCommand {
         }
         let preview = Preview(console: console, output: output, detailedExitCode: detailedExitCode, isVerbose: verbose)
         let source = file.flatMap { ["-f", $0] } + resets.words
+        let (verb, consent) = (reconcile ? "reconcile" : "update", breakClients ? ["--break-clients"] : [])
         let next: ShellCommand =
-            if let out { "slipway apply \(out) --yes" } else { "slipway update cluster \(name) \(words: source) --yes" }
+            if let out { "slipway apply \(out) --yes" } else { "slipway \(verb) cluster \(name) \(words: source + consent) --yes" }
         try await CommandContext.with(store) { context in
             if create, let spec, try await CreateCluster(context).isNeeded(for: name) {
                 try OpenToWorld.check(spec, allowed: openToWorld)
@@ -73,16 +79,22 @@ struct PlanClusterCommand: AsyncParsableCommand {
                 console.say("cluster \(name) is new: stored its spec")
             }
             await StoredSpec.printChanges(by: spec, context: context, console: console)
-            let created = try await ApplyPlan(context).plan(name, spec: spec, drain: resets.adding(to: drain.overrides))
+            var created = try await ApplyPlan(context).plan(
+                name, spec: spec, scope: reconcile ? .reconcile(breaksClients: breakClients) : .update,
+                drain: resets.adding(to: drain.overrides))
+            if !source.isEmpty { created.options = source + (create ? ["--create"] : []) }
             if graph { console.print(PlanGraph.dot(created.plan)) } else { preview.show(created.plan) }
             if let out { try write(created, to: out, console: console) }
+            if out != nil, !reconcile, created.plan.needsRoll == true {
+                console.say("warning: this plan leaves out the rolling update; add --reconcile to include it")
+            }
             try preview.finish(OperationResult(plan: created.plan, report: nil), next: next.description)
         }
     }
 
     private func write(_ plan: PlanFile, to path: String, console: Console) throws {
         do {
-            try UserFile.write([UInt8](plan.encoded()), to: path)
+            try UserFile.write([UInt8](plan.encoded()), to: path, mode: 0o600)
         } catch let error where !(error is SlipwayError) {
             throw SlipwayError(
                 .failed, doing: "writing the plan to \(path)",

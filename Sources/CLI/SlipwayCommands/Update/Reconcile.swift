@@ -12,13 +12,17 @@ struct ReconcileClusterCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cluster",
         abstract: "Replace lost machines, then update, then roll what still differs.",
-        usage: "slipway reconcile cluster <name> [--yes] [options]",
+        usage: "slipway reconcile cluster [<name>] [-f <file>] [--yes] [options]",
         discussion: """
             Runs three plans and inspects the cluster before each: repair, update, rolling update. Without --yes it shows one plan \
-            with every machine that the command would drain, stop or delete.
+            with every machine that the command would drain, stop or delete. To save the change for a review, use \
+            slipway plan cluster --reconcile --out FILE.
             """)
 
-    @Argument(help: "The cluster's name.", completion: NameCompletion.clusters) var name: String
+    @Argument(help: "The cluster's name. Optional with -f.", completion: NameCompletion.clusters) var name: String?
+    @Option(name: .shortAndLong, help: ArgumentHelp("A new spec, stored with --yes. Repeatable.", valueName: "file"), completion: .file())
+    var file: [String] = []
+    @Flag(help: "Let the file open the API or SSH to everyone.") var openToWorld = false
     @Option(name: .long, help: "If the roll fails, keep or remove new machines that never joined.")
     var onFailure: OnFailure = .keep
     @Flag(help: "Install a new release even if clients use APIs that it has removed.") var breakClients = false
@@ -29,11 +33,15 @@ struct ReconcileClusterCommand: AsyncParsableCommand {
 
     func run() async throws {
         let console = Console.current
+        let (name, spec) = try await SpecFile.target(name: self.name, file: file, console: console)
         let preview = Preview(console: console, options: run)
         var options = RollCluster.Options(drain: drain.overrides, removesOnFailure: onFailure == .remove)
         options.breaksClients = breakClients
         try await CommandContext.building(name, store, run: run, interactive: interactive) { context in
-            let results = try await ReconcileCluster(context)(name, options: options, yes: run.yes) { preview.show($0) }
+            await StoredSpec.printChanges(by: spec, context: context, console: console)
+            let results = try await ReconcileCluster(context)(
+                name, spec: spec, opensToWorld: openToWorld, options: options, yes: run.yes
+            ) { preview.show($0) }
             for result in results { try preview.finish(result) }
             if results.isEmpty { console.say("no changes: cluster \(name) matches its spec") }
         }

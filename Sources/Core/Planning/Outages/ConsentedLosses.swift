@@ -1,9 +1,11 @@
 public import ClusterModel
 
-/// What a plan may lose because of its consents, given the cluster's pods, budgets and volumes at one moment.
+/// Lists the pods, volumes and applications that flags such as `--force-drain` would let a plan harm.
+///
+/// `apply` creates one list from the pods that the reviewer saw and one from today's pods, and refuses if the second has anything new.
 public struct ConsentedLosses {
     private struct Loss {
-        /// Identifies the loss between two observations. Pods go by their controller, because their own names change whenever they move.
+        /// The key for comparing two lists. For a pod, it is the controller, because a pod gets a new name whenever it moves.
         let subject: String
         let explanation: String
     }
@@ -15,7 +17,7 @@ public struct ConsentedLosses {
 
     public init(of plan: Plan, seen: Observation) {
         (self.plan, self.seen) = (plan, seen)
-        let drained = plan.targets(of: .drainNode)
+        let drained = plan.targets(of: .drainNode).union(plan.limits.map { $0.drains + $0.deletes } ?? [])
         let changes = plan.nodeChanges(of: seen.cluster.nodes)
         let lenient = DrainOptions(deletesEmptyDirData: true, deletesUnmanagedPods: true)
         evicted = (seen.cluster.workload?.pods ?? []).filter { pod in
@@ -48,7 +50,7 @@ public struct ConsentedLosses {
                 let (claim, nodes) = ("\(volume.namespace)/\(volume.claim)", volume.nodes.joined(separator: ", "))
                 return Loss(subject: claim, explanation: "the volume of claim \(claim) is on the disk of \(nodes)")
             }
-        // Each step lists the objects that it deletes, so another object makes it another plan.
+        // The plan's steps or limits name these objects, and `apply` checks those separately.
         case .deleteCustomObjects: []
         }
     }

@@ -1,0 +1,132 @@
+import ClusterModel
+import Engine
+import Foundation
+import Planning
+import SimulatedCloud
+import TestSupport
+import Testing
+
+@testable import Operations
+
+/// Saved plans that cover rolls and upgrades.
+@Suite struct PlanLimitsTests {
+    private static let old = KubernetesVersion(major: 1, minor: 35, patch: 6)
+    private static let new = KubernetesVersion(major: 1, minor: 36, patch: 3)
+    private static let other = "demo-other-a-1"
+
+    private static func spec(_ change: (inout ClusterSpec) -> Void = { _ in }) -> Cluster {
+        var cluster = Fixtures.cluster()
+        cluster.spec.kubernetesVersion = old
+        cluster.spec.pools.append(cluster.spec.pools[0])
+        cluster.spec.pools[1].name = "other"
+        change(&cluster.spec)
+        return cluster
+    }
+
+    private static let created = CreatedCluster(spec(), versions: [old, new]) { harness in
+        harness.simulator.network(try await harness.uid) { $0.pods = [] }
+    }
+    private static let resized = spec { $0.pools[0].instanceType = "local.medium" }
+
+    /// Returns the plan as `apply` reads it from its file.
+    private func plan(_ spec: Cluster, on harness: Harness, drain: DrainOverrides = DrainOverrides()) async throws -> PlanFile {
+        let file = try await ApplyPlan(harness.context).plan("demo", spec: spec, scope: .reconcile(breaksClients: false), drain: drain)
+        return try PlanFile.decode(try file.encoded(), from: "demo.plan")
+    }
+
+    @discardableResult
+    private func apply(_ file: PlanFile, on harness: Harness) async throws -> OperationResult {
+        try await ApplyPlan(harness.context)(file, yes: true) { _ in }
+    }
+
+    /// Applies the plan until the first call that begins with `call`.
+    private func apply(_ file: PlanFile, on harness: Harness, until call: String) async {
+        harness.simulator.fail { what, _ in what.hasPrefix(call) ? SlipwayError(.failed, doing: "acting", cause: "stopped") : nil }
+        await #expect(throws: RunFailure.self) { try await apply(file, on: harness) }
+        harness.simulator.fail(nil)
+    }
+
+    private func expectRefusal(of file: PlanFile, on harness: Harness, saying text: String) async throws {
+        harness.simulator.changes.clear()
+        let error = try await expectError(.refused) { try await apply(file, on: harness) }
+        #expect(error.cause.contains(text), "\(error)")
+        #expect(error.hint == "create a new plan: slipway plan cluster demo --reconcile --out FILE")
+        #expect(harness.simulator.changes.all.isEmpty)
+    }
+
+    /// The update creates the added worker with the old release, so the roll has to replace a machine that the limits can't name.
+    @Test func resumedUpgradeReplacesTheMachinesThatItCreated() async throws {
+        try await Self.created.copy { harness in
+            let spec = Self.spec { spec in
+                spec.kubernetesVersion = Self.new
+                spec.pools[0].count = 2
+            }
+            let file = try await plan(spec, on: harness)
+            #expect(file.plan.limits == PlanLimits(deletes: [Harness.controlPlaneNode, Harness.worker, Self.other]))
+            await apply(file, on: harness, until: "createMachine demo-control-plane")
+            #expect(try await harness.state().machines["demo-nodes-a-2"]?.version == Self.old)
+            try await apply(file, on: harness)
+            let state = try await harness.state()
+            #expect(state.desired.spec.kubernetesVersion == Self.new && !state.isBetweenReleases && state.machines.count == 4)
+
+            #expect(try await apply(file, on: harness).plan.isEmpty)
+            #expect(harness.events.all.last?.message == "this plan has already been applied")
+            harness.simulator.machine(try #require(state.machines.values.first { $0.pool == "other" }).name) { $0.record.status = .stopped }
+            try await expectRefusal(of: file, on: harness, saying: "has already been applied")
+        }
+    }
+
+    @Test func anotherOperatorMayFinishTheUpgrade() async throws {
+        try await Self.created.copy { harness in
+            let file = try await plan(Self.spec { $0.kubernetesVersion = Self.new }, on: harness)
+            await apply(file, on: harness, until: "createMachine demo-nodes")
+            #expect(harness.events.all.contains { $0.message.contains("has everything as it was") })
+            _ = try await UpgradeCluster(harness.context)("demo", yes: true) { _ in }
+            #expect(harness.events.all.contains { $0.message.contains("has the cluster as it is now, between two releases") })
+            #expect(try await apply(file, on: harness).plan.isEmpty)
+        }
+    }
+
+    @Test func changeBeforeTheFirstRunIsRefused() async throws {
+        try await Self.created.copy { harness in
+            let file = try await plan(Self.resized, on: harness)
+            harness.simulator.machine(Self.other) { $0.record.status = .stopped }
+            try await expectRefusal(of: file, on: harness, saying: "the cluster has changed since the plan was created")
+        }
+    }
+
+    @Test func resumedPlanStaysWithinItsLimitsAndItsSpec() async throws {
+        try await Self.created.copy { harness in
+            let file = try await plan(Self.resized, on: harness)
+            #expect(file.plan.limits == PlanLimits(deletes: [Harness.worker]))
+            await apply(file, on: harness, until: "createMachine")
+            harness.simulator.machine(Self.other) { $0.record.instanceType = "local.medium" }
+            try await expectRefusal(of: file, on: harness, saying: "more than the plan allows: delete \(Self.other)")
+            harness.simulator.machine(Self.other) { $0.record.instanceType = "local.small" }
+
+            // An operator has taken the change back.
+            _ = try await ReplaceSpec(harness.context)(Self.spec())
+            try await expectRefusal(of: file, on: harness, saying: "has changed since the plan was created")
+        }
+    }
+
+    @Test func resumedPlanKeepsToTheReviewedLosses() async throws {
+        try await Self.created.copy { harness in
+            let file = try await plan(Self.resized, on: harness, drain: DrainOverrides(deletesUnmanagedPods: true))
+            await apply(file, on: harness, until: "createMachine")
+            harness.simulator.network(try await harness.uid) { SavedConsentTests.Arrival.barePod.add(to: &$0) }
+            try await expectRefusal(of: file, on: harness, saying: "the pod default/bare has no controller")
+        }
+    }
+
+    @Test func onlyAPlanWithLimitsHasTheNewFormat() async throws {
+        try await Self.created.copy { harness in
+            #expect(try await ApplyPlan(harness.context).plan("demo", spec: Self.resized).formatVersion == 1)
+            var file = try await plan(Self.resized, on: harness)
+            #expect(file.formatVersion == 2)
+            file.plan.limits?.deletes.append(Self.other)
+            let edited = try await expectError(.usage) { _ = try PlanFile.decode(try file.encoded(), from: "demo.plan") }
+            #expect(edited.cause == "its limits were modified")
+        }
+    }
+}
