@@ -26,7 +26,7 @@ struct PlanText {
 
     /// The lines that describe what the command does after this plan.
     var forecast: [String] {
-        guard let forecast = plan.forecast else { return [] }
+        guard let forecast = plan.forecast else { return limits }
         let verbs: [Action.Name: String] = [.drainNode: "drain", .stopMachine: "stop", .deleteMachine: "delete"]
         var lines = ["", page.styled("Afterwards, the same command continues:", .bold)]
         let groups = Dictionary(grouping: forecast.disruptions) { $0.actions.compactMap { verbs[$0] }.joined(separator: ", ") }
@@ -36,6 +36,7 @@ struct PlanText {
                 entry(deletes ? .remove : .change, isIrreversible: deletes, "\(actions): \(group.map(\.machine).joined(separator: ", "))"))
         }
         return lines + forecast.unknown.map { "  ?  " + wrap("can't be planned yet: \($0)", width: page.textWidth, indent: 7, start: 5) }
+            + limits
     }
 
     func warnings(_ texts: [String]) -> [String] {

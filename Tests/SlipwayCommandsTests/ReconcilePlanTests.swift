@@ -1,0 +1,63 @@
+import ClusterModel
+import Foundation
+import SimulatedCloud
+import Testing
+
+/// The recipe of the CI guide.
+@Suite struct ReconcilePlanTests {
+    private func resizedSpec(_ shell: Shell) async throws -> String {
+        let spec = await shell.run("get", "spec", "demo").output
+        return try shell.write(
+            spec.replacing(/name: nodes\n(.*\n)*?      instanceType: local.small/) {
+                "\($0.0)".replacing("local.small", with: "local.medium")
+            }, to: "demo.yaml")
+    }
+
+    @Test func savedPlanRollsTheMachines() async throws {
+        try await Shell.withCluster { shell in
+            let (spec, file) = (try await resizedSpec(shell), "\(shell.folder)/demo.plan")
+            let plan = ["plan", "cluster", "-f", spec, "--reconcile", "--detailed-exit-code"]
+            let planned = await shell.run(plan + ["--out", file])
+            #expect(planned.code == 2 && planned.output.contains("drain and delete: demo-nodes-a-1"), "\(planned)")
+            #expect(await shell.run("apply", file).output.contains("drain and delete: demo-nodes-a-1"))
+            await shell.expectSuccess("apply", file, "--yes")
+            #expect(shell.simulator.with { $0.machines["demo-nodes-a-2"]?.record.instanceType } == "local.medium")
+            #expect(await shell.run(plan).code == 0)
+            let again = await shell.run("apply", file, "--yes")
+            #expect(again.code == 0 && again.messages.contains("this plan has already been applied"), "\(again)")
+        }
+    }
+
+    @Test func reconcileAppliesAFileAndOutdatesThePlan() async throws {
+        try await Shell.withCluster { shell in
+            let (spec, file) = (try await resizedSpec(shell), "\(shell.folder)/demo.plan")
+            await shell.expectSuccess("plan", "cluster", "-f", spec, "--reconcile", "--out", file)
+            await shell.expectSuccess("reconcile", "cluster", "-f", spec, "--yes")
+            #expect(shell.simulator.with { $0.machines["demo-nodes-a-2"]?.record.instanceType } == "local.medium")
+            let stale = await shell.run("apply", file, "--yes")
+            let text = stale.messages.replacing(/\s+/, with: " ")
+            #expect(stale.code == 77 && text.contains("the stored spec has changed since the plan was created"), "\(stale)")
+            #expect(text.contains("slipway plan cluster demo -f \(spec) --reconcile --out FILE"), "\(stale)")
+        }
+    }
+
+    @Test func fileThatMatchesTheMachinesDiscardsPendingChanges() async throws {
+        try await Shell.withCluster { shell in
+            let original = await shell.run("get", "spec", "demo").output
+            await shell.expectSuccess("set", "cluster", "demo", "pools.nodes.count=2")
+            await shell.expectSuccess("reconcile", "cluster", "-f", try shell.write(original, to: "demo.yaml"), "--yes")
+            #expect(await shell.run("get", "spec", "demo").output == original)
+        }
+    }
+
+    @Test func newClusterIsCreated() async throws {
+        try await Shell.with { shell in
+            let spec = try shell.write(UsageTests.spec.replacing("count: 3", with: "count: 1"), to: "demo.yaml")
+            let file = "\(shell.folder)/demo.plan"
+            let planned = await shell.run("plan", "cluster", "-f", spec, "--create", "--reconcile", "--out", file)
+            #expect(planned.code == 0 && planned.output.hasPrefix("Plan to create cluster demo"), "\(planned)")
+            await shell.expectSuccess("apply", file, "--yes")
+            await shell.expectSuccess("validate", "cluster", "demo")
+        }
+    }
+}
