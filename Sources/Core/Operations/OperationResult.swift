@@ -6,9 +6,12 @@ public struct OperationResult: Sendable {
     public var plan: Plan
     /// The run's report, or nil if nothing was applied.
     public var report: RunReport?
+    /// Whether machines differ from the spec, even if the plan is empty. Only meaningful for a preview.
+    public var differsFromSpec = false
 
     public init(plan: Plan, report: RunReport?) {
         self.plan = plan
         self.report = report
+        differsFromSpec = report == nil && plan.needsRoll == true
     }
 }

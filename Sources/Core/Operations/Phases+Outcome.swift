@@ -95,7 +95,7 @@ extension Phases {
 
     /// Returns the selected machines that still differ from the spec, such as a host that didn't respond.
     private static func skipped(of selection: RollSelection, in state: ClusterState) -> [Gap] {
-        state.rollReasons.sorted { $0.key < $1.key }.compactMap { name, reason in
+        state.requiredRolls.sorted { $0.key < $1.key }.compactMap { name, reason in
             guard let entry = state.machines[name] else { return nil }
             let isSelected =
                 switch selection {
@@ -103,9 +103,7 @@ extension Phases {
                 case .pool(let pool): pool == entry.pool
                 case .machine(let machine): machine == name
                 }
-            // The spec allows an on-demand machine for as long as there is no spot capacity.
-            let isFallback = reason.field == "spot" && state.desired.spec.pools.contains { $0.name == entry.pool && $0.fallsBackToOnDemand }
-            return isSelected && !isFallback ? Gap(machine: name, cause: "was skipped (\(reason))", remedy: .roll) : nil
+            return isSelected ? Gap(machine: name, cause: "was skipped (\(reason))", remedy: .roll) : nil
         }
     }
 

@@ -85,7 +85,13 @@ extension OperationContext {
                 if let warning = applied?.warning(for: plan) { shown.warnings.append(warning) }
                 preview(shown)
             }
-            return try await yes ? phases.apply(show: show) : phases.preview(show: show)
+            if yes { return try await phases.apply(show: show) }
+            var results = try await phases.preview(show: show)
+            let current = await open.memory.observation.map { stored.refreshed(by: $0.cloud) } ?? stored
+            var differs = (command.appliesSpec ? current.showing(desired) : current).awaitsRoll
+            if !differs, !command.appliesSpec { differs = try await PendingWork(self).isUnapplied(stored) }
+            for index in results.indices where differs { results[index].differsFromSpec = true }
+            return results
         }
     }
 }

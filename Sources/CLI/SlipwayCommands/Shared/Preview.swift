@@ -39,13 +39,23 @@ struct Preview: Sendable {
     }
 
     /// - Parameter next: The command that applies the plan.
-    /// - Throws: `SilentExit.no` if a preview has changes and `detailedExitCode` is set.
+    /// - Throws: `SilentExit.no` with `detailedExitCode`, if a preview has changes or machines differ from the spec.
     func finish(_ result: OperationResult, next: String = "the same command with --yes") throws {
         if let report = result.report {
             console.say("finished: \(report.summary)")
-        } else if !result.plan.isEmpty, !isApplied {
+        } else if !isApplied, !result.plan.isEmpty || result.plan.forecast != nil {
             console.say("This was a preview. To apply it, run \(next)")
             if detailedExitCode { throw SilentExit.no }
+        } else if result.differsFromSpec {
+            try reportPendingWork(in: result.plan.cluster.name)
         }
+    }
+
+    /// Call this if the command has nothing to do, but machines differ from the spec.
+    /// - Throws: `SilentExit.no` with `detailedExitCode`.
+    func reportPendingWork(in cluster: String) throws {
+        guard detailedExitCode else { return }
+        console.say("machines differ from the spec; to see how: slipway reconcile cluster \(cluster)")
+        throw SilentExit.no
     }
 }

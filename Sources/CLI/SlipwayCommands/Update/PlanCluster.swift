@@ -43,7 +43,7 @@ struct PlanClusterCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("terraform: write the network's configuration to --out.", valueName: "program")) var target: PlanTarget?
     @Option(name: .shortAndLong, help: "table, json or yaml.") var output: OutputFormat = .table
     @Flag(name: .shortAndLong, help: "Show every step of the plan.") var verbose = false
-    @Flag(name: .long, help: "Exit with 2 if there are changes.") var detailedExitCode = false
+    @Flag(name: .long, help: "Exit with 2 if there are changes, including a pending rolling update.") var detailedExitCode = false
     @OptionGroup var resets: AddonResets
     @OptionGroup var drain: DrainLimits
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions

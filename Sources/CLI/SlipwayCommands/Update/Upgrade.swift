@@ -49,6 +49,7 @@ struct UpgradeClusterCommand: AsyncParsableCommand {
                     "there is no upgrade path from \(version) to \(SupportedVersions.example): create a new cluster and move your workloads"
                 )
             }
+            if run.detailedExitCode, try await PendingWork(context).exists(in: name) { try preview.reportPendingWork(in: name) }
         }
     }
 }
