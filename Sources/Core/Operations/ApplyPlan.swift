@@ -84,6 +84,12 @@ public struct ApplyPlan: Sendable {
         let shown = try await Phases(run: run, open: open, desired: desired).preview { _ in }
         guard let input = inputs.first else { throw SlipwayError(.bug, doing: "planning", cause: "no phase was planned") }
         var plan = shown.first?.plan ?? Plan(intent: .update, cluster: state.identity, steps: [])
+        guard !plan.needsRollOfAll else {
+            throw SlipwayError(
+                .refused, at: Address(.cluster, state.name), doing: "planning",
+                cause: "a kubelet policy can't change on a node that runs pods, and a saved plan doesn't drain nodes for that",
+                hint: "drain and renew each machine: slipway rolling-update cluster \(state.name) --all --yes")
+        }
         for outage in plans.flatMap({ $0.outages ?? [] }) where plan.outages?.contains(outage) != true {
             plan.outages = (plan.outages ?? []) + [outage]
         }

@@ -176,6 +176,8 @@ struct Phases {
             return isLast && isFirstShown && !plan.warnings.isEmpty ? plan : nil
         }
         guard !isLast, case .lastPhase = run.laterRoll else { return plan }
+        // The roll may drain the very machines that an update can't change.
+        if plan.needsRollOfAll, !plan.isDeferred { return nil }
         return try await mayBlockRoll(plan) ? nil : plan
     }
 

@@ -1,6 +1,7 @@
 import ClusterModel
 import Engine
 import Operations
+import Planning
 
 /// Shows a plan before it is applied, and reports the result afterwards.
 struct Preview: Sendable {
@@ -44,7 +45,8 @@ struct Preview: Sendable {
         if let report = result.report {
             console.say("finished: \(report.summary)")
         } else if !isApplied, !result.plan.isEmpty || result.plan.forecast != nil {
-            console.say("This was a preview. To apply it, run \(next)")
+            let command = result.plan.needsRollOfAll ? "slipway rolling-update cluster \(result.plan.cluster.name) --all --yes" : next
+            console.say("This was a preview. To apply it, run \(command)")
             if detailedExitCode { throw SilentExit.no }
         } else if result.differsFromSpec {
             try reportPendingWork(in: result.plan.cluster.name)

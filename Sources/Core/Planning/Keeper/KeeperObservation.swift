@@ -62,6 +62,8 @@ public struct KeeperObservation: Sendable, Equatable {
     public var counts: [String: Int]
     /// The unfinished operation that a user started, such as `an upgrade`.
     public var begun: String?
+    /// Whether nothing of the cluster has been created yet.
+    public var isOnlyPlanned = false
     /// The reason that the state of the nodes is unknown, if it is.
     public var observationProblem: String?
     /// Whether the spec last applied to the control plane is the stored one.
@@ -161,6 +163,7 @@ extension KeeperObservation {
         exemptPools = Set(state.desired.spec.pools.filter { $0.repair == false }.map(\.name))
         controlPlaneCount = state.desired.spec.controlPlane.count
         begun = isRotating ? "a rotation of keys" : Self.begun(state)
+        isOnlyPlanned = state.isOnlyPlanned && !state.deleting && state.movingTo == nil && state.restoring == nil
         createsMachines = state.desired.spec.cloud.provider.traits.createsMachines
         outdated = Self.outdatedPools(of: state.refreshed(by: seen.cloud), records: records)
         // A machine that is still joining has no recovery bundle yet, and doesn't count toward the majority.

@@ -64,6 +64,7 @@ public struct KeeperRules: Sendable {
 
     /// The verdict if the keeper can't work on any pool.
     private var clusterVerdict: KeeperVerdict? {
+        if observation.isOnlyPlanned { return .needsPerson("the cluster has only been planned; to create it: \(update) --yes") }
         if let begun = observation.begun {
             return .needsPerson("\(begun) was started and has not finished; if it is no longer running, run it again")
         }
