@@ -110,7 +110,7 @@ public struct ApplyPlan: Sendable {
 
     /// - Parameter opensToWorld: whether the plan's spec may open the cluster to the whole internet.
     /// - Returns: the result of the last phase.
-    /// - Throws: `.refused` if the cluster has changed since the plan was created, or needs more than the plan allows; any error of the run.
+    /// - Throws: `.refused` if the plan is out of date, or the cluster needs more than it allows; any error of the run.
     public func callAsFunction(
         _ file: PlanFile, opensToWorld: Bool = false, yes: Bool, preview: @Sendable (Plan) -> Void
     ) async throws -> OperationResult {

@@ -113,7 +113,7 @@ public struct PlanFile: Codable, Sendable, Equatable {
             + FactDiff.differences(old: facts.withoutWorkload, new: seen.withoutWorkload)
     }
 
-    /// Returns one line for each change since the plan was created, including those of its steps. Empty if the plan can be applied as it is.
+    /// Returns one line for each change since the plan was created, including those of its steps.
     /// - Parameter now: a fresh plan, created with this plan's pods and budgets.
     func differences(from now: PlanFile) throws -> [String] {
         var lines = try changes(stored: now.stored, facts: now.facts)
