@@ -7,7 +7,7 @@ import Testing
             let file = try shell.write(UsageTests.spec, to: "demo.yaml")
             for verb in ["plan", "update"] {
                 let run = await shell.run(verb, "cluster", "-f", file)
-                #expect(run.code == 66 && run.messages.contains("slipway create cluster -f FILE") && run.messages.contains("--create"))
+                #expect(run.code == 66 && run.messages.contains("slipway create cluster -f \(file)") && run.messages.contains("--create"))
                 #expect(await shell.run(verb, "cluster", "demo", "--create").code == 64)
             }
         }

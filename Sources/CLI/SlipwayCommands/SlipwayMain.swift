@@ -37,6 +37,7 @@ public enum SlipwayMain {
         // Don't die in the middle of a write when the reader closes the pipe, as in `slipway get ... | head`.
         signal(SIGPIPE, SIG_IGN)
         var commandEnvironment = commandEnvironment
+        commandEnvironment.console.invocation = Invocation(arguments)
         if JSONLines.isRequested(by: arguments) { commandEnvironment.console.json = JSONLines() }
         return await CommandEnvironment.$current.withValue(commandEnvironment) {
             do {
@@ -111,7 +112,7 @@ public enum SlipwayMain {
                         SlipwayError(.usage, doing: "reading the command line", cause: explained(Slipway.message(for: error))),
                         console: console)
                 }
-                console.say(explained(Slipway.fullMessage(for: error, columns: console.messages.width)))
+                console.quote(explained(Slipway.fullMessage(for: error, columns: console.messages.width)))
                 return SlipwayExit.code(of: .usage)
             default:
                 // Operating system errors aren't bugs.

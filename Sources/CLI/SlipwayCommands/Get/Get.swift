@@ -52,7 +52,10 @@ struct GetClusters: AsyncParsableCommand {
             var table = Table("NAME", "CLOUD", "VERSION", "CONTROL PLANE", "WORKERS", "PHASE", "API")
             for cluster in list.items { table.rows.append(GetCluster.row(cluster)) }
             let problems = list.items.compactMap { cluster in
-                cluster.problem.map { "\(cluster.name): \($0)\n  slipway get cluster \(cluster.name) suggests a fix" }
+                cluster.problem.map { problem in
+                    "\(cluster.name): \(problem)\n"
+                        + Console.current.invocation.complete("  slipway get cluster \(cluster.name) suggests a fix")
+                }
             }
             return table.withKeepers(of: list.items).text + problems.map { "\n\($0)\n" }.joined()
         }

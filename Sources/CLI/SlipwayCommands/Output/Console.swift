@@ -17,6 +17,8 @@ struct Console: Sendable {
     let outputs: StandardOutputs?
     /// If set, every message is written as a line of JSON.
     var json: JSONLines?
+    /// Completes the commands in messages.
+    var invocation = Invocation()
 
     init(
         write: @escaping @Sendable (String) -> Void, writeError: @escaping @Sendable (String) -> Void, output: Page, messages: Page,
@@ -43,29 +45,38 @@ struct Console: Sendable {
         outputs?.reportLostOutput(message)
     }
 
-    /// Prints a message to standard error.
-    func say(_ text: String) {
+    /// Prints a message to standard error. Commands in it get the options of the invocation.
+    func say(_ text: String) { quote(invocation.complete(text)) }
+
+    /// Prints a message that includes the text of a user, a pod or a machine, which must not be taken for a command.
+    func quote(_ text: String) {
         writeError(message(text))
         outputs?.reportLostOutput(message)
     }
 
     func say(_ error: SlipwayError) {
-        if let json { emit(json.line(error)) } else { say(ErrorText.text(error, page: messages)) }
+        let error = error.completed(by: invocation)
+        if let json { emit(json.line(error)) } else { quote(ErrorText.text(error, page: messages)) }
     }
 
     func say(_ failure: RunFailure) {
-        guard let json else { return say(ErrorText.text(failure, page: messages)) }
-        for error in failure.report.errors { emit(json.line(error)) }
+        guard json != nil else { return quote(ErrorText.text(failure, page: messages, invocation: invocation)) }
+        for error in failure.report.errors { say(error) }
         if let left = ErrorText.left(failure) { say(left) }
     }
 
     func say(_ diagnostics: SpecDiagnostics) {
-        guard json != nil else { return say(diagnostics.render(width: messages.width, color: messages.color)) }
+        guard json != nil else {
+            var completed = diagnostics
+            completed.diagnostics.rewriteAdvice(invocation.complete)
+            return quote(completed.render(width: messages.width, color: messages.color))
+        }
         for diagnostic in diagnostics.shown { say(diagnostic) }
     }
 
     func say(_ diagnostic: Diagnostic) {
-        if let json { emit(json.line(diagnostic)) } else { say(diagnostic.render(width: messages.width, color: messages.color)) }
+        let diagnostic = diagnostic.completed(by: invocation)
+        if let json { emit(json.line(diagnostic)) } else { quote(diagnostic.render(width: messages.width, color: messages.color)) }
     }
 
     /// Writes an already encoded line of JSON to standard error.

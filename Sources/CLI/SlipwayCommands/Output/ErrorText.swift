@@ -14,9 +14,10 @@ enum ErrorText {
         return lines.joined(separator: "\n")
     }
 
-    static func text(_ failure: RunFailure, page: Page) -> String {
+    static func text(_ failure: RunFailure, page: Page, invocation: Invocation = Invocation()) -> String {
         let left = left(failure).map { wrap($0, width: page.textWidth) }
-        return (failure.report.errors.map { text($0, page: page) } + [left].compactMap { $0 }).joined(separator: "\n")
+        let errors = failure.report.errors.completed(by: invocation)
+        return (errors.map { text($0, page: page) } + [left].compactMap { $0 }).joined(separator: "\n")
     }
 
     /// Returns a message about skipped steps, or nil if there are none.

@@ -12,10 +12,11 @@ struct EventLines: Sendable {
 
     func show(_ event: RunEvent) {
         guard LogLevel(of: event) <= level else { return }
+        let event = event.completed(by: console.invocation)
         if json {
             console.emit(JSONLines.encoded(event))
         } else if let line = EventLines.text(event, page: console.messages, reasons: level == .debug, mentionsCtrlC: mentionsCtrlC) {
-            console.say(line)
+            console.quote(line)
         }
     }
 

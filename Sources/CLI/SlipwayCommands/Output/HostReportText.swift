@@ -4,7 +4,7 @@ import ClusterModel
 enum HostReportText {
     static func text(_ report: HostReport) -> String {
         var table = Table("HOST", "POOL", "STATUS", "CHECK", "FOUND")
-        for host in report.hosts {
+        for host in report.completed().hosts {
             if host.findings.isEmpty { table.add("\(host.address)", host.pool, "ok", "all", host.machine ?? host.system ?? "") }
             for finding in host.findings {
                 table.add("\(host.address)", host.pool, finding.severity == .error ? "FAILED" : "warning", finding.check, finding.cause)

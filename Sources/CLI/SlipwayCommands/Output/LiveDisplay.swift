@@ -48,7 +48,8 @@ final class LiveDisplay: Sendable {
             state.view?.apply(event)
             switch event.kind {
             case .runFinished: end(&state)
-            case .message, .interrupted, .stepFailed: draw(&state, above: EventLines.text(event, page: page()) ?? "")
+            case .message, .interrupted, .stepFailed:
+                draw(&state, above: EventLines.text(event.completed(by: console.invocation), page: page()) ?? "")
             default: draw(&state, above: "")
             }
             return true

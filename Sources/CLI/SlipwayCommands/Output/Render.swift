@@ -9,7 +9,7 @@ enum OutputFormat: String, ExpressibleByArgument, CaseIterable, Sendable {
 
 /// Renders all command output: as a table, or as the complete value in JSON or YAML.
 enum Render {
-    /// Adds `apiVersion` and `kind` to a JSON or YAML document.
+    /// Adds `apiVersion` and `kind` to a JSON or YAML document, and completes the commands in its advice.
     struct Document<Content: Encodable>: Encodable {
         var apiVersion = "slipway.dev/v1alpha1"
         var kind: String
@@ -21,7 +21,8 @@ enum Render {
             var container = encoder.container(keyedBy: Keys.self)
             try container.encode(apiVersion, forKey: .apiVersion)
             try container.encode(kind, forKey: .kind)
-            try content.encode(to: encoder)
+            let completed = (content as? any Advising)?.completed() as? Content
+            try (completed ?? content).encode(to: encoder)
         }
     }
 

@@ -6,6 +6,7 @@ enum ReportText {
     private static let maximumEffects = 8
 
     static func text(_ report: ValidationReport, page: Page) -> String {
+        let report = report.completed()
         var text = table(report).text
         var isInGroup = false
         func add(_ problem: ValidationReport.Problem, label: String = "", sharesRemedy: Bool = false) {

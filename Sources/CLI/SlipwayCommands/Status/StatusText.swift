@@ -14,6 +14,12 @@ struct StatusText {
 
     let status: ClusterStatus
     let page: Page
+    private let invocation = Console.current.invocation
+
+    init(status: ClusterStatus, page: Page) {
+        self.status = status.completed()
+        self.page = page
+    }
 
     private var name: String { status.cluster.name }
     private var height: Int { page.height ?? Self.defaultHeight }
@@ -117,7 +123,7 @@ struct StatusText {
             guard !changes.isEmpty else { continue }
             let hidden = changes.count - listLimit * 2
             let shown = changes.prefix(listLimit * 2) + (hidden > 0 ? ["and \(hidden) more"] : [])
-            lines += shown.flatMap { paragraph($0, indent: 2) } + ["    preview: slipway \(command) cluster \(name)"]
+            lines += shown.flatMap { paragraph($0, indent: 2) } + [invocation.complete("    preview: slipway \(command) cluster \(name)")]
         }
         return lines
     }
@@ -127,7 +133,7 @@ struct StatusText {
     }
 
     private func more(_ count: Int, _ command: String, note: String = "") -> [String] {
-        count > 0 ? [page.styled("... and \(count) more\(note): slipway \(command) \(name)", .dim)] : []
+        count > 0 ? [page.styled(invocation.complete("... and \(count) more\(note): slipway \(command) \(name)"), .dim)] : []
     }
 
     private func labelled(_ label: String, _ style: Page.Style, _ text: String) -> [String] {

@@ -31,7 +31,7 @@ struct StatusWatch {
     private mutating func draw(_ status: ClusterStatus, on page: Page, height: Int) {
         let time = status.time.formatted(.iso8601.time(includingFractionalSeconds: false))
         var lines = [page.styled("Checked at \(time) UTC. Press Ctrl-C to stop.", .dim)]
-        if let failure = status.failure { lines += ErrorText.text(failure, page: page).components(separatedBy: "\n") }
+        if let failure = status.failure { lines += ErrorText.text(failure.completed(), page: page).components(separatedBy: "\n") }
         var rest = page
         rest.height = height - lines.count
         lines += StatusText(status: status, page: rest).lines

@@ -55,7 +55,7 @@ struct EditClusterCommand: AsyncParsableCommand {
                 return try await SpecFile.read(
                     file.path, name: name, folder: FileManager.default.currentDirectoryPath, console: console)
             } catch let diagnostics as SpecDiagnostics {
-                console.say(diagnostics.render(width: console.messages.width, color: console.messages.color))
+                console.say(diagnostics)
                 console.say("press Enter to open the file again, or type q to quit")
                 // The errors were already printed, so just exit if the user quits or there is no terminal.
                 guard let answer = CommandEnvironment.current.answer(), answer.lowercased() != "q" else {

@@ -1,0 +1,102 @@
+import ClusterModel
+import Operations
+import Planning
+import SpecFormat
+
+/// A value with advice that may contain commands. Its other fields can quote pods, logs and files, and are printed as they are.
+protocol Advising {
+    mutating func rewriteAdvice(_ rewrite: (String) -> String)
+}
+
+extension Advising {
+    /// Returns a copy whose commands have the options of the invocation.
+    func completed(by invocation: Invocation = Console.current.invocation) -> Self {
+        var copy = self
+        copy.rewriteAdvice(invocation.complete)
+        return copy
+    }
+}
+
+extension Array: Advising where Element: Advising {
+    mutating func rewriteAdvice(_ rewrite: (String) -> String) {
+        for index in indices { self[index].rewriteAdvice(rewrite) }
+    }
+}
+
+extension Render.List: Advising where Item: Advising {
+    mutating func rewriteAdvice(_ rewrite: (String) -> String) { items.rewriteAdvice(rewrite) }
+}
+
+extension SlipwayError: Advising {
+    mutating func rewriteAdvice(_ rewrite: (String) -> String) { hint = hint.map(rewrite) }
+}
+
+extension Diagnostic: Advising {
+    mutating func rewriteAdvice(_ rewrite: (String) -> String) { suggestion = suggestion.map(rewrite) }
+}
+
+extension RunEvent: Advising {
+    /// The events of steps quote machines and pods. The hint of a step that failed is printed with its error.
+    mutating func rewriteAdvice(_ rewrite: (String) -> String) {
+        if kind == .message { message = rewrite(message) }
+    }
+}
+
+extension Plan: Advising {
+    mutating func rewriteAdvice(_ rewrite: (String) -> String) {
+        warnings = warnings.map(rewrite)
+        notes = notes?.map(rewrite)
+        if let unknown = forecast?.unknown { forecast?.unknown = unknown.map(rewrite) }
+    }
+}
+
+extension ValidationReport.Problem: Advising {
+    mutating func rewriteAdvice(_ rewrite: (String) -> String) {
+        remedy = rewrite(remedy)
+        // This cause repeats the keeper's own advice.
+        if kind == .heldKeeper { cause = rewrite(cause) }
+    }
+}
+
+extension ValidationReport.RootProblem: Advising {
+    mutating func rewriteAdvice(_ rewrite: (String) -> String) {
+        remedy = rewrite(remedy)
+        if condition == "keeper" { cause = rewrite(cause) }
+    }
+}
+
+extension ValidationReport.Warning: Advising {
+    mutating func rewriteAdvice(_ rewrite: (String) -> String) { remedy = rewrite(remedy) }
+}
+
+extension ValidationReport: Advising {
+    mutating func rewriteAdvice(_ rewrite: (String) -> String) {
+        for index in conditions.indices { conditions[index].problems.rewriteAdvice(rewrite) }
+        warnings.rewriteAdvice(rewrite)
+        rootProblems.rewriteAdvice(rewrite)
+    }
+}
+
+extension HostReport: Advising {
+    mutating func rewriteAdvice(_ rewrite: (String) -> String) {
+        for host in hosts.indices {
+            for (index, finding) in hosts[host].findings.enumerated() { hosts[host].findings[index].remedy = rewrite(finding.remedy) }
+        }
+    }
+}
+
+extension Inspect.ClusterSummary: Advising {
+    mutating func rewriteAdvice(_ rewrite: (String) -> String) {
+        if let detail = keeper?.detail { keeper?.detail = rewrite(detail) }
+    }
+}
+
+extension ClusterStatus: Advising {
+    mutating func rewriteAdvice(_ rewrite: (String) -> String) {
+        cluster.rewriteAdvice(rewrite)
+        problems.rewriteAdvice(rewrite)
+        rootProblems.rewriteAdvice(rewrite)
+        warnings.rewriteAdvice(rewrite)
+        planningError = planningError.map(rewrite)
+    }
+}
