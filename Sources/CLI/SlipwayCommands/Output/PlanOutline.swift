@@ -6,10 +6,11 @@ import Foundation
 struct PlanOutline {
     let plan: Plan
     let page: Page
+    var updateAction: String?
 
     /// The outline in plan order: shared prerequisites, then machines, then cluster-level steps.
     var text: String {
-        let whole = PlanText(plan: plan, page: page)
+        let whole = PlanText(plan: plan, page: page, updateAction: updateAction)
         guard !plan.isEmpty else { return whole.text }
         var machines: [String: [Step]] = [:]
         var order: [String] = []

@@ -4,6 +4,8 @@ import ClusterModel
 struct PlanText {
     let plan: Plan
     let page: Page
+    /// The title of an update that serves another purpose.
+    var updateAction: String?
 
     var text: String {
         guard !plan.isEmpty else {
@@ -50,7 +52,7 @@ struct PlanText {
     private var action: String {
         switch plan.intent {
         case .create: "Plan to create cluster \(plan.cluster.name)"
-        case .update: "Plan to update cluster \(plan.cluster.name)"
+        case .update: updateAction ?? "Plan to update cluster \(plan.cluster.name)"
         case .repair: "Plan to repair cluster \(plan.cluster.name)"
         case .roll: "Plan for a rolling update of cluster \(plan.cluster.name)"
         case .restore: "Plan to restore cluster \(plan.cluster.name)"

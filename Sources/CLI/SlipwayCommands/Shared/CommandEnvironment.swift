@@ -21,6 +21,7 @@ struct CommandEnvironment: Sendable {
     var infrastructure: @Sendable (CloudLocation, _ say: @escaping @Sendable (String) -> Void) throws -> Infrastructure
 
     var overrides = Overrides.real
+    let pendingChanges = PendingSpecChanges()
     /// How long a waiting command stays silent when there is no terminal.
     var reminderInterval = Duration.seconds(60)
     /// The Git commit that the program was built from, if the build knew it.

@@ -32,7 +32,7 @@ struct EditClusterCommand: AsyncParsableCommand {
                     file.remove()
                     return console.say("no changes: the file was not modified")
                 }
-                StoredSpec.say(try await ReplaceSpec(context)(cluster, basis: stored), of: name, console: console)
+                try await StoredSpec.replace(with: cluster, basis: stored, context: context, console: console)
                 file.remove()
             } catch {
                 if file.isChanged {
