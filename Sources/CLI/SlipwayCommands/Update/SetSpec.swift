@@ -49,9 +49,9 @@ struct SetClusterCommand: AsyncParsableCommand {
             // Print only new warnings. The others were printed when the spec was stored.
             let known = (try? SpecDecoder.decode(SpecEncoder.yaml(stored), file: "").get())?.warnings.map(\.message) ?? []
             for warning in changed.warnings where !known.contains(warning.message) {
-                console.say(warning.render(width: console.messages.width, color: console.messages.color))
+                console.say(warning)
             }
-            StoredSpec.say(try await ReplaceSpec(context)(changed.cluster, basis: stored), of: name, console: console)
+            try await StoredSpec.replace(with: changed.cluster, basis: stored, context: context, console: console)
         }
     }
 

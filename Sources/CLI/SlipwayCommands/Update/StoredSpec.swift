@@ -38,12 +38,6 @@ enum StoredSpec {
         console.say("stored the spec of cluster \(name); next: \(command(applying: pending, to: state))")
     }
 
-    static func say(_ differences: [Reason], of cluster: String, console: Console) {
-        guard !differences.isEmpty else { return console.say("no changes: this is the stored spec of cluster \(cluster)") }
-        for difference in differences { console.say("  \(difference)") }
-        console.say("stored the spec of cluster \(cluster); next: slipway update cluster \(cluster)")
-    }
-
     /// Returns the mildest command that leaves nothing pending. An update never replaces or upgrades a running machine.
     private static func command(applying changes: [SpecChange], to state: ClusterState) -> String {
         // Kubelet doesn't start with another policy than the one in its checkpoint.
