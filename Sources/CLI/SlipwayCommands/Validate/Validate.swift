@@ -60,7 +60,7 @@ struct ValidateClusterCommand: AsyncParsableCommand {
         let reminder = WaitReminder()
         let reminding =
             wait != nil && console.messages.height == nil
-            ? reminder.start(every: CommandEnvironment.current.reminderInterval) { console.say($0.message) } : nil
+            ? reminder.start(every: CommandEnvironment.current.reminderInterval) { console.quote($0.message) } : nil
         defer { reminding?.cancel() }
         let report = try await CommandContext.with(store) { context in
             try await ValidateCluster(context, isDeep: deep, isStrict: strict, testPods: testPods()).waiting(
@@ -71,7 +71,7 @@ struct ValidateClusterCommand: AsyncParsableCommand {
                 },
                 changed: { report in
                     let problem = ReportText.firstProblem(report)
-                    console.say("not healthy yet: \(problem)")
+                    console.quote("not healthy yet: \(problem)")
                     reminder.record(waitingFor: problem)
                 })
         }
