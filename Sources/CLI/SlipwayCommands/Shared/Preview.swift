@@ -12,6 +12,8 @@ struct Preview: Sendable {
     var detailedExitCode: Bool
     /// Whether every step is shown.
     var isVerbose: Bool
+    /// The title of an update that serves another purpose.
+    var action: String?
 
     init(console: Console, output: OutputFormat, detailedExitCode: Bool, isVerbose: Bool) {
         self.console = console
@@ -30,10 +32,8 @@ struct Preview: Sendable {
             // Previews go to stdout; with --yes the table goes to stderr.
             let isMessage = isApplied && output == .table
             let page = isMessage ? console.messages : console.output
-            let text = try Render.text("Plan", plan, as: output) {
-                isVerbose ? PlanText(plan: plan, page: page).text : PlanOutline(plan: plan, page: page).text
-            }
-            if isMessage { console.say(text) } else { console.print(text) }
+            let text = try PlanDocument(plan, action: action).text(as: output, isVerbose: isVerbose, page: page)
+            if isMessage { console.quote(text) } else { console.print(text) }
         } catch {
             console.say("the plan cannot be shown: \(error)")
         }
