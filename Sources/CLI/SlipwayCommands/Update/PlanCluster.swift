@@ -78,7 +78,7 @@ struct PlanClusterCommand: AsyncParsableCommand {
                 _ = try await CreateCluster(context)(spec, yes: false) { _ in }
                 console.say("cluster \(name) is new: stored its spec")
             }
-            await StoredSpec.printChanges(by: spec, context: context, console: console)
+            await StoredSpec.printChanges(of: name, by: spec, context: context, console: console)
             var created = try await ApplyPlan(context).plan(
                 name, spec: spec, scope: reconcile ? .reconcile(breaksClients: breakClients) : .update,
                 drain: resets.adding(to: drain.overrides))

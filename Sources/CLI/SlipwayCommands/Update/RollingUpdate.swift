@@ -69,6 +69,7 @@ struct RollingUpdateCluster: AsyncParsableCommand {
         var options = RollCluster.Options(selection: selection, drain: drain.overrides, removesOnFailure: onFailure == .remove)
         options.breaksClients = breakClients
         try await CommandContext.building(name, store, run: run, interactive: interactive) { context in
+            await StoredSpec.printChanges(of: name, by: spec, context: context, console: console)
             let result = try await RollCluster(context)(
                 name, spec: spec, opensToWorld: openToWorld, options: options, yes: run.yes
             ) { preview.show($0) }

@@ -48,7 +48,7 @@ struct UpdateClusterCommand: AsyncParsableCommand {
                 try OpenToWorld.check(spec, allowed: openToWorld)
                 return try preview.finish(try await CreateCluster(context)(spec, yes: run.yes) { preview.show($0) })
             }
-            await StoredSpec.printChanges(by: spec, context: context, console: console)
+            await StoredSpec.printChanges(of: name, by: spec, context: context, console: console)
             let result = try await UpdateCluster(context)(
                 name, spec: spec, opensToWorld: openToWorld, yes: run.yes, drain: resets.adding(to: drain.overrides)
             ) { preview.show($0) }
