@@ -15,7 +15,12 @@ public struct Inspect: Sendable {
         public var uid: String
         /// The cloud provider, or nil if the state can't be read.
         public var provider: CloudProvider?
+        /// The oldest release that a node runs, or the spec's if there are no nodes.
         public var kubernetesVersion: String
+        /// Every release that a node runs, oldest first. Nil if all nodes have the spec's release.
+        public var runningVersions: [String]?
+        /// The spec's release. Nil if all nodes have it.
+        public var desiredVersion: String?
         public var controlPlane: Int
         public var workers: Int
         /// `planned`, `forming`, `created`, `deleting`, `moving`, or `damaged` when the state cannot be read.
@@ -139,9 +144,13 @@ public struct Inspect: Sendable {
             return KeeperSummary(
                 phase: isGone ? "silent" : status.phase.rawValue, detail: status.detail, who: status.who, time: status.time)
         }
+        let desired = state.desired.spec.kubernetesVersion.map { "\($0)" } ?? ""
+        let nodes = state.machines.values.filter { $0.isNode && $0.providerID != nil }
+        let running = Set(nodes.compactMap(state.version(of:))).sorted().map { "\($0)" }
+        let differs = running.contains { $0 != desired }
         return ClusterSummary(
             name: state.name, uid: state.uid, provider: state.desired.spec.cloud.provider,
-            kubernetesVersion: state.desired.spec.kubernetesVersion.map { "\($0)" } ?? "",
+            kubernetesVersion: running.first ?? desired, runningVersions: differs ? running : nil, desiredVersion: differs ? desired : nil,
             controlPlane: state.desired.spec.controlPlane.count,
             workers: state.desired.spec.pools.map { state.size(of: $0) }.reduce(0, +), phase: phase(state),
             api: state.apiURL, network: state.network, keeper: keeper)

@@ -73,7 +73,7 @@ struct GetCluster: AsyncParsableCommand {
     static func row(_ cluster: Inspect.ClusterSummary) -> [String] {
         guard let provider = cluster.provider else { return [cluster.name, "-", "-", "-", "-", cluster.phase, "-"] }
         return [
-            cluster.name, provider.rawValue, cluster.kubernetesVersion, "\(cluster.controlPlane)", "\(cluster.workers)",
+            cluster.name, provider.rawValue, cluster.versionText, "\(cluster.controlPlane)", "\(cluster.workers)",
             cluster.isStopped == true ? "stopped" : cluster.phase, cluster.api ?? "-",
         ]
     }
@@ -166,5 +166,12 @@ private struct RunList: Encodable, Sendable {
     init(_ runs: [RunSummary]) {
         items = runs.map(\.id)
         self.runs = runs
+    }
+}
+
+extension Inspect.ClusterSummary {
+    /// The releases that run, and the spec's if an upgrade is pending.
+    var versionText: String {
+        (runningVersions ?? [kubernetesVersion]).joined(separator: ", ") + (desiredVersion.map { " (spec: \($0))" } ?? "")
     }
 }

@@ -51,7 +51,7 @@ struct StatusText {
             }
         let cluster = status.cluster
         let facts: [String?] = [
-            cluster.provider.map { "cloud \($0.rawValue)" }, "Kubernetes \(cluster.kubernetesVersion)", cluster.api.map { "API \($0)" },
+            cluster.provider.map { "cloud \($0.rawValue)" }, "Kubernetes \(cluster.versionText)", cluster.api.map { "API \($0)" },
             cluster.keeper.map { "keeper \($0.phase)" }, ["deleting", "moving"].contains(cluster.phase) ? cluster.phase : nil,
         ]
         return [page.styled("Cluster \(name)", .bold) + " " + page.styled(verdict, style)]
