@@ -39,6 +39,7 @@ public enum SlipwayMain {
         var commandEnvironment = commandEnvironment
         commandEnvironment.console.invocation = Invocation(arguments)
         if JSONLines.isRequested(by: arguments) { commandEnvironment.console.json = JSONLines() }
+        if JSONLines.isOutputFormat(of: arguments) { commandEnvironment.console.specJSON = JSONLines() }
         return await CommandEnvironment.$current.withValue(commandEnvironment) {
             do {
                 let arguments = try await execute(arguments, parse: parse)

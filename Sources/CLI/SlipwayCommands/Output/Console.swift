@@ -17,6 +17,8 @@ struct Console: Sendable {
     let outputs: StandardOutputs?
     /// If set, every message is written as a line of JSON.
     var json: JSONLines?
+    /// If set, at least the problems of a spec are written as lines of JSON.
+    var specJSON: JSONLines?
     /// Completes the commands in messages.
     var invocation = Invocation()
 
@@ -56,6 +58,7 @@ struct Console: Sendable {
 
     func say(_ error: SlipwayError) {
         let error = error.completed(by: invocation)
+        let json = json ?? (error.code == .invalidSpec ? specJSON : nil)
         if let json { emit(json.line(error)) } else { quote(ErrorText.text(error, page: messages)) }
     }
 
@@ -66,7 +69,7 @@ struct Console: Sendable {
     }
 
     func say(_ diagnostics: SpecDiagnostics) {
-        guard json != nil else {
+        guard json != nil || specJSON != nil else {
             var completed = diagnostics
             completed.diagnostics.rewriteAdvice(invocation.complete)
             return quote(completed.render(width: messages.width, color: messages.color))
@@ -76,6 +79,7 @@ struct Console: Sendable {
 
     func say(_ diagnostic: Diagnostic) {
         let diagnostic = diagnostic.completed(by: invocation)
+        let json = json ?? specJSON
         if let json { emit(json.line(diagnostic)) } else { quote(diagnostic.render(width: messages.width, color: messages.color)) }
     }
 

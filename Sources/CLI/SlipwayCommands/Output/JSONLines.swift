@@ -8,8 +8,12 @@ struct JSONLines: Sendable {
 
     /// Returns true if the arguments have both `--yes` and `-o json`. They are unparsed, because usage errors must be JSON too.
     static func isRequested(by arguments: [String]) -> Bool {
+        arguments.prefix { $0 != "--" }.contains("--yes") && isOutputFormat(of: arguments)
+    }
+
+    /// Returns true if the arguments have `-o json`.
+    static func isOutputFormat(of arguments: [String]) -> Bool {
         let words = Array(arguments.prefix { $0 != "--" })
-        guard words.contains("--yes") else { return false }
         return words.contains { ["-o=json", "--output=json"].contains($0) }
             || zip(words, words.dropFirst()).contains { ["-o", "--output"].contains($0) && $1 == "json" }
     }
