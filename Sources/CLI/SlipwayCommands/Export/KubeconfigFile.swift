@@ -42,10 +42,11 @@ struct KubeconfigFile: Sendable {
         }
     }
 
-    /// Exports a newly created cluster. Errors make clear that the cluster itself is fine.
+    /// Exports a cluster that was just created, restored or rotated, and keeps a login through a plugin. Errors make clear that the cluster itself is fine.
     func exportCreated(_ cluster: String, ttl: Duration, context: OperationContext, console: Console) async throws {
         do {
-            try await export(cluster, ttl: ttl, context: context, console: console)
+            try await KubeconfigFile(path: path, keepsContext: keepsContext, keepsPlugin: true)
+                .export(cluster, ttl: ttl, context: context, console: console)
         } catch let error as SlipwayError {
             throw SlipwayError(
                 error.code, at: Address(.kubeconfig, cluster), doing: "adding the cluster to your kubeconfig",
