@@ -212,6 +212,7 @@ public struct RotateCluster: Sendable {
                     await open.secretsCache.assume(secrets)
                     var plan = try await open.plan(desired, intent: .update, drain: drain)
                     if let warning = secrets.warning(onCopiesOf: desired) { plan.warnings.append(warning) }
+                    if let note = secrets.rotation?.note { plan.notes = [note] + (plan.notes ?? []) }
                     // From this stage on, an outdated copy of the store can't log in, so only this tag reveals it. Before the first stage
                     // there may be no network to tag.
                     if yes, secrets.rotation?.stage == .ended {
@@ -276,6 +277,23 @@ public struct RotateCluster: Sendable {
 extension ClusterSpec {
     /// Whether all pods get their tokens from Secrets. Those never expire, and a new key would invalidate them.
     var hasNonExpiringTokens: Bool { kubernetesVersion.map { $0.minor < 24 } ?? false }
+}
+
+extension KeyRotation {
+    /// Says what the rotation replaces, which the steps of its first plan don't show. Nil in later stages.
+    fileprivate var note: String? {
+        guard stage == .introduced else { return nil }
+        let names = Kind.allCases.filter(kinds.contains).map { kind -> String in
+            switch kind {
+            case .authorities: "the certificate authorities"
+            case .serviceAccountKey: "the service account key"
+            case .encryptionKey: "the encryption key"
+            case .loginKey: "the login key"
+            }
+        }
+        return "the rotation replaces \(names.joined(separator: ", ")); this is its first stage"
+            + (kinds.contains(.authorities) ? "; afterwards, older kubeconfigs stop working" : "")
+    }
 }
 
 extension ClusterSecrets {

@@ -45,7 +45,9 @@ struct RotateClusterCommand: AsyncParsableCommand {
 
     func run() async throws {
         let console = Console.current
-        let preview = Preview(console: console, options: run)
+        var titled = Preview(console: console, options: run)
+        titled.action = "Plan to rotate the \(kinds == [.authorities] ? "certificate authorities" : "keys") of cluster \(name)"
+        let preview = titled
         try await CommandContext.with(store, run: run, interactive: interactive) { context in
             let results = try await RotateCluster(context)(name, kinds, drain: drain.overrides, yes: run.yes) { preview.show($0) }
             for result in results { try preview.finish(result) }
