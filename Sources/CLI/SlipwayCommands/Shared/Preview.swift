@@ -14,6 +14,7 @@ struct Preview: Sendable {
     var isVerbose: Bool
     /// The title of an update that serves another purpose.
     var action: String?
+    var isMarkdown = false
 
     init(console: Console, output: OutputFormat, detailedExitCode: Bool, isVerbose: Bool) {
         self.console = console
@@ -22,12 +23,19 @@ struct Preview: Sendable {
         self.isVerbose = isVerbose
     }
 
+    init(console: Console, output: PlanFormat, detailedExitCode: Bool, isVerbose: Bool) {
+        let format = OutputFormat(rawValue: output.rawValue) ?? .table
+        self.init(console: console, output: format, detailedExitCode: detailedExitCode, isVerbose: isVerbose)
+        isMarkdown = output == .markdown
+    }
+
     init(console: Console, options: RunOptions) {
         self.init(console: console, output: options.output, detailedExitCode: options.detailedExitCode, isVerbose: options.verbose)
         isApplied = options.yes
     }
 
     func show(_ plan: Plan) {
+        guard !isMarkdown else { return console.print(PlanMarkdown(document: PlanDocument(plan), isVerbose: isVerbose).text) }
         do {
             // Previews go to stdout; with --yes the table goes to stderr.
             let isMessage = isApplied && output == .table

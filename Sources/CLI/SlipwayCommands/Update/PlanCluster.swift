@@ -41,7 +41,7 @@ struct PlanClusterCommand: AsyncParsableCommand {
     @Flag(help: "Print the plan as a Graphviz graph.") var graph = false
     @Option(help: ArgumentHelp("Write the plan to this file, for slipway apply.", valueName: "file"), completion: .file()) var out: String?
     @Option(help: ArgumentHelp("terraform: write the network's configuration to --out.", valueName: "program")) var target: PlanTarget?
-    @Option(name: .shortAndLong, help: "table, json or yaml.") var output: OutputFormat = .table
+    @Option(name: .shortAndLong, help: "table, json, yaml or markdown.") var output: PlanFormat = .table
     @Flag(name: .shortAndLong, help: "Show every step of the plan.") var verbose = false
     @Flag(name: .long, help: "Exit with 2 if there are changes, including a pending rolling update.") var detailedExitCode = false
     @OptionGroup var resets: AddonResets
