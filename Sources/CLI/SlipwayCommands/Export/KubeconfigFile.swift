@@ -42,7 +42,8 @@ struct KubeconfigFile: Sendable {
         }
     }
 
-    /// Exports a cluster that was just created, restored or rotated, and keeps a login through a plugin. Errors make clear that the cluster itself is fine.
+    /// Exports a cluster that was just created, restored or rotated, and keeps a login through a plugin. Errors make clear that the
+    /// cluster itself is fine.
     func exportCreated(_ cluster: String, ttl: Duration, context: OperationContext, console: Console) async throws {
         do {
             try await KubeconfigFile(path: path, keepsContext: keepsContext, keepsPlugin: true)
