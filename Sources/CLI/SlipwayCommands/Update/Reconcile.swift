@@ -38,7 +38,7 @@ struct ReconcileClusterCommand: AsyncParsableCommand {
         var options = RollCluster.Options(drain: drain.overrides, removesOnFailure: onFailure == .remove)
         options.breaksClients = breakClients
         try await CommandContext.building(name, store, run: run, interactive: interactive) { context in
-            await StoredSpec.printChanges(by: spec, context: context, console: console)
+            await StoredSpec.printChanges(of: name, by: spec, context: context, console: console)
             let results = try await ReconcileCluster(context)(
                 name, spec: spec, opensToWorld: openToWorld, options: options, yes: run.yes
             ) { preview.show($0) }
