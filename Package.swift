@@ -192,7 +192,8 @@ let package = Package(
             ],
             swiftSettings: swiftSettings),
         .testTarget(
-            name: "EndToEndTests", dependencies: ["Bootstrap", "ClusterModel", "HostFiles", "TestSupport", subprocess, systemPackage],
+            name: "EndToEndTests",
+            dependencies: ["AWSCloud", "Bootstrap", "ClusterModel", "HostFiles", "TestSupport", subprocess, systemPackage],
             swiftSettings: swiftSettings),
     ]
 )

@@ -7,7 +7,9 @@ struct HostsBaseline: Sendable {
         places="/etc /opt /usr/local /home /root"
         find $places -printf 'file %p %y %m %U:%G %l\n'
         find $places -type f -exec sha256sum {} +
-        find /var/lib /var/lib/containerd /var/lib/etcd /var/lib/kubelet -mindepth 1 -maxdepth 1 -printf 'name %p\n'
+        for folder in /var/lib /var/lib/containerd /var/lib/etcd /var/lib/kubelet; do
+            [ ! -e $folder ] || find $folder -mindepth 1 -maxdepth 1 -printf 'name %p\n'
+        done
         systemctl list-unit-files --state=enabled --no-legend | awk '{ print "enabled", $1 }'
         systemctl list-units --state=active --plain --no-legend 'own-*' 'slipway*' 'kube*' 'etcd*' 'containerd*' 'ssh.service' |
             awk '$1 !~ /[.]slice$/ { print "active", $1 }'

@@ -3,14 +3,17 @@ import Glibc
 
 /// Plain Debian hosts behind a jump host (Tests/Mocks/test-hosts-world). They stop when this process exits.
 struct HostsMock: Sendable {
-    enum Host: String, CaseIterable, Sendable {
+    enum Host: String, Sendable {
         case cp1, cp2, cp3
         /// Has a firewall and a systemd unit that aren't Slipway's.
         case w1
         /// Requires a password for sudo.
         case w2
         case w3
+        /// Debian 13 in QEMU, with its own kernel.
+        case vm
 
+        static let containers: [Host] = [.cp1, .cp2, .cp3, .w1, .w2, .w3]
         static let controlPlane: [Host] = [.cp1, .cp2, .cp3]
 
         var address: String {
@@ -21,6 +24,7 @@ struct HostsMock: Sendable {
             case .w1: "10.77.1.21"
             case .w2: "10.77.2.22"
             case .w3: "10.77.2.23"
+            case .vm: "10.77.2.24"
             }
         }
     }
@@ -51,7 +55,7 @@ struct HostsMock: Sendable {
     var passwordFile: String { "\(folder)/password" }
 
     /// Runs `body` with new hosts, and always removes them afterwards. On failure, their journals are saved as artifacts.
-    static func with(_ harness: Harness, hosts: [Host] = Host.allCases, _ body: (HostsMock) async throws -> Void) async throws {
+    static func with(_ harness: Harness, hosts: [Host] = Host.containers, _ body: (HostsMock) async throws -> Void) async throws {
         let mock = HostsMock(harness: harness, hosts: hosts)
         let start = ContinuousClock.now
         var failure: (any Error)?
@@ -97,6 +101,24 @@ struct HostsMock: Sendable {
     func cause(_ event: HostEvent, _ host: Host) async throws {
         let result = try await harness.run(Self.script, [event.rawValue, folder, host.rawValue]).expect(0)
         harness.say("\(text(result.seconds))  \(event.rawValue) \(host.rawValue)")
+    }
+
+    /// Boots `vm` from a new disk, with cloud-init and this user data.
+    func launchGuest(userData: String) async throws {
+        let result = try await harness.run(Self.script, ["launch", folder, Host.vm.rawValue], input: Array(userData.utf8)).expect(0)
+        harness.say("\(text(result.seconds))  launch vm")
+    }
+
+    /// Reboots `vm` through logind, which lets kubelet delay the shutdown, and waits until it is up again.
+    func rebootGuest() async throws {
+        let bootID = "cat /proc/sys/kernel/random/boot_id"
+        let before = try await on(.vm, bootID)
+        // The connection may close before the command returns.
+        _ = try? await on(.vm, "systemctl reboot")
+        _ = try await until("vm has rebooted") { () async throws -> Bool? in
+            let now = try? await on(.vm, "systemctl is-system-running --wait >/dev/null || true; \(bootID)")
+            return now == nil || now == before ? nil : true
+        }
     }
 
     /// Unpacks Debian packages on the host. The caller must do whatever their install scripts would.
