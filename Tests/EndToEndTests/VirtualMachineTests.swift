@@ -87,6 +87,9 @@ private struct GuestWorker {
             let printed = try await cluster.slipway("delete", "cluster", cluster.name, "--yes").expect(0).errors
             harness.say(printed)
             try await found.expectUnchanged([.vm])
+            // The module stays loaded, and must not pass the owner's bridged traffic to the firewall.
+            let filtersBridges = try await mock.on(.vm, "sysctl -n net.bridge.bridge-nf-call-iptables")
+            #expect(filtersBridges == "0")
         }
     }
 
@@ -180,6 +183,9 @@ private struct GuestWorker {
         let archive = "\(harness.folder)/busybox.tar"
         try await PodImage.make(Self.image, of: harness.busybox, page: "hello", into: archive, harness)
         try await cluster.slipway("load", "image", cluster.name, archive, "--yes").expect(0)
+        // That command skips a tainted control plane.
+        try await harness.run("cp", [archive, "\(mock.folder)/disks/cp1/containerd/images.tar"]).expect(0)
+        try await mock.on(.cp1, "cd /var/lib/containerd; ctr -n k8s.io images import images.tar >/dev/null; rm images.tar")
         try await cluster.kubectl("apply", "-f", "-", input: Self.pods)
         try await cluster.kubectl("wait", "pod/peer", "--for=condition=Ready", "--timeout=300s")
     }

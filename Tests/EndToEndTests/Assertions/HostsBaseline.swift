@@ -55,6 +55,10 @@ struct HostsBaseline: Sendable {
     }
 
     private static func snapshot(at host: HostsMock.Host, in mock: HostsMock) async throws -> Set<String> {
-        Set(try await mock.on(host, script).split(separator: "\n").map(String.init))
+        let facts = try await mock.on(host, script).split(separator: "\n").map(String.init)
+        guard host == .vm else { return Set(facts) }
+        // Kernel modules stay loaded and bring their own settings, and logind mounts a folder for each recent login.
+        let transient = ["net.bridge.", "net.netfilter.", "net.nf_conntrack_", "mount /run/user/"]
+        return Set(facts.filter { fact in !transient.contains { fact.hasPrefix($0) } })
     }
 }
