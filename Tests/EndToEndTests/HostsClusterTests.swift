@@ -31,6 +31,8 @@ struct HostsClusterTests {
                 try await expectTunnelDropsForeignPackets(mock)
                 try await expectPodNetworkWatched(cluster)
                 try await expectOwnUnitsRepaired(cluster)
+                // The kernel's WireGuard does this, and the release has to undo it.
+                try await mock.on(.w1, "sysctl -qw net.ipv4.conf.all.send_redirects=0")
 
                 try cluster.writeSpec(workers: [.w2, .w3])
                 try await traffic.expectNoFailure(through: .w2) { _ = try await cluster.update().expect(0) }
