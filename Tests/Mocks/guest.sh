@@ -23,7 +23,7 @@ lay_guest() {
   local disk=$folder/disks/vm tree=$folder/disks/vm/files image
   image=$("$root/Tests/Mocks/guest-image" </dev/null)
   rm -rf --one-file-system "$disk"
-  mkdir -p "$tree"/etc/{cloud,own-console,ssh/sshd_config.d,systemd/network,systemd/system/multi-user.target.d}
+  mkdir -p "$tree"/etc/{cloud/cloud.cfg.d,own-console,ssh/sshd_config.d,systemd/network,systemd/system/multi-user.target.d}
   cp --sparse=always --reflink=auto "$image" "$disk/disk"
   printf '%s\n' '[Match]' Name=eth0 '[Network]' "Address=${addresses[vm]}/24" "Gateway=${addresses[vm]%.*}.1" \
     "DNS=${addresses[vm]%.*}.1" LinkLocalAddressing=no IPv6AcceptRA=no >"$tree/etc/systemd/network/eth0.network"
@@ -42,6 +42,8 @@ lay_guest() {
   if [[ ${1:-} == --cloud-init ]]; then
     mkdir -p "$tree/var/lib/cloud/seed/nocloud"
     (umask 077 && cat >"$tree/var/lib/cloud/seed/nocloud/user-data")
+    # The file system fills the disk already, and the image has no resize2fs.
+    echo 'resize_rootfs: false' >"$tree/etc/cloud/cloud.cfg.d/98-disk.cfg"
     echo 'instance-id: vm' >"$tree/var/lib/cloud/seed/nocloud/meta-data"
   else
     : >"$tree/etc/cloud/cloud-init.disabled"
