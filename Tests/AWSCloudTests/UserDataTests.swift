@@ -22,6 +22,8 @@ struct UserDataTests {
         #expect(data.text.contains("  ed25519_private: |\n    -----BEGIN KEY-----\n    seed\n    -----END KEY-----\n"))
         #expect(data.text.contains("      - 'ssh-ed25519 AAAA it''s mine'\n"))
         #expect(data.text.contains("slipway-packages") && !data.text.contains("sshd_config.d"))
+        // cloud-init's schema rejects an empty list, and it generates no keys anyway if it is given one.
+        #expect(!data.text.contains("ssh_genkeytypes"))
         // EC2 allows 16 KiB.
         #expect(data.text.utf8.count < 8192)
     }

@@ -33,7 +33,6 @@ struct UserData: Sendable {
             "disable_root: false",
             "ssh_pwauth: false",
             "ssh_deletekeys: true",
-            "ssh_genkeytypes: []",
             "ssh_keys:",
             "  ed25519_private: |",
         ]
