@@ -323,8 +323,7 @@ if [ -d "$before" ]; then
     sync "$kept"
 fi
 # Until here a repeated run needs the record of deliveries.
-[ ! -d "$before.old" ] || rm -rf /etc/slipway/content.* /etc/slipway/changed /etc/slipway/originals /etc/slipway/etcd-* /etc/slipway/recovery*
-[ ! -d "$before.old" ] || rm -f /etc/slipway/proxy.env*
+[ ! -d "$before.old" ] || rm -rf /etc/slipway/content.* /etc/slipway/changed /etc/slipway/originals /etc/slipway/etcd-* /etc/slipway/recovery* /etc/slipway/proxy.env*
 [ ! -e "$kept/report" ] || awk '!seen[$0]++' "$kept/report"
 rm -rf "$kept"
 rm -f "$receipt" "$receipt.new"
