@@ -31,7 +31,7 @@ import Testing
     @Test(arguments: [
         ("rolling-update cluster demo --force", "use --all"), ("rolling-update cluster demo --cloudonly", "--force-drain"),
         ("edit cluster demo --set a=b", "slipway set cluster"), ("edit ig nodes", "slipway edit cluster"),
-        ("get ig nodes --name demo", "slipway get pools demo"), ("reconcile -f a.yaml", "slipway replace -f"),
+        ("get ig nodes --name demo", "slipway get pools demo"),
         ("get all demo -o yaml", "slipway get spec"), ("toolbox dump", "slipway report"), ("promote keypair all", "slipway rotate"),
         ("update cluster demo --target=terraform", "slipway plan cluster"), ("create cluster x --ssh-public-key k", "access.sshPublicKeys"),
         ("udpate cluster demo", "slipway update cluster demo"), ("update demo", "slipway update cluster demo"),

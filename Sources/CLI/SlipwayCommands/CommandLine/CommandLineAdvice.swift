@@ -55,7 +55,6 @@ enum CommandLineAdvice {
         "export kubeconfig": [
             (["--all"], "export each cluster by its name; to list them: slipway get clusters"), (["--user"], "use --as"),
         ],
-        "reconcile cluster": [(["-f", "--file"], "store the spec first, then reconcile without it: slipway replace -f FILE")],
         "replace": [(["--force"], "to create a cluster that doesn't exist: slipway create cluster -f FILE")],
     ]
 
