@@ -16,7 +16,7 @@ enum PlanTarget: String, ExpressibleByArgument, CaseIterable {
 struct PlanClusterCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cluster", abstract: "Show what an update would do, and change no machine.",
-        usage: "slipway plan cluster [<name>] [-f <file>] [--reconcile] [--out <file>] [options]",
+        usage: "slipway plan cluster [<name>] [-f <file>] [--out <file>] [options]",
         discussion: """
             The same as update without --yes. With --reconcile the plan also covers rolling updates and upgrades. With --out it is \
             saved to a file, which slipway apply accepts as long as the cluster has not changed. The spec of -f isn't stored, unless \
