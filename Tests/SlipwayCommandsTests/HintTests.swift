@@ -70,7 +70,9 @@ import Testing
             var shell = original
             shell.environment["SLIPWAY_STATE"] = "\(shell.folder)/decoy"
             shell.environment["SLIPWAY_KEY_FILE"] = "\(shell.folder)/decoy-key"
-            await shell.expectSuccess("create", "cluster", "demo", "-f", try shell.write(UsageTests.spec, to: "decoy.yaml"))
+            var elsewhere = Shell(folder: shell.folder, simulator: Simulator(), clock: shell.clock)
+            elsewhere.environment = shell.environment
+            await elsewhere.expectSuccess("create", "cluster", "demo", "-f", try shell.write(UsageTests.spec, to: "decoy.yaml"))
             let decoy = await shell.run("state", "pull", "demo").output
             let store = ["--state", "\(shell.folder)/state", "--key-file", "\(shell.folder)/key"]
             func follow(_ beginning: String, in text: String, adding more: [String] = []) async throws {

@@ -79,7 +79,8 @@ import Testing
             for store in stores where !messages.contains("") {
                 let run = try await Self.withOfflineShell { shell in
                     try store.write(to: shell.folder)
-                    return await shell.run(["set", "cluster", "demo"] + assignments)
+                    let file = try shell.write("true\n", to: "value")
+                    return await shell.run(["set", "cluster", "demo"] + assignments.map { $0.replacing(/=@.+/, with: "=@\(file)") })
                 }
                 messages.append(run.code == 0 || run.messages.contains("127.0.0.1:9") ? "" : run.messages)
             }

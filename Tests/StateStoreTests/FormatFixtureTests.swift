@@ -529,6 +529,10 @@ import Testing
         newer.desired.spec.controlPlane.kubelet = [:]
         newer.desired.spec.controlPlane.files = [FileSpec(path: "/etc/motd", content: "hello", mode: "0600")]
         newer.desired.spec.controlPlane.setupScript = "date"
+        var runtime = RuntimeSpec(name: "gvisor", type: "io.containerd.runsc.v1", binary: "/bin/shim", configPath: "/etc/runsc.toml")
+        runtime.default = true
+        newer.desired.spec.controlPlane.runtimes = [runtime]
+        newer.desired.spec.proxy = ProxySpec(http: "http://proxy:3128", https: "http://proxy:3128", noProxy: ["example.com"])
         newer.desired.spec.nodeDefaults = NodeDefaults()
         var secretFile = FileSpec(path: "/etc/token", content: "")
         (secretFile.isSecret, secretFile.secretVersion) = (true, "0123456789abcdef")
