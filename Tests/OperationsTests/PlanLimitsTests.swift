@@ -87,6 +87,18 @@ import Testing
         }
     }
 
+    @Test func resumeDoesNotStartAStoppedCluster() async throws {
+        try await Self.created.copy { harness in
+            let file = try await plan(Self.resized, on: harness)
+            await apply(file, on: harness, until: "createMachine")
+            _ = try await StopCluster(harness.context)("demo", yes: true) { _ in }
+            harness.simulator.changes.clear()
+            let error = try await expectError(.refused) { try await apply(file, on: harness) }
+            #expect(error.cause == "the plan was partly applied, and the cluster was stopped after it began")
+            #expect(harness.simulator.changes.all.isEmpty)
+        }
+    }
+
     @Test func changeBeforeTheFirstRunIsRefused() async throws {
         try await Self.created.copy { harness in
             let file = try await plan(Self.resized, on: harness)
@@ -106,7 +118,7 @@ import Testing
 
             // An operator has taken the change back.
             _ = try await ReplaceSpec(harness.context)(Self.spec())
-            try await expectRefusal(of: file, on: harness, saying: "has changed since the plan was created")
+            try await expectRefusal(of: file, on: harness, saying: "was partly applied, and the stored spec has changed since then")
         }
     }
 

@@ -50,6 +50,25 @@ import Testing
         }
     }
 
+    @Test(arguments: [["--reconcile"], []]) func finishedPlanDoesNotUndoALaterChange(_ scope: [String]) async throws {
+        try await Shell.withCluster { shell in
+            let unprotected = try shell.write(await shell.run("get", "spec", "demo").output, to: "off.yaml")
+            await shell.expectSuccess("set", "cluster", "demo", "deletionProtection=true")
+            let protected = try shell.write(await shell.run("get", "spec", "demo").output, to: "on.yaml")
+            let (first, second) = ("\(shell.folder)/first.plan", "\(shell.folder)/second.plan")
+            #expect(await shell.run(["plan", "cluster", "-f", unprotected, "--out", first] + scope).code == 0)
+            let applied = await shell.run("apply", first, "--yes")
+            #expect(applied.code == 0 && applied.messages.contains("spec.deletionProtection: true -> false"), "\(applied)")
+            #expect(await shell.run(["plan", "cluster", "-f", protected, "--out", second] + scope).code == 0)
+            await shell.expectSuccess("apply", second, "--yes")
+            let again = await shell.run("apply", first, "--yes")
+            let text = again.messages.replacing(/\s+/, with: " ")
+            #expect(again.code == 77 && text.contains("the plan has already been applied"), "\(again)")
+            #expect(text.contains("since then: spec.deletionProtection: false -> true"), "\(again)")
+            #expect(await shell.run("get", "spec", "demo").output.contains("deletionProtection: true"))
+        }
+    }
+
     @Test func newClusterIsCreated() async throws {
         try await Shell.with { shell in
             let spec = try shell.write(UsageTests.spec.replacing("count: 3", with: "count: 1"), to: "demo.yaml")

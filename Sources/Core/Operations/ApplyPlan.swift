@@ -153,17 +153,21 @@ public struct ApplyPlan: Sendable {
         let now = try await planned(
             towards: file.desired, by: open, drain: file.drain ?? DrainOverrides(), advice: .some(file.facts.cluster.workload))
         let isBegun = try await open.session.known().begunPlan == file.digest
+        let started = try await open.startedPlan(file)
         func refusal(_ cause: String) -> SlipwayError {
             var error = file.refusal(cause)
             let name = file.plan.cluster.name
             if isBegun {
-                error.hint = "the plan was partly applied; to make the cluster match its spec: slipway update cluster \(name) --yes"
+                let status = started?.isFinished == true ? "" : "the plan was partly applied; "
+                error.hint = "\(status)to make the cluster match its spec: slipway update cluster \(name) --yes"
             }
             return error
         }
         if let cause = file.unreviewedLosses(of: now.plan, seen: try await open.lastObservation()) { throw refusal(cause) }
         if isBegun, file.isContinued(by: now) { return now.plan }
         let differences = try file.differences(from: now)
+        // Most of the differences would be the plan's own work.
+        if let started, !differences.isEmpty { throw refusal("\(started.summary), and the cluster now needs steps that it doesn't have") }
         guard differences.isEmpty else { throw refusal(file.staleness(differences, stored: now.stored, serial: now.serial)) }
         var plan = file.plan
         (plan.outages, plan.consents) = (now.plan.outages, now.plan.consents)

@@ -18,6 +18,8 @@ struct ClusterMetadata: Codable, Equatable, Sendable {
     var stoppedApplications: [Application]?
     /// The progress of the saved plan with limits that was started last.
     var planProgress: PlanProgress?
+    /// The most recent saved plans that have begun, oldest first.
+    var startedPlans: [StartedPlan]?
     /// The store that the cluster was moved here from, and when. A cloud may show the previous tags for a while.
     var movedFrom: String?
     var movedAt: Date?

@@ -44,6 +44,8 @@ extension ClusterSession {
         if state.begunPlan == digest, state.desired == file.desired {
             let stored = try await ClusterMetadata.read(for: state, in: context.store).planProgress
             if let stored, stored.digest == digest { progress = stored }
+            // A later plan that had nothing to do may have replaced the progress.
+            if try await startedPlan(file)?.isFinished == true { progress.isFinished = true }
         } else {
             var facts = try await observe()
             _ = try await plan(file.desired, drain: file.drain ?? DrainOverrides(), observation: facts) { input in

@@ -77,6 +77,7 @@ extension OperationContext {
             if command.checksCloud, yes || isOnHosts || open.cloud.provider.traits.isCheckedInPreview {
                 try await open.cloud.preflight(desired.sized(by: state))
             }
+            if let file = run.savedPlan { try await open.checkRerun(of: file) }
             if let file = run.savedPlan, let limits = file.plan.limits { try await open.adopt(file, limits: limits) }
             let phases = Phases(run: run, open: open, desired: desired)
             let location = await open.location(of: state, region: desired.spec.cloud.place.region)
@@ -144,6 +145,9 @@ struct Phases {
         if command.awaitsApplications { try await awaitApplications(after: results.map(\.plan), isResumed: isResumed) }
         try await reportNewAPIURL(replacing: formerURL)
         try await open.recordProgress { $0.isFinished = true }
+        if let digest = command.planDigest {
+            try await ClusterMetadata.update(for: try await session.known(), in: open.context.store) { $0.recordEnd(ofPlan: digest) }
+        }
         try await verifyDNSReset()
         try await warnOfAddressConflict(after: results.map(\.plan))
         if command.appliesSpec { try await open.dropUnusedSecretFiles() }
@@ -256,6 +260,10 @@ struct Phases {
         if let digest = command.planDigest { try await session.record(.planBegun(digest)) }
         try await open.saveSecretFiles(of: desired)
         if try await session.known().desired != desired { try await session.record(.desired(desired)) }
+        // This comes last, so that a run that is killed before its spec is stored can start over.
+        if let digest = command.planDigest {
+            try await ClusterMetadata.update(for: try await session.known(), in: open.context.store) { $0.recordStart(ofPlan: digest) }
+        }
     }
 
     /// Records the pools that are finished. Machines changed in place keep their ordinals, so later plans would roll them again.

@@ -13,7 +13,10 @@ public struct StopCluster: Sendable {
         let planner: PlanRun.PlanMaker = { open, _, _ in
             let (state, seen) = (try await open.session.known(), try await open.observe())
             let plan = try Planner.stop(state, observation: seen)
-            if yes, !plan.isEmpty { try await StoppedApplications.record(seen, for: state, in: context.store) }
+            if yes, !plan.isEmpty {
+                try await StoppedApplications.record(seen, for: state, in: context.store)
+                try await ClusterMetadata.update(for: state, in: context.store) { $0.recordStop() }
+            }
             return plan
         }
         return try await context.execute(PlanRun(command: .stop, planners: [planner]), on: name, yes: yes, preview: preview).finalResult

@@ -31,9 +31,11 @@ struct Apply: AsyncParsableCommand {
                 hint: "create one with: slipway plan cluster NAME --out FILE")
         }
         let planned = try PlanFile.decode(Data(data), from: file)
-        CommandEnvironment.current.pendingChanges.all = try SpecChange.all(from: planned.stored, to: planned.desired)
+        let changes = try SpecChange.all(from: planned.stored, to: planned.desired)
+        CommandEnvironment.current.pendingChanges.all = changes
         let preview = Preview(console: Console.current, options: run)
         try await CommandContext.building(planned.plan.cluster.name, store, run: run) { context in
+            StoredSpec.print(changes, under: "the plan's changes to the spec:", Console.current)
             let result = try await ApplyPlan(context)(planned, opensToWorld: openToWorld, yes: run.yes) { preview.show($0) }
             try preview.finish(result)
         }

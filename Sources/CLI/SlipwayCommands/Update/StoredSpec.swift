@@ -46,7 +46,7 @@ enum StoredSpec {
         return state.rollReasons.isEmpty ? "slipway update cluster \(state.name)" : "slipway reconcile cluster \(state.name)"
     }
 
-    private static func print(_ changes: [SpecChange], under heading: String, _ console: Console) {
+    static func print(_ changes: [SpecChange], under heading: String, _ console: Console) {
         if !changes.isEmpty { console.quote(([heading] + changes.map(\.indentedText)).joined(separator: "\n")) }
     }
 }

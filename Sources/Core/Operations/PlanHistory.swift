@@ -1,0 +1,64 @@
+import ClusterModel
+import Planning
+import SpecFormat
+import StateStore
+
+/// A saved plan whose spec has been stored. A cluster can return to the state that a plan was created for, so only this record tells
+/// a rerun from a first run.
+struct StartedPlan: Codable, Equatable, Sendable {
+    /// How many plans `ClusterMetadata` keeps.
+    static let limit = 200
+
+    /// The digest of the plan file.
+    var digest: String
+    var isFinished = false
+    /// Whether `stop` has run since the plan began.
+    var wasStopped = false
+
+    var summary: String { isFinished ? "the plan has already been applied" : "the plan was partly applied" }
+}
+
+extension ClusterMetadata {
+    mutating func recordStart(ofPlan digest: String) {
+        let plans = startedPlans ?? []
+        guard !plans.contains(where: { $0.digest == digest }) else { return }
+        startedPlans = Array((plans + [StartedPlan(digest: digest)]).suffix(StartedPlan.limit))
+    }
+
+    mutating func recordEnd(ofPlan digest: String) {
+        if let index = startedPlans?.firstIndex(where: { $0.digest == digest }) { startedPlans?[index].isFinished = true }
+    }
+
+    /// Marks the last plan, which is the only one that can be resumed.
+    mutating func recordStop() {
+        if let index = startedPlans?.indices.last { startedPlans?[index].wasStopped = true }
+    }
+}
+
+extension ClusterSession {
+    /// Returns nil if the plan hasn't begun.
+    func startedPlan(_ file: PlanFile) async throws -> StartedPlan? {
+        let (state, digest) = (try await session.known(), try file.digest)
+        return try await ClusterMetadata.read(for: state, in: context.store).startedPlans?.first { $0.digest == digest }
+    }
+
+    /// - Throws: `.refused` if the plan has begun, and running it again would undo what someone has done since.
+    func checkRerun(of file: PlanFile) async throws {
+        guard let started = try await startedPlan(file) else { return }
+        let state = try await session.known()
+        guard state.desired == file.desired else {
+            let lines = SpecDiff.differences(old: file.desired, new: state.desired).map { "\n  \($0)" }
+            throw file.refusal("\(started.summary), and the stored spec has changed since then:" + lines.joined())
+        }
+        guard state.begunPlan == started.digest else { throw file.refusal("\(started.summary), and another plan has begun since then") }
+        guard started.wasStopped else { return }
+        let seen = try await observe()
+        let isStopped = seen.cloud.machines.contains { $0.status == .stopped }
+        guard isStopped || !started.isFinished else { return }
+        var error = file.refusal("\(started.summary), and the cluster was stopped after it began")
+        if isStopped {
+            error.hint = "when the cluster should run again, start it before you plan: slipway start cluster \(state.name) --yes"
+        }
+        throw error
+    }
+}
