@@ -9,6 +9,8 @@ import Testing
 
 /// What a reviewer or a policy check learns from a plan and from the tables.
 @Suite struct PlanReviewTests {
+    private static let note = "(hidden text may include commands: review these lines in Git)"
+
     private func spec(_ poolFields: String) throws -> Cluster {
         let text = UsageTests.spec.replacing("count: 3,", with: "count: 3, \(poolFields),")
         return try SpecDecoder.decode(text, file: "demo.yaml").get().cluster
@@ -31,7 +33,22 @@ import Testing
         }
         let changes = try SpecChange.all(from: spec(file("Planted1")), to: spec(file("Planted2")))
         #expect(changes.count == 2 && !"\(changes)".contains("Planted"), "\(changes)")
-        #expect(changes.first?.lines == ["@@ line 2", "-[redacted]", "+[redacted]"])
+        #expect(changes.first?.lines == ["@@ line 2 \(Self.note)", "-[redacted]", "+[redacted]"])
+    }
+
+    @Test func redactionDoesNotHideCommands() throws {
+        let script = [
+            #"TOKEN="$(touch /tmp/one; echo planted)""#, "PASSWORD=`reboot`", "# -----BEGIN RSA PRIVATE KEY-----", "touch /tmp/two",
+            "halt", "# Planted1", "# -----END RSA PRIVATE KEY-----",
+        ]
+        let old = try spec("setupScript: a")
+        var new = old
+        new.spec.pools[0].setupScript = script.joined(separator: "\n")
+        let lines = try SpecChange.all(from: old, to: new).first?.lines ?? []
+        #expect(lines.first == "@@ line 1 \(Self.note)" && !lines.joined().lowercased().contains("planted"), "\(lines)")
+        for line in [#"+TOKEN="$(touch /tmp/one; echo [redacted])""#, "+PASSWORD=`reboot`", "+touch /tmp/two", "+halt"] {
+            #expect(lines.contains(line), "\(lines)")
+        }
     }
 
     @Test func markdownKeepsHostileTextInsideItsLimits() {

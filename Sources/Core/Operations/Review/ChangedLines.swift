@@ -19,15 +19,22 @@ struct ChangedLines {
                 (left, right) = (left + 1, right + 1)
                 continue
             }
+            let heading = result.count
             result.append("@@ line \(right + 1)")
+            var isPartlyHidden = false
             while removed.contains(left) {
-                result.append("-" + redacted(before[left], unlessIn: shownBefore))
+                let line = redacted(before[left], unlessIn: shownBefore)
+                if line != before[left] { isPartlyHidden = true }
+                result.append("-" + line)
                 left += 1
             }
             while added.contains(right) {
-                result.append("+" + redacted(after[right], unlessIn: shownAfter))
+                let line = redacted(after[right], unlessIn: shownAfter)
+                if line != after[right] { isPartlyHidden = true }
+                result.append("+" + line)
                 right += 1
             }
+            if isPartlyHidden { result[heading] += " (hidden text may include commands: review these lines in Git)" }
         }
         return result
     }
@@ -36,7 +43,21 @@ struct ChangedLines {
     private func redacted(_ line: String, unlessIn shown: Set<String>) -> String {
         guard !shown.contains(line) else { return line }
         let alone = redactor.redact(line)
-        return shown.contains(alone) ? alone : Redactor.marker
+        if alone != line, let match = line.wholeMatch(of: #/(\s*(?:export\s+)?\w+="?)(\$\(.*\)|`.*`)("?\s*)/#) {
+            // The value is a command, but what it prints may be the secret itself.
+            let command = redactor.redact(String(match.output.2))
+                .replacing(#/(echo|printf)\s+[^;|&()`<>]+/#) { "\($0.output.1) \(Redactor.marker)" }
+            return String(match.output.1) + Self.plainWords(of: command) + String(match.output.3)
+        }
+        return shown.contains(alone) ? alone : Self.plainWords(of: alone)
+    }
+
+    /// Hides everything that could be part of a key or token. Lowercase words and paths stay, which is enough to recognize a command.
+    private static func plainWords(of text: String) -> String {
+        text.replacing(#/[A-Za-z0-9+\/=]{4,}/#) { match -> String in
+            let word = String(match.output)
+            return word == "PRIVATE" || word.allSatisfy({ $0.isLowercase || $0 == "/" }) ? word : Redactor.marker
+        }
     }
 
     private static func changes(_ before: [String], _ after: [String]) -> (removed: Set<Int>, added: Set<Int>) {
