@@ -136,6 +136,11 @@ import Testing
             #expect(try await ApplyPlan(harness.context).plan("demo", spec: Self.resized).formatVersion == 1)
             var file = try await plan(Self.resized, on: harness)
             #expect(file.formatVersion == 2)
+            var foreign = file
+            (foreign.lineage, foreign.store) = ("other", "s3://other/slipway")
+            let refused = try await expectError(.refused) { [foreign] in try await apply(foreign, on: harness) }
+            #expect(file.store != nil && refused.cause.contains("created in the store s3://other/slipway"))
+            #expect(refused.hint == "run the same command with --state s3://other/slipway")
             file.plan.limits?.deletes.append(Self.other)
             let edited = try await expectError(.usage) { _ = try PlanFile.decode(try file.encoded(), from: "demo.plan") }
             #expect(edited.cause == "its limits were modified")

@@ -42,6 +42,7 @@ public struct ApplyPlan: Sendable {
                     file = try await plannedWithLimits(towards: desired, by: open, drain: drain, breaksClients: breaksClients)
                 }
                 file.plan.location = await open.location(of: state, region: desired.spec.cloud.place.region)
+                file.store = context.store.location
                 file.secretFiles = try await context.sealSecretFiles(of: desired)
                 return file
             }
@@ -116,10 +117,11 @@ public struct ApplyPlan: Sendable {
     ) async throws -> OperationResult {
         let (digest, drain) = (try file.digest, file.drain ?? DrainOverrides())
         let desired = try await context.openSecretFiles(file.secretFiles, into: file.desired)
+        let location = context.store.location
         var run = PlanRun(
             command: .apply(planDigest: digest), planners: [{ open, _, before in try await same(file, by: open, before: before) }],
             desired: { state in
-                guard state.lineage == file.lineage else { throw file.refusal(file.replacement) }
+                guard state.lineage == file.lineage else { throw file.refusal(ofAnotherClusterIn: location) }
                 return desired
             }, drain: drain, consents: opensToWorld ? [.openToWorld] : [], savedPlan: file)
         if file.plan.limits != nil {

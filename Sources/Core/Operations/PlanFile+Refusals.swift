@@ -15,8 +15,16 @@ extension PlanFile {
             hint: "create a new plan: \(planCommand)")
     }
 
-    /// Explains why the store has another cluster under the plan's name.
-    var replacement: String {
+    /// - Parameter location: the URL of a store that has another cluster under the plan's name.
+    func refusal(ofAnotherClusterIn location: String) -> SlipwayError {
+        guard let store, store != location else { return refusal(replacement) }
+        var error = refusal("the plan was created in the store \(store), and \(location) has a different cluster of that name")
+        error.hint = "run the same command with \(command: "--state \(store)")"
+        return error
+    }
+
+    /// Explains why the plan's own store has another cluster under its name.
+    private var replacement: String {
         facts.cloud.network == nil && facts.cloud.machines.isEmpty
             ? "the plan is out of date: a later plan or create has replaced the new cluster that it describes"
             : "the plan was created for another cluster of that name, which this store doesn't have"

@@ -38,6 +38,8 @@ public struct PlanFile: Codable, Sendable, Equatable {
     public var breaksClients: Bool?
     /// The options of `slipway plan` that named the change, such as `-f`. Hints repeat them.
     public var options: [String]?
+    /// The URL of the store that the plan was created in.
+    public var store: String?
 
     /// - Parameter facts: the observation that the planner used.
     init(state: ClusterState, desired: Cluster, facts: Observation, plan: Plan, drain: DrainOverrides) throws {
