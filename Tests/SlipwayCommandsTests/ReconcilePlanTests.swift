@@ -31,13 +31,17 @@ import Testing
     @Test func reconcileAppliesAFileAndOutdatesThePlan() async throws {
         try await Shell.withCluster { shell in
             let (spec, file) = (try await resizedSpec(shell), "\(shell.folder)/demo.plan")
-            await shell.expectSuccess("plan", "cluster", "-f", spec, "--reconcile", "--out", file)
+            let plan = ["plan", "cluster", "-f", spec, "--reconcile", "--drain-timeout", "1m", "--delete-emptydir-data"]
+            let options = "-f \(spec) --drain-timeout 1m --delete-emptydir-data"
+            let preview = await shell.run(plan)
+            #expect((preview.output + preview.messages).contains("slipway reconcile cluster demo \(options) --yes"), "\(preview)")
+            #expect(await shell.run(plan + ["--out", file]).code == 0)
             await shell.expectSuccess("reconcile", "cluster", "-f", spec, "--yes")
             #expect(shell.simulator.with { $0.machines["demo-nodes-a-2"]?.record.instanceType } == "local.medium")
             let stale = await shell.run("apply", file, "--yes")
             let text = stale.messages.replacing(/\s+/, with: " ")
             #expect(stale.code == 77 && text.contains("the stored spec has changed since the plan was created"), "\(stale)")
-            #expect(text.contains("slipway plan cluster demo -f \(spec) --reconcile --out FILE"), "\(stale)")
+            #expect(text.contains("slipway plan cluster demo \(options) --reconcile --out FILE"), "\(stale)")
         }
     }
 

@@ -28,6 +28,17 @@ struct DrainLimits: ParsableArguments {
     @Flag(name: .long, help: "Allow downtime: evict an application's last pod, and don't wait for pods to run again.")
     var skipPodWait = false
 
+    /// The options as they were given, for a hint that repeats them.
+    var words: [String] {
+        let flags: [(name: String, isSet: Bool)] = [
+            ("--delete-emptydir-data", deleteEmptyDirData), ("--delete-unmanaged-pods", deleteUnmanagedPods),
+            ("--delete-volumes", deleteVolumes), ("--delete-custom-objects", deleteCustomObjects), ("--force-drain", forceDrain),
+            ("--skip-pod-wait", skipPodWait),
+        ]
+        let timeout: [String] = drainTimeout.map { ["--drain-timeout", $0.description] } ?? []
+        return timeout + flags.filter { $0.isSet }.map { $0.name }
+    }
+
     var overrides: DrainOverrides {
         var overrides = DrainOverrides(
             timeout: drainTimeout, deletesEmptyDirData: deleteEmptyDirData, deletesUnmanagedPods: deleteUnmanagedPods,

@@ -69,9 +69,10 @@ struct PlanClusterCommand: AsyncParsableCommand {
         }
         let preview = Preview(console: console, output: output, detailedExitCode: detailedExitCode, isVerbose: verbose)
         let source = file.flatMap { ["-f", $0] } + resets.words
-        let (verb, consent) = (reconcile ? "reconcile" : "update", breakClients ? ["--break-clients"] : [])
+        let verb = reconcile ? "reconcile" : "update"
+        let options: [String] = source + (breakClients ? ["--break-clients"] : []) + drain.words
         let next: ShellCommand =
-            if let out { "slipway apply \(out) --yes" } else { "slipway \(verb) cluster \(name) \(words: source + consent) --yes" }
+            if let out { "slipway apply \(out) --yes" } else { "slipway \(verb) cluster \(name) \(words: options) --yes" }
         try await CommandContext.with(store) { context in
             if create, let spec, try await CreateCluster(context).isNeeded(for: name) {
                 try OpenToWorld.check(spec, allowed: openToWorld)
@@ -82,7 +83,7 @@ struct PlanClusterCommand: AsyncParsableCommand {
             var created = try await ApplyPlan(context).plan(
                 name, spec: spec, scope: reconcile ? .reconcile(breaksClients: breakClients) : .update,
                 drain: resets.adding(to: drain.overrides))
-            if !source.isEmpty { created.options = source + (create ? ["--create"] : []) }
+            if !options.isEmpty { created.options = options + (create ? ["--create"] : []) }
             if graph { console.print(PlanGraph.dot(created.plan)) } else { preview.show(created.plan) }
             if let out { try write(created, to: out, console: console) }
             if out != nil, !reconcile, created.plan.needsRoll == true {
