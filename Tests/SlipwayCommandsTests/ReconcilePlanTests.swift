@@ -48,6 +48,8 @@ import Testing
     @Test func fileThatMatchesTheMachinesDiscardsPendingChanges() async throws {
         try await Shell.withCluster { shell in
             let original = await shell.run("get", "spec", "demo").output
+            await shell.expectSuccess("set", "cluster", "demo", "pools.nodes.instanceType=local.medium")
+            #expect(await shell.run("status", "demo").output.contains("local.small (spec: local.medium)"))
             await shell.expectSuccess("set", "cluster", "demo", "pools.nodes.count=2")
             await shell.expectSuccess("reconcile", "cluster", "-f", try shell.write(original, to: "demo.yaml"), "--yes")
             #expect(await shell.run("get", "spec", "demo").output == original)

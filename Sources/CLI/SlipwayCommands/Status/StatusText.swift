@@ -89,7 +89,11 @@ struct StatusText {
         for pool in shown {
             let ready = status.health == .unknown ? "?" : "\(members[pool.name, default: []].count(where: \.isReady))"
             let limits = hasLimits ? [pool.min?.description ?? "-", pool.max?.description ?? "-"] : []
-            let type = StepText.size(pool.instanceType, pool.market)
+            var type = StepText.size(pool.instanceType, pool.market)
+            let running = Set(members[pool.name, default: []].map { StepText.size($0.instanceType, $0.market) }).sorted()
+            if pool.rollReasons.contains(where: { $0.contains("instanceType") }), !running.isEmpty, running != [type] {
+                type = "\(running.joined(separator: ", ")) (spec: \(type))"
+            }
             table.rows.append([pool.name, "\(ready)/\(pool.count)"] + limits + [type, pool.zones.joined(separator: ",")])
         }
         return table.lines + more(status.pools.count - shown.count, "get pools")
