@@ -110,6 +110,19 @@ import Testing
         }
     }
 
+    @Test func aReconcilePlanCarriesANewFile() async throws {
+        try await Shell.with { shell in
+            let plan = "\(shell.folder)/demo.plan"
+            try await run(shell, ["create", "cluster", "-f", shell.write(Self.base, to: "base.yaml"), "--yes"])
+            try await run(shell, ["plan", "cluster", "--reconcile", "--out", plan] + spec(shell, token: 0))
+            try FileManager.default.removeItem(atPath: "\(shell.folder)/token")
+            try await run(shell, ["apply", plan, "--yes"])
+            #expect(nodesHave(0, shell))
+            #expect(try await run(shell, ["apply", plan, "--yes"]).contains("already been applied"))
+            try expectCleanFiles(shell)
+        }
+    }
+
     @Test func terraformGetsOnlyTheEntry() async throws {
         try await Shell.with { shell in
             let aws = "spec: {cloud: {provider: aws}, access: {api: [10.0.0.0/8], ssh: [10.0.0.0/8]}, controlPlane: {zones: [us-east-1a]}}"
