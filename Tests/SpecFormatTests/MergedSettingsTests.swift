@@ -27,6 +27,9 @@ import Testing
             ("evictionSoft: {memory.available: 1Gi}, evictionSoftGracePeriod: {memory.available: 1m30s}", nil),
             ("kubeReserved: {memory: 1GB}", "a quantity"), ("evictionHard: {nodefs.available: 110%}", "a percentage"),
             ("cpuManagerPolicy: Static", "none or static"), ("featureGates: {TTLAfterFinished: true}", "always on"),
+            ("enforceNodeAllocatable: [none, pods]", "can't combine none"), ("enforceNodeAllocatable: [none]", nil),
+            ("reservedSystemCPUs: '0', kubeReservedCgroup: /kube", "can't be combined with kubeReservedCgroup"),
+            ("cpuManagerPolicyOptions: {full-pcpus-only: 'true'}", "needs the static policy"),
             ("readOnlyPort: 0, authentication: {anonymous: {enabled: false}}", nil), ("readOnlyPort: 1", "can't be changed"),
         ] as [(String, String?)])
     func kubeletIsCheckedAsItIsMerged(fields: String, words: String?) {

@@ -44,6 +44,17 @@ extension SettingRules {
         where merged["enforceNodeAllocatable"]?.elements.contains(.string(scope)) == true && merged[cgroup]?.text?.isEmpty != false {
             found.add("enforceNodeAllocatable", "has \(scope), which needs \(cgroup)", "set \(cgroup), or take \(scope) off the list")
         }
+        if let scopes = merged["enforceNodeAllocatable"]?.elements, scopes.count > 1, scopes.contains(.string("none")) {
+            found.add("enforceNodeAllocatable", "can't combine none with other values", "write [none], or take none off the list")
+        }
+        if merged["reservedSystemCPUs"]?.text?.isEmpty == false,
+            let cgroup = ["kubeReservedCgroup", "systemReservedCgroup"].first(where: { merged[$0]?.text?.isEmpty == false })
+        {
+            found.add("reservedSystemCPUs", "can't be combined with \(cgroup)", "leave one of them out")
+        }
+        if merged["cpuManagerPolicyOptions"]?.members.isEmpty == false, merged["cpuManagerPolicy"]?.text != "static" {
+            found.add("cpuManagerPolicyOptions", "needs the static policy", "set cpuManagerPolicy: static, or leave the options out")
+        }
         return found.conflicts
     }
 

@@ -18,6 +18,10 @@ extension SpecRules {
                 error(path.key(conflict.name), conflict.message, conflict.suggestion, related: [path, .provider])
             }
         }
+        checkReservations(controlPlane.kubelet, on: [spec.controlPlane.instanceType], at: .controlPlane)
+        for (index, pool) in spec.pools.enumerated() {
+            checkReservations(pools[index].kubelet, on: pool.instanceTypes, at: FieldPath.pools.index(index))
+        }
         for component in FlagComponent.allCases {
             let flags = controlPlane.flags[component] ?? [:]
             let path = FieldPath.components.field(component.rawValue).field("flags")
@@ -30,6 +34,24 @@ extension SpecRules {
             }
         }
         checkAuditPolicy(on: controlPlane)
+    }
+
+    /// Kubelet doesn't start if it has to reserve more memory than the machine has.
+    private mutating func checkReservations(_ kubelet: [String: JSONValue], on types: [String], at group: FieldPath) {
+        guard !cloud.listsHosts else { return }
+        var (names, total) = ([String](), 0)
+        for (name, key) in [("kubeReserved", "memory"), ("systemReserved", "memory"), ("evictionHard", "memory.available")] {
+            guard let quantity = kubelet[name]?.members[key]?.text else { continue }
+            let bytes = ComputeResources(quantities: ["memory": quantity]).memory
+            if bytes > 0 { names.append(name) }
+            total += bytes
+        }
+        guard let first = names.first, let small = instanceTypes.first(where: { types.contains($0.name) && $0.resources.memory < total })
+        else { return }
+        error(
+            group.field("kubelet").key(first),
+            "the memory in \(names.joined(separator: " and ")) is more than the \(small.memoryMiB) MiB of \(small.name)",
+            "reserve less, or choose a larger instanceType", related: [group.field("instanceType"), .provider])
     }
 
     /// Returns what a machine of the pool gets.
