@@ -79,6 +79,8 @@ import Testing
             try await run(shell, ["apply", plan, "--yes"])
             #expect(nodesHave(1, shell))
             #expect(try await stored(shell) == [1])
+            let stale = try shell.write(printed, to: "printed.yaml")
+            #expect(try await run(shell, ["replace", "-f", stale], code: 65).contains("secretVersion"))
 
             try FileManager.default.removeItem(atPath: "\(shell.folder)/state/demo/secrets.enc")
             try await run(shell, update + ["--recover", "--yes"])

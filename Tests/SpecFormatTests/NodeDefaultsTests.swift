@@ -39,9 +39,17 @@ import Testing
         #expect(try SpecDecoder.decode(SpecEncoder.yaml(cluster), file: "").get().cluster == cluster)
     }
 
+    @Test(arguments: [(#""a\r\nb\r\n""#, "Windows line endings"), (#""\uFEFFdate""#, "byte order mark")])
+    func aScriptSavedOnWindowsGetsOneWarning(_ script: String, _ words: String) throws {
+        let text = Self.spec.replacing("setupScript: date", with: "setupScript: \(script)")
+        let warnings = try SpecDecoder.decode(text, file: "demo.yaml").get().warnings
+        #expect(warnings.filter { $0.message.contains(words) }.count == 1, "\(warnings)")
+    }
+
     @Test(arguments: [
         ("maxPods: 200", "maxPods: 9000", 7), ("path: /etc/b", "path: etc/b", 10),
-        ("path: /etc/a, content: own", "path: /etc/b/c, content: x", 16),
+        ("path: /etc/a, content: own", "path: /etc/b/c, content: x", 16), ("setupScript: exit 0", "setupScript: ''", 17),
+        ("memory.available: 1Gi", "memory.available: 4Gi", 15), ("maxPods: 200", "kubeReserved: {memory: 8Gi}", 7),
     ]) func aProblemIsReportedOnceWhereItIsWritten(_ old: String, _ new: String, _ line: Int) throws {
         let result = SpecDecoder.decode(Self.spec.replacing(old, with: new), file: "demo.yaml")
         let found = try #require(throws: SpecDiagnostics.self) { try result.get() }

@@ -17,6 +17,12 @@ extension ClusterSecrets {
     /// - Throws: `.invalidSpec` if a secret file doesn't carry its content, and the secrets don't have it either.
     public static func requireContent(of wanted: [FileSpec], in secrets: ClusterSecrets?) throws {
         for file in wanted where file.isSecret && file.secretVersion.flatMap({ file.secretContent ?? secrets?.files[$0] }) == nil {
+            if file.secretVersion != nil, secrets?.files.isEmpty == false {
+                throw SlipwayError(
+                    .invalidSpec, doing: "reading the secret file \(file.path)",
+                    cause: "its secretVersion is out of date, or belongs to another cluster",
+                    hint: "leave secretVersion out to keep the current content, or give the file a source or content")
+            }
             throw SlipwayError(
                 .invalidSpec, doing: "reading the secret file \(file.path)", cause: "the cluster's secrets don't have its content",
                 hint: "give the file a source or content in a spec, and pass that spec with -f")

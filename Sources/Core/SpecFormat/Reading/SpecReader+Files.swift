@@ -10,6 +10,21 @@ extension SpecReader {
         }
         fill(&spec.controlPlane.files, of: .controlPlane, total: &total, read: read)
         for index in spec.pools.indices { fill(&spec.pools[index].files, of: FieldPath.pools.index(index), total: &total, read: read) }
+        refuseEmptyScripts(in: spec)
+    }
+
+    /// An empty script counts as none, so the default script would run where the user meant to turn it off.
+    private mutating func refuseEmptyScripts(in spec: ClusterSpec) {
+        guard spec.nodeDefaults?.setupScript != nil else { return }
+        var groups = spec.pools.indices.filter { spec.pools[$0].setupScript == nil }.map { FieldPath.pools.index($0) }
+        if spec.controlPlane.setupScript == nil { groups.append(FieldPath.controlPlane) }
+        for group in groups {
+            let script = group.field("setupScript")
+            guard isGiven(script), !unreadable.contains(script) else { continue }
+            report(
+                script, "an empty setupScript doesn't turn off the one in nodeDefaults",
+                suggestion: "write setupScript: exit 0 to run nothing, or leave it out to run the default script")
+        }
     }
 
     /// - Parameter total: the number of bytes read so far.
@@ -22,6 +37,11 @@ extension SpecReader {
             let (content, source) = (item.field("content"), item.field("source"))
             if isGiven(content), isGiven(source) {
                 report(source, "the file has both 'source' and 'content'", suggestion: "keep one of them")
+            } else if file.isSecret, let blank = [content, source].first(where: { marks[$0] != nil && !isGiven($0) }) {
+                // An unset variable leaves a bare key, and YAML reads a password such as !abc as a tag without a value.
+                report(
+                    blank, "'\(blank.lastField ?? "")' has no value",
+                    suggestion: "give the value in quotes, or leave the key out to keep the stored content")
             } else if let path = written.source {
                 file.content = text(at: path, for: source, total: &total, read: read) ?? ""
             } else if !isGiven(content), !isGiven(source), !file.isSecret {

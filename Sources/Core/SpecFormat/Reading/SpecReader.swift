@@ -80,12 +80,23 @@ struct SpecReader {
     /// default.
     mutating func mapping(_ entry: Entry, known: [String], example: String? = nil) -> Fields? {
         guard let pairs = pairs(of: entry, example: example) else { return nil }
+        let isSecretFile =
+            known.contains("secretVersion") && pairs.contains(where: { $0.name == "secret" })
+            && pairs.contains(where: { $0.name == "content" })
         var fields: Fields = [:]
         var seen: [String: SourceMark?] = [:]
         for (name, key, node) in pairs {
             let path = entry.path.field(name)
             guard known.contains(name) else {
-                unknownKey(name, at: key, in: entry.path, known: known)
+                if isSecretFile {
+                    // Between braces, a comma turns the rest of the content into a key.
+                    report(
+                        entry.path, "unknown key, which isn't shown because it may be part of the secret",
+                        suggestion: "put quotes around the content, and use only \(known.joined(separator: ", "))", at: key,
+                        unreadable: false)
+                } else {
+                    unknownKey(name, at: key, in: entry.path, known: known)
+                }
                 continue
             }
             guard isFirst(name, key, path, &seen) else { continue }
@@ -156,6 +167,13 @@ struct SpecReader {
 
     private mutating func refuseTag(_ tag: Yams.Tag, _ allowed: String, _ entry: Entry) {
         guard !["", "!", allowed].contains(tag.rawValue) else { return }
+        if entry.path.lastField == "content", entry.path.parent?.parent?.lastField == "files" {
+            // The tag may be the start of a secret.
+            report(
+                entry.path, "YAML reads a value that starts with ! as a tag", suggestion: "put quotes around the content",
+                at: Self.mark(entry.node), unreadable: false)
+            return
+        }
         report(
             entry.path, "the YAML tag \(TerminalText.quoted(tag.rawValue)) is not supported", suggestion: "remove it",
             at: Self.mark(entry.node), unreadable: false)

@@ -10,7 +10,7 @@ extension SpecRules {
         resolved.spec = cluster.spec.resolvingNodeDefaults
         var rules = SpecRules(resolved, instanceTypes: instanceTypes, isWritten: isWritten)
         rules.checkAll(expectedName: expectedName)
-        rules.checkSecretFiles()
+        rules.checkSecretFiles(defaults: cluster.spec.nodeDefaults)
         guard let defaults = cluster.spec.nodeDefaults else { return rules.findings }
         var seen: Set<String> = []
         return rules.findings.compactMap { finding in

@@ -107,6 +107,17 @@ extension SpecRules {
                 error(item.field("mode"), "\(TerminalText.quoted(file.mode ?? "")) is not a valid mode", "octal, for example 0600 or 0755")
             }
         }
+        if let script = group.setupScript {
+            if script.utf8.starts(with: [0xEF, 0xBB, 0xBF]) {
+                warning(
+                    path.field("setupScript"), "the script starts with a byte order mark, which breaks its first line",
+                    "save it as UTF-8 without a byte order mark")
+            }
+            if script.contains(where: { $0 == "\r\n" }) {
+                warning(
+                    path.field("setupScript"), "the script has Windows line endings, which a shell can't run", "save it with LF endings")
+            }
+        }
         let bytes = files.reduce(group.setupScript?.utf8.count ?? 0) { $0 + $1.content.utf8.count }
         if bytes > Self.maximumBytes {
             error(

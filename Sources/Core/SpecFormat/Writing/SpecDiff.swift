@@ -36,10 +36,12 @@ public enum SpecDiff {
 
     /// Returns the value, or its line count if it has several lines, which would clutter a diff.
     private static func shown(_ value: String, besides old: String? = nil) -> String {
-        guard value.contains("\n") else { return value }
+        guard value.utf8.contains(0x0A) else { return value }
         guard let old else { return YAMLText.lineCount(value) }
-        let known = Set(old.split(separator: "\n"))
-        return "\(YAMLText.lineCount(value)), \(value.split(separator: "\n").count { !known.contains($0) }) of them new"
+        // A CRLF is a single character, so split the bytes.
+        let known = Set(Array(old.utf8).split(separator: 0x0A))
+        let new = Array(value.utf8).split(separator: 0x0A).count { !known.contains($0) }
+        return "\(YAMLText.lineCount(value)), \(new) of them new"
     }
 
     private struct Field {

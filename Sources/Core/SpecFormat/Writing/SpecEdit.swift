@@ -10,9 +10,16 @@ public enum SpecEdit {
     /// - Throws: `.usage` for a malformed assignment, or a path that doesn't exist.
     public static func apply(_ assignments: [String], to cluster: Cluster, files: FileReader? = nil) throws -> String {
         var root = try nodes(of: cluster)
+        let before = Set(unmarkedFiles(in: root))
         for assignment in assignments {
             let (path, text) = try split(assignment)
             var steps = try components(path)
+            if text.hasPrefix("@"), steps.dropLast(2).last == "files", steps.last != "content",
+                let item = steps.dropLast().last, item.hasPrefix("/") || Int(item) != nil
+            {
+                // An error about the value would print the file, which may be a secret.
+                throw refuse("'\(path)' can't be read from a file", "to give a file its content, write files[\(item)].content=@FILE")
+            }
             let value = try AssignedValue(path: path, field: steps.last ?? "").node(text) { file in
                 guard let files else { throw refuse("@\(file) can't be read here", "give the value itself") }
                 return try files(file)
@@ -20,7 +27,31 @@ public enum SpecEdit {
             if let first = steps.first, !FieldNames.document.contains(first) { steps.insert("spec", at: 0) }
             root = try setting(root, steps[...], to: value, place: "")
         }
+        // A typo in a secret file's path must not publish its content.
+        if !cluster.spec.secretFiles.isEmpty, let added = unmarkedFiles(in: root).first(where: { !before.contains($0) }) {
+            throw refuse(
+                "\(added) would be a new unencrypted file in a cluster that has secret files",
+                "check the path, or also set \("\(added).secret=true".shellQuoted) or \("\(added).secret=false".shellQuoted)")
+        }
         return try Yams.serialize(node: root, sortKeys: false)
+    }
+
+    /// Returns the paths in the spec of the files that have no `secret` field.
+    private static func unmarkedFiles(in root: Node) -> [String] {
+        guard let spec = root["spec"] else { return [] }
+        var groups: [(String, Node?)] = [("nodeDefaults", spec["nodeDefaults"]), ("controlPlane", spec["controlPlane"])]
+        for pool in Array(spec["pools"]?.sequence ?? []) {
+            let name: String = pool["name"]?.string ?? ""
+            groups.append(("pools[\(name)]", pool))
+        }
+        var found: [String] = []
+        for (place, group) in groups {
+            for file in Array(group?["files"]?.sequence ?? []) {
+                guard let path = file["path"]?.string, file["secret"].map(SpecReader.isNull) ?? true else { continue }
+                found.append("\(place).files[\(path)]")
+            }
+        }
+        return found
     }
 
     /// Returns the spec's YAML with a pool of this name, which has only the given fields. Their values are YAML.
@@ -106,6 +137,9 @@ public enum SpecEdit {
         case .mapping(var mapping):
             let key = mapping.keys.first { $0.string == step } ?? Node(step)
             if rest.isEmpty, SpecReader.isNull(value) {
+                if ["content", "source"].contains(step), node["secret"]?.string == "true" {
+                    throw refuse("the value for the secret file \(place) is empty", "give its content with content=@FILE")
+                }
                 // Removing the field restores its default.
                 mapping[key] = nil
             } else {
@@ -150,6 +184,8 @@ public enum SpecEdit {
         let changed = try setting(items[index], path, to: value, place: "\(place)[\(file)]")
         if SpecReader.isNull(changed) {
             items.remove(at: index)
+        } else if changed.mapping == nil {
+            throw refuse("\(place)[\(file)] must be a mapping", "to give a file its content, write files[\(file)].content=@FILE")
         } else if let fields = changed.mapping, fields["path"] == nil {
             let first = (Node("path"), Node(file, Yams.Tag(.str), .doubleQuoted))
             items[index] = .mapping(Node.Mapping([first] + fields.map { ($0.key, $0.value) }))

@@ -35,7 +35,7 @@ extension YAMLText {
         return ("\"\\", lines)
     }
 
-    static func lineCount(_ text: String) -> String { TerminalText.counted(text.split(separator: "\n").count, "line") }
+    static func lineCount(_ text: String) -> String { TerminalText.counted(text.utf8.split(separator: 0x0A).count, "line") }
 
     /// Whether a block scalar, which has no escapes, can contain the character.
     private static func isPrintable(_ scalar: Unicode.Scalar) -> Bool { scalar == "\n" || scalar == "\t" || isPrintableUnescaped(scalar) }
