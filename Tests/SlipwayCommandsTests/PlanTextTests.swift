@@ -100,7 +100,9 @@ import Testing
             #expect(preview.output.split(separator: "\n", omittingEmptySubsequences: false).count <= 21)
             #expect(await shell.run(create + ["-v"]).output.split(separator: "\n").count > 1000)
 
-            #expect(await shell.run(create + ["--yes", "--log-level", "error"]).code == 0)
+            // Thirty workers are enough to overflow the screen if a plan lists them one by one.
+            let size = TestDepth.isLong ? "200" : "30"
+            #expect(await shell.run(create.map { $0 == "200" ? size : $0 } + ["--yes", "--log-level", "error"]).code == 0)
             shell.simulator.machine("demo-nodes-a-1") { $0.record.status = .stopped }
             let exception = await shell.run("update", "cluster", "demo")
             #expect(exception.output.contains("  ~  start demo-nodes-a-1\n"), "\(exception.output)")

@@ -26,7 +26,7 @@ readonly long_units='thirtyDaysOfFaultsEndHealthy|tenThousandRoundsLeakNothing|R
 # Stories and unit tests that try more with --long.
 readonly longer_suites=(AWSClusterTests HealthCheckTests RollingFailureTests RecoveryTests)
 readonly longer_tests='apiAddressFailsOver|noRequestFailsDuringRoll|concurrentlyCreatedClustersAreIsolated'
-readonly longer_units='RotateTests|IssuerSwitchTests|OperationsTests[.]KeeperTests|ScalingTests|KeeperRulesTests|ReportBrowserTests'
+readonly longer_units='RotateTests|IssuerSwitchTests|OperationsTests[.]KeeperTests|ScalingTests|KeeperRulesTests|ReportBrowserTests|twoHundredWorkersFitAScreen'
 # Tests in which the code has a limit of true seconds. They do not run among the unit tests, which get only what others leave of the processors.
 readonly timed_tests='SSHTests|AWSServerTests|SharedStoreTests|MisbehavingServerTests|SignOnRenewalTests|timeoutStopsTheCommand|slowResponsesTimeOut|worksAgainAfterATimeout|stalledHandshakeTimesOut|HealthTests/timeoutIsUnreachable|tooSlowDownloadIsRetried|persistentlySlowServerIsAbandoned|stalledDownloadIsRetried'
 # Tests that run in other parts of `make test` than the unit tests, or not daily.
