@@ -74,8 +74,8 @@ struct OutputFolder: Sendable {
             hint: "choose a path in a folder that only you can write to, or have that \(kind) removed")
     }
 
-    /// Whether the entry is that of the folder's owner, as in a workspace that is mounted into a container. Whoever names a path in
-    /// that folder relies on its owner anyway.
+    /// Returns whether the entry and the folder have the same owner, as in a workspace that is mounted into a container. A user who
+    /// chooses a path in that folder already trusts its owner.
     private func belongsHere(_ entry: FileStatus) -> Bool { entry.owner == status.owner && !isPlanted }
 
     private static func trusts(_ user: UInt32) -> Bool { user == 0 || user == geteuid() || user == SudoUser.current?.uid }

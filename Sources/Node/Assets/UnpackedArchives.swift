@@ -32,7 +32,7 @@ public final class UnpackedArchives: Sendable {
     /// Returns the digests of an archive's files, or nil if it hasn't been unpacked or a file has changed.
     private func intact(_ folder: String) async throws -> [String: String]? {
         try await BlockingWork.run {
-            // Whoever wrote the folder also wrote the digests in it.
+            // The digests prove nothing if another user could have written them.
             try OutputPath.check("\(folder)/\(Self.list)")
             guard let list = try? Data(Descriptor(reading: "\(folder)/\(Self.list)").readAll(limit: .small)),
                 let digests = try? JSONDecoder().decode([String: String].self, from: list),

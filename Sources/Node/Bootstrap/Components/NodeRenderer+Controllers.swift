@@ -2,7 +2,7 @@ import ClusterModel
 import Templates
 
 extension ClusterSpec {
-    /// Whether lost nodes must be noticed sooner than by default, and safely can be.
+    /// Whether the controller manager marks a silent node as not ready sooner than by default.
     ///
     /// If the control plane runs workloads, one machine can take a DNS pod and the active controller manager with it. The next leader needs
     /// about 20 seconds to take over, and then starts every node's grace period anew. A shorter leader lease isn't an option, because it
