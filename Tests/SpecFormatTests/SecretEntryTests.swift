@@ -21,7 +21,7 @@ import Testing
 
     @Test(arguments: [
         ("content: !PLANTED ", "has no value"), ("content: ", "has no value"), ("source: ", "has no value"),
-        ("content: user,PLANTED", "unknown key"), ("content: !PLANTED x", "as a tag"),
+        ("content: user,PLANTED", "unknown key"), ("content: !PLANTED x", "as a tag"), ("contnet: PLANTED", "unknown key 'contnet'"),
     ]) func aDamagedEntryIsRefused(_ fields: String, _ words: String) throws {
         try expectRefusal(Specs.text("nodeDefaults: {files: [{path: /etc/tok, secret: true, \(fields)}]}"), words)
     }
@@ -35,10 +35,15 @@ import Testing
     @Test(arguments: [
         ("[/etc/tok].content=", "is empty"), ("[/etc/tok].source=", "is empty"), ("[/etc/tko].content=@f", "new unencrypted file"),
         ("[/etc/tok]={content: PLANTED}", "new unencrypted file"), ("[/etc/tok].source=@f", "can't be read from a file"),
-        ("[/etc/tok]=@f", "must be a mapping"),
+        ("[/etc/tok]=@f", "must be a mapping"), ("[/etc/tok.content=PLANTED", "not a valid assignment"),
+        ("[/etc/tok].content:PLANTED", "not a valid assignment"),
     ]) func aRiskyAssignmentIsRefused(_ assignment: String, _ words: String) throws {
         let error = try #require(throws: SlipwayError.self) { try edited(["nodeDefaults.files\(assignment)"]) }
         #expect(error.cause.contains(words) && !"\(error)".contains("PLANTED"), "\(error)")
+    }
+
+    @Test func aMisspelledFieldIsNotQuotedWithItsValue() throws {
+        try expectRefusal(edited(["nodeDefaults.files[/etc/tok].contnet=PLANTED"]), "unknown key 'contnet'")
     }
 
     @Test func aNewFileCanBeDeclaredPublic() throws {

@@ -8,7 +8,11 @@ enum SecretExcerpts {
         guard diagnostics.contains(where: { $0.sourceLine != nil }) else { return diagnostics }
         let texts = inputs.map { (name: $0.name, text: String(decoding: TextFile.body($0.bytes), as: UTF8.self)) }
         guard texts.contains(where: { marksSecret($0.text) }) else { return diagnostics }
-        let names = Set(texts.filter { $0.text.contains("content") }.map(\.name))
+        var names = Set(texts.filter { $0.text.contains("content") }.map(\.name))
+        // An unknown key in a file's entry may be a misspelling of `content`.
+        for diagnostic in diagnostics where diagnostic.path.contains(".files[") && diagnostic.message.hasPrefix("unknown key") {
+            if let file = diagnostic.file { names.insert(file) }
+        }
         return diagnostics.map { diagnostic in
             var diagnostic = diagnostic
             if diagnostic.file.map(names.contains) == true { diagnostic.sourceLine = nil }

@@ -11,8 +11,11 @@ public enum SpecEdit {
     public static func apply(_ assignments: [String], to cluster: Cluster, files: FileReader? = nil) throws -> String {
         var root = try nodes(of: cluster)
         let before = Set(unmarkedFiles(in: root))
-        for assignment in assignments {
-            let (path, text) = try split(assignment)
+        // A missing bracket or a stray space turns a secret file's content into a malformed assignment.
+        let mayHoldSecret = assignments.contains { $0.contains(".files") }
+        for (index, assignment) in assignments.enumerated() {
+            let label = mayHoldSecret ? "argument \(index + 1) after the cluster's name" : "'\(assignment)'"
+            let (path, text) = try split(assignment, label: label)
             var steps = try components(path)
             if text.hasPrefix("@"), steps.dropLast(2).last == "files", steps.last != "content",
                 let item = steps.dropLast().last, item.hasPrefix("/") || Int(item) != nil
@@ -77,7 +80,7 @@ public enum SpecEdit {
         SlipwayError(.usage, doing: "reading the command line", cause: cause, hint: hint)
     }
 
-    private static func split(_ assignment: String) throws -> (path: String, value: String) {
+    private static func split(_ assignment: String, label: String) throws -> (path: String, value: String) {
         // A label's key may contain anything but a bracket, so split at the first '=' outside brackets.
         var depth = 0
         guard
@@ -87,7 +90,7 @@ public enum SpecEdit {
                 return assignment[index] == "=" && depth == 0
             }), place != assignment.startIndex
         else {
-            throw refuse("'\(assignment)' is not a valid assignment", "write PATH=VALUE, for example spec.pools[nodes].count=3")
+            throw refuse("\(label) is not a valid assignment", "write PATH=VALUE, for example spec.pools[nodes].count=3")
         }
         return (String(assignment[..<place]), String(assignment[assignment.index(after: place)...]))
     }
