@@ -45,6 +45,22 @@ import Testing
         }
     }
 
+    @Test func applyThatWasKilledBeforeItBuiltAnything() async throws {
+        try await Shell.with { shell in
+            _ = await shell.run(LifecycleTests.create)
+            let owner = LockInfo.current(operation: "apply", version: "0")
+            let session = try await store(shell).lock("demo", as: owner, timeout: .zero, waiting: { _ in })
+            let log = try await session.runLog("20270115T090000000-apply")
+            log.append(RunEvent(time: shell.clock.now, elapsed: 0, kind: .runStarted, done: 0, total: 7))
+            await log.close()
+            await session.abandon()
+            let output = await shell.run("status").output
+            #expect(output.contains("has not been built yet"), "\(output)")
+            #expect(output.contains("the last command, 'apply', didn't finish"), "\(output)")
+            #expect(output.contains("run the same command again"), "\(output)")
+        }
+    }
+
     @Test func stoppedCluster() async throws {
         try await Shell.withCluster { shell in
             try await shell.clock.context.sleep(.seconds(7200))

@@ -60,7 +60,10 @@ struct StatusText {
 
     private func findings(_ listLimit: Int) -> [String] {
         // Before the cluster is built everything is missing, which the pending changes describe better.
-        guard status.health != .notBuilt else { return [] }
+        guard status.health != .notBuilt else {
+            let unfinished = status.warnings.filter { $0.name == "unfinished" }
+            return unfinished.flatMap { labelled("warning", .yellow, $0.cause) + paragraph($0.remedy, indent: 2) }
+        }
         // The headline already states the cause.
         if status.health == .stopped, let remedy = status.rootProblems.first?.remedy { return paragraph(remedy, indent: 2) }
         // Pending rolls have their own section.
