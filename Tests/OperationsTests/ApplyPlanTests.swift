@@ -1,6 +1,7 @@
 import ClusterModel
 import Engine
 import Foundation
+import Planning
 import SimulatedCloud
 import Synchronization
 import TestSupport
@@ -34,6 +35,21 @@ import Testing
             #expect(try await harness.validate() == [:])
             #expect(try await harness.state().machines.count == 4)
             #expect(try await ApplyPlan(harness.context)(file, yes: true) { _ in }.plan.isEmpty)
+        }
+    }
+
+    @Test func validationAdvisesResumingAnInterruptedPlan() async throws {
+        try await Harness.withCluster { harness in
+            // Runs are ordered by their start, and the copy's clock begins where the create's did.
+            try await harness.clock.context.sleep(.seconds(3600))
+            let file = try await ApplyPlan(harness.context).plan("demo", spec: Self.larger)
+            harness.events.watch { if $0.kind == .stepStarted { harness.interrupt.request() } }
+            _ = try? await ApplyPlan(harness.context)(file, yes: true) { _ in }
+            let report = try await ValidateCluster(harness.other(store: "state").context)("demo")
+            let remedies: [String] = report.rootProblems.map { $0.remedy }
+            let advice = "resume the saved plan first: slipway apply FILE --yes; if the problem remains, "
+            #expect(!remedies.isEmpty)
+            for remedy in remedies { #expect(remedy.hasPrefix(advice), "\(remedy)") }
         }
     }
 
