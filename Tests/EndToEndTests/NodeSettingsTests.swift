@@ -148,8 +148,8 @@ struct NodeSettingsTests {
                 .expect(status)
             try check(!(result.output + result.errors).contains(token), "the output has the secret")
         }
-        // The scheduler's flag from the last step is still pending.
-        try await update(store, 0, "components.scheduler=")
+        // The scheduler's flag from the last step is still pending, and a group's own script would run instead of the default one.
+        try await update(store, 0, "components.scheduler=", "controlPlane.setupScript=", "pools.nodes.setupScript=")
         let spec = try await store.slipway("get", "spec", Self.name).expect(0).output
         try Data(spec.utf8).write(to: URL(filePath: "\(folder)/base.yaml"))
         try await apply(first, script: "exit 0", status: 0)
