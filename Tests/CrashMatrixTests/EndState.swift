@@ -27,7 +27,10 @@ struct EndState: Equatable {
         }
         for network in simulator.networks.values {
             for node in network.nodes.sorted(by: { $0.name < $1.name }) {
-                lines.append("node \(node.name) \(node.podCIDR ?? "") \(node.labels.sorted { $0.key < $1.key }) \(node.taints)")
+                // A rerun may choose another free host, so only a label that names the wrong one counts as a difference.
+                let host = state?.machines[node.name]?.host?.labelValue
+                let labels = node.labels.mapValues { $0 == host ? "ITS-HOST" : $0 }
+                lines.append("node \(node.name) \(node.podCIDR ?? "") \(labels.sorted { $0.key < $1.key }) \(node.taints)")
                 if node.unschedulable { lines.append("node \(node.name) is cordoned") }
             }
             lines.append("network \(network.isUp) \(network.record.cidr) routes \(network.routes.sorted { $0.value < $1.value })")
