@@ -61,12 +61,12 @@ struct NodeSettingsTests {
         }
     }
 
-    /// Debian 12's crun refuses OCI versions after 1.1, and hosts that have controllers in both cgroup versions. The shim runs this in the
-    /// bundle's folder.
+    /// Debian 12's crun refuses OCI versions after 1.1, and hosts that have controllers in both cgroup versions.
     private static let crunWrapper = """
         #!/bin/sh
         case " $* " in *" create "*) ;; *) exec /usr/bin/crun "$@" ;; esac
-        sed -i 's/"ociVersion":"[^"]*"/"ociVersion":"1.0.2"/' config.json
+        bundle=$(printf '%s\\n' "$@" | sed -n '/^--bundle$/{n;p;}')
+        sed -i 's/"ociVersion":"[^"]*"/"ociVersion":"1.0.2"/' "$bundle/config.json"
         if grep -qs . /sys/fs/cgroup/unified/cgroup.controllers; then
             exec unshare --mount --propagation slave sh -c 'umount /sys/fs/cgroup/unified && exec /usr/bin/crun "$@"' crun "$@"
         fi
