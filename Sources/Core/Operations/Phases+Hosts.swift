@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// What previews and runs add for a cluster that already exists on the user's hosts.
+/// Checks new hosts and reports a changed API address, for existing clusters on the user's hosts.
 extension Phases {
     private func stateOnHosts() async throws -> ClusterState? {
         guard open.cloud.provider.traits.usesExistingHosts else { return nil }

@@ -6,8 +6,8 @@ import PKI
 import Planning
 import StateStore
 
-/// The way of a secret file's content from a spec into the cluster's secrets. It is saved before the stored spec refers to it, and leaves
-/// only once no machine could need it for undoing a change.
+/// Stores the content of secret files with the cluster's secrets. Content is saved before the stored spec refers to it, and is removed
+/// only once no machine needs it to undo a change.
 extension OperationContext {
     /// Returns the spec with a version for each secret file. Stores nothing.
     /// - Throws: `.invalidSpec` if a file's content is neither in the spec nor in the secrets.

@@ -8,7 +8,7 @@ struct ObservationIndex: Sendable {
     private(set) var pods: [String: [PodObservation]]
     /// Machines that have persistent volumes on their disks.
     private(set) var volumeMachines: Set<String>
-    /// Those of `volumeMachines` with a volume that can't be passed on to another node.
+    /// Machines with a volume on their disk that Slipway can't reassign to another node.
     private(set) var fixedVolumeMachines: Set<String>
     /// Machines that can reach a persistent volume which not every machine can.
     private(set) var boundMachines: Set<String>

@@ -63,7 +63,7 @@ struct PrintedCommand {
     // MARK: Splitting
 
     private static let punctuation: Set<Character> = [";", ",", ":", ")", "`", ".", "?"]
-    /// What follows one of these is for the shell or for another program.
+    /// Shell operators and `--`, which end Slipway's own arguments.
     private static let separators: Set<Substring> = ["--", "|", "<", ">", "&&", "||"]
 
     /// Returns the words up to the end of the clause, without its punctuation.

@@ -5,7 +5,7 @@ import HostFiles
 
 /// Reads the files that a spec names in `files[].source`.
 ///
-/// A plan prints their text, and CI plans specs that nobody has reviewed yet. So a spec can read only what is in its own folder.
+/// A spec can read only files in its own folder. Otherwise a pull request could make CI print any of the runner's files in a plan.
 struct SourceFiles: Sendable {
     let folder: String
 

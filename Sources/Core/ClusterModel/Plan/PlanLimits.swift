@@ -1,4 +1,4 @@
-/// What a saved plan may take out of service in all of its phases. Later phases can't be planned exactly, so these are reviewed instead.
+/// The machines and objects that a saved plan may drain or delete. Users review these limits, because later phases have no steps yet.
 ///
 /// The machines that the plan itself creates aren't listed. It may also drain and delete those.
 public struct PlanLimits: Codable, Sendable, Equatable {
