@@ -25,6 +25,8 @@ public struct AssetCache: Sendable {
 
     static let diskSpaceHint = "free up space or fix the permissions there, or choose another folder with SLIPWAY_CACHE"
 
+    var digests: KnownDigests { KnownDigests(folder: "\(root)/digests") }
+
     func download(_ digest: String) -> String { "\(root)/downloads/\(digest)" }
 
     /// Returns the path of an image layer, configuration or manifest. Images share layers.
@@ -97,7 +99,7 @@ public struct AssetCache: Sendable {
         try await BlockingWork.run { () throws -> AssetFile? in
             try OutputPath.check(path)
             do {
-                let found = try SHA256Text.ofFile(path)
+                let found = try digests.digest(ofFile: path)
                 return found.digest == digest ? AssetFile(path: path, sha256: digest, size: found.size) : nil
             } catch let error as SystemError where error.isMissing {
                 return nil

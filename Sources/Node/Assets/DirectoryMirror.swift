@@ -86,7 +86,7 @@ public final class DirectoryMirror: ClosableAssetSource {
                 throw SlipwayError(
                     .failed, doing: doing, cause: "\(checksums) does not contain a SHA-256 digest of \(wanted.name)", hint: repair)
             }
-            let found = try await wrappingErrors(doing, hint: hint) { try SHA256Text.ofFile(file) }
+            let found = try await wrappingErrors(doing, hint: hint) { [cache] in try cache.digests.digest(ofFile: file) }
             guard found.digest == expected else {
                 throw SlipwayError(
                     .failed, doing: doing, cause: "the SHA-256 of \(file) is \(found.digest), but its checksum file says \(expected)",

@@ -7,9 +7,13 @@ import Subprocess
 /// unpacked again if a file is later corrupted.
 public final class UnpackedArchives: Sendable {
     private let root: String
+    private let known: KnownDigests
     private let unpacked = OncePerKey<[String: String]>()
 
-    init(_ cache: AssetCache) { root = "\(cache.root)/programs" }
+    init(_ cache: AssetCache) {
+        root = "\(cache.root)/programs"
+        known = cache.digests
+    }
 
     /// - Parameter path: The file's path in the archive, which must already be verified.
     /// - Throws: `.failed` if the archive lacks the file or can't be unpacked.
@@ -31,12 +35,12 @@ public final class UnpackedArchives: Sendable {
 
     /// Returns the digests of an archive's files, or nil if it hasn't been unpacked or a file has changed.
     private func intact(_ folder: String) async throws -> [String: String]? {
-        try await BlockingWork.run {
+        try await BlockingWork.run { [known] in
             // The digests prove nothing if another user could have written them.
             try OutputPath.check("\(folder)/\(Self.list)")
             guard let list = try? Data(Descriptor(reading: "\(folder)/\(Self.list)").readAll(limit: .small)),
                 let digests = try? JSONDecoder().decode([String: String].self, from: list),
-                digests.allSatisfy({ (try? SHA256Text.ofFile("\(folder)/\($0.key)").digest) == $0.value })
+                digests.allSatisfy({ (try? known.digest(ofFile: "\(folder)/\($0.key)").digest) == $0.value })
             else { return nil }
             return digests
         }
