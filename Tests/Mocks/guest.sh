@@ -81,7 +81,12 @@ boot_guest() {
   ip link set to-vm master lan2 up
   make_cgroup "$cgroup"
   (
-    for top in $(hierarchies); do echo 0 >"$top/$cgroup/cgroup.procs"; done
+    for top in $(hierarchies); do
+      echo 0 >"$top/$cgroup/cgroup.procs"
+      # Emulation is slow enough with a whole processor, so other work on this host has to yield.
+      [[ ! -e $top/$cgroup/cpu.shares ]] || echo 4096 >"$top/$cgroup/cpu.shares"
+      [[ ! -e $top/$cgroup/cpu.weight ]] || echo 400 >"$top/$cgroup/cpu.weight"
+    done
     emulate
   ) </dev/null >>"$folder/consoles/vm.log" 2>&1 &
   await 500 "vm boots: see $folder/consoles/vm.log" guest_has_booted
