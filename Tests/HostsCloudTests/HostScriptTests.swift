@@ -53,6 +53,23 @@ import Testing
         ("inet filter", "input", "drop;\niifname { \"cni0\", \"slipway0\" } accept", false),
     ]
 
+    @Test func unitsThatRunOrAreEnabledAreForeign() async throws {
+        let units = [
+            "Id=kubelet.service\nActiveState=inactive\nUnitFileState=", "Id=k3s.service\nActiveState=active\nUnitFileState=enabled",
+            "UnitFileState=enabled\nActiveState=failed\nId=docker.service", "Id=crio.service\nActiveState=inactive\nUnitFileState=disabled",
+            "Id=etcd.service\nActiveState=inactive\nUnitFileState=enabled",
+        ]
+        let check = function("foreign_units", of: HostTemplates.inspectScript)
+        let output = try await shell("\(check)printf '%s\\n\\n' \(units.shellWords) | foreign_units")
+        #expect(
+            output == """
+                foreign k3s.service runs
+                foreign docker.service starts at the next boot
+                foreign etcd.service starts at the next boot
+
+                """)
+    }
+
     @Test func tablesThatDropPodTrafficAreFound() async throws {
         let check = function("dropping_tables", of: HostTemplates.inspectScript)
         for (table, chain, rules, drops) in Self.chains {

@@ -43,14 +43,15 @@ case $MISSING in *:wireguard-tools*)
 esac
 
 [ ! -e /etc/slipway/content.json ] || echo 'foreign it is a machine of another cluster of Slipway (/etc/slipway/content.json)'
-for unit in kubelet k3s k3s-agent rke2-server rke2-agent k0scontroller k0sworker snap.microk8s.daemon-kubelite etcd docker containerd crio \
-    snap.docker.dockerd snap.etcd.etcd snap.k8s.kubelet; do
-    if systemctl is-active --quiet "$unit.service" 2>/dev/null; then
-        echo "foreign $unit.service runs"
-    elif [ "$(systemctl is-enabled "$unit.service" 2>/dev/null)" = enabled ]; then
-        echo "foreign $unit.service starts at the next boot"
-    fi
-done
+# Reads the output of `systemctl show`. One call covers all units, because systemctl is slow to start.
+foreign_units() {
+    awk -v RS= '
+        { match($0, /Id=[^\n]*/); unit = substr($0, RSTART + 3, RLENGTH - 3) }
+        /ActiveState=(active|reloading)/ { print "foreign", unit, "runs"; next }
+        /UnitFileState=enabled(\n|$)/ { print "foreign", unit, "starts at the next boot" }'
+}
+systemctl show --property=Id,ActiveState,UnitFileState kubelet k3s k3s-agent rke2-server rke2-agent k0scontroller k0sworker etcd docker \
+    containerd crio snap.microk8s.daemon-kubelite snap.docker.dockerd snap.etcd.etcd snap.k8s.kubelet 2>/dev/null | foreign_units
 [ -z "$(processes_in kubepods)" ] || echo 'foreign pods run on it'
 # With an old address on the bridge, no pod would get one.
 for link in cni0 slipway0; do
