@@ -175,8 +175,8 @@ import Testing
         hosts.on("check /opt/slipway/bin/")
         hosts.allowUploads()
         #expect(try await driver(hosts, assets: FakeAssets(versions: [Fixtures.version])).perform(install, in: harness.context) == .changed)
-        #expect(
-            hosts.uploads.map(\.path) == ["/opt/slipway/bin/kube-proxy", "/opt/slipway/bin/kubelet", "/opt/slipway/bin/.version"])
+        #expect(hosts.uploads.dropLast().map(\.path).sorted() == ["/opt/slipway/bin/kube-proxy", "/opt/slipway/bin/kubelet"])
+        #expect(hosts.uploads.last?.path == "/opt/slipway/bin/.version")
         #expect(hosts.uploads.map(\.mode) == [0o755, 0o755, 0o644])
         guard case .bytes(let bytes) = hosts.uploads[2].content else { return #expect(Bool(false), "the version is text") }
         #expect(String(decoding: bytes, as: UTF8.self) == "1.20.2\n")
@@ -254,7 +254,7 @@ import Testing
         hosts.on("https://releases.example/1.20.2/kube-proxy", status: BinaryFetch.unreachableStatus)
         hosts.allowUploads()
         _ = try await fetching(hosts).perform(install, in: harness().context)
-        #expect(hosts.uploads.map(\.path) == ["kube-proxy", "kubelet", ".version"].map { "/opt/slipway/bin/\($0)" })
+        #expect(hosts.uploads.map(\.path).sorted() == [".version", "kube-proxy", "kubelet"].map { "/opt/slipway/bin/\($0)" })
     }
 
     @Test func imageIsUploadedIfThePullFails() async throws {

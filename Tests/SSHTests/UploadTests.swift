@@ -64,9 +64,15 @@ extension SSHTests {
             }
         }
 
-        /// Each case replaces the host's `zstd`, and the host logs how many bytes each script received.
-        @Test(arguments: [("return 127", [true]), ("echo other", [true, false])])
-        func `A file is sent compressed, or again as it is if the host fails to restore it`(zstd: String, areCompressed: [Bool])
+        /// Each case changes how the host decompresses, and the host logs how many bytes each script received.
+        @Test(arguments: [
+            ("zstd() { cat | $apt cat-file \"$link\"; }", [true]),
+            ("command() { return 1; }", [true]),
+            ("zstd() { cat | $apt cat-file \"$link\" | head -c 8388608; }", [true, false]),
+            // Change the last frame's checksum.
+            ("zstd() { cat | perl -0777 -pe 'substr($_, -1) ^= 1' | $apt cat-file \"$link\"; }", [true, false]),
+        ])
+        func `A file is sent compressed, or again as it is if the host fails to restore it`(change: String, areCompressed: [Bool])
             async throws
         {
             try await TestServer.with { server, hosts in
@@ -74,12 +80,13 @@ extension SSHTests {
                 #expect(FileManager.default.createFile(atPath: "\(server.folder)/local", contents: Data(bytes)))
                 var endpoint = server.endpoint
                 endpoint.precondition = """
-                    zstd() { \(zstd); }
+                    link=\(server.folder)/input.zst; ln -sf /dev/stdin "$link"
+                    \(change)
                     cat() { tee \(server.folder)/received; wc -c < \(server.folder)/received >> \(server.folder)/sizes; }
                     """
                 try await hosts.upload(
-                    .file(path: "\(server.folder)/local", sha256: SHA256.hash(data: bytes).hexadecimal), to: "\(server.folder)/up/file",
-                    mode: 0o755, on: endpoint, timeout: .seconds(300))
+                    .verifiedFile(path: "\(server.folder)/local", sha256: SHA256.hash(data: bytes).hexadecimal),
+                    to: "\(server.folder)/up/file", mode: 0o755, on: endpoint, timeout: .seconds(300))
 
                 let sizes = try String(contentsOfFile: "\(server.folder)/sizes", encoding: .utf8).split(separator: "\n")
                 #expect(sizes.compactMap { Int($0) }.map { $0 < bytes.count / 10 } == areCompressed)
@@ -149,8 +156,9 @@ extension SSHTests {
             try await TestServer.with { server, hosts in
                 try FileManager.default.createDirectory(atPath: "\(server.folder)/up", withIntermediateDirectories: false)
                 #expect(FileManager.default.createFile(atPath: "\(server.folder)/local", contents: Data([1, 2, 3])))
+                #expect(FileManager.default.createFile(atPath: "\(server.folder)/compressible", contents: Data(count: 2 << 20)))
                 let wrong = String(repeating: "0", count: 64)
-                for name in ["local", "missing"] {
+                for name in ["compressible", "local", "missing"] {
                     let error = try await #require(throws: SlipwayError.self) {
                         try await hosts.upload(
                             .file(path: "\(server.folder)/\(name)", sha256: wrong), to: "\(server.folder)/up/file", mode: 0o600,

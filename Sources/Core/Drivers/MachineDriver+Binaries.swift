@@ -82,10 +82,12 @@ extension MachineDriver {
         let there = try await digests(missing.map(\.path), on: machine, state: state)
         if hasInternetAccess { missing = try await fetch(missing, there: there, from: source, on: machine, state: state, context: context) }
         let endpoint = try await login.endpoint(machine, state: state)
-        for (index, placement) in missing.enumerated() {
+        let count = missing.count
+        // Two at a time, so that the next file is compressed while the connection sends the previous one.
+        _ = try await Array(missing.enumerated()).concurrentMap(atOnce: 2) { index, placement in
             let file = try await RunContext.waiting { try await source.binary(placement.binary) }
-            guard there[placement.path] != file.sha256 else { continue }
-            context.progress("\(placement.binary.name), \(file.size / 1_000_000) MB (\(index + 1) of \(missing.count))")
+            guard there[placement.path] != file.sha256 else { return }
+            context.progress("\(placement.binary.name), \(file.size / 1_000_000) MB (\(index + 1) of \(count))")
             try await upload(file, to: placement.path, on: endpoint)
         }
         return staged
@@ -95,7 +97,8 @@ extension MachineDriver {
     func upload(_ file: AssetFile, to path: String, on endpoint: HostEndpoint) async throws {
         try await RunContext.waiting {
             try await login.hosts.upload(
-                .file(path: file.path, sha256: file.sha256), to: path, mode: 0o755, on: endpoint, timeout: Self.uploadTimeout(file.size))
+                .verifiedFile(path: file.path, sha256: file.sha256), to: path, mode: 0o755, on: endpoint,
+                timeout: Self.uploadTimeout(file.size))
         }
     }
 

@@ -1,4 +1,5 @@
 internal import CZstd
+internal import ClusterModel
 internal import Foundation
 internal import Synchronization
 
@@ -10,8 +11,10 @@ final class CompressedFiles: Sendable {
     /// A temporary file without a name, so that a killed process leaves nothing behind.
     final class File: Sendable {
         fileprivate let descriptor: Int32
+        let originalSize: Int
 
-        fileprivate init?() {
+        fileprivate init?(originalSize: Int) {
+            self.originalSize = originalSize
             var name = Array("\(NSTemporaryDirectory())/slipway-XXXXXX".utf8CString)
             descriptor = mkstemp(&name)
             guard descriptor >= 0 else { return nil }
@@ -34,12 +37,16 @@ final class CompressedFiles: Sendable {
 
     /// Returns the compressed file, or nil if the original should be sent: it is small, compressed already or unreadable, or there is no
     /// room for a copy.
-    func file(for path: String, sha256: String) async -> File? {
-        await files.withLock { files in
-            let task = files[sha256] ?? Task { await Self.compressOnOwnThread(path) }
-            files[sha256] = task
-            return task
-        }.value
+    func file(for content: HostFileContent) async -> File? {
+        switch content {
+        case .bytes: nil
+        case .file(let path, let sha256), .verifiedFile(let path, let sha256):
+            await files.withLock { files in
+                let task = files[sha256] ?? Task { await Self.compressOnOwnThread(path) }
+                files[sha256] = task
+                return task
+            }.value
+        }
     }
 
     func removeAll() { files.withLock { $0 = [:] } }
@@ -50,12 +57,16 @@ final class CompressedFiles: Sendable {
         }
     }
 
-    /// Writes one frame for each chunk. Decoders read consecutive frames as a single stream.
+    /// Writes one frame with a checksum for each chunk. Decoders read consecutive frames as a single stream.
     private static func compress(_ path: String) -> File? {
         var status = stat()
-        guard stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG, status.st_size >= minimumSize, let file = File() else {
-            return nil
-        }
+        guard stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG, status.st_size >= minimumSize,
+            let file = File(originalSize: Int(status.st_size)), let context = ZSTD_createCCtx()
+        else { return nil }
+        defer { ZSTD_freeCCtx(context) }
+        guard ZSTD_isError(ZSTD_CCtx_setParameter(context, ZSTD_c_compressionLevel, level)) == 0,
+            ZSTD_isError(ZSTD_CCtx_setParameter(context, ZSTD_c_checksumFlag, 1)) == 0
+        else { return nil }
         let source = open(path, O_RDONLY | O_CLOEXEC)
         guard source >= 0 else { return nil }
         let input = UnsafeMutableRawBufferPointer.allocate(byteCount: chunkSize, alignment: 16)
@@ -69,7 +80,7 @@ final class CompressedFiles: Sendable {
         while true {
             let count = read(source, input.baseAddress, input.count)
             guard count > 0 else { return count == 0 ? file : nil }
-            let size = ZSTD_compress(output.baseAddress, output.count, input.baseAddress, count, level)
+            let size = ZSTD_compress2(context, output.baseAddress, output.count, input.baseAddress, count)
             guard ZSTD_isError(size) == 0 else { return nil }
             original += count
             compressed += size

@@ -15,13 +15,30 @@ struct FileUpload {
     /// sixth of an upload's CPU time. 1031 is F_SETPIPE_SZ, and 1 MB is Linux's limit for unprivileged users.
     private static let widenPipe = "perl -e 'fcntl STDIN, 1031, 1 << 20' 2>/dev/null || :"
 
-    /// Receives a compressed file. Not every host has `zstd`, but apt can read the format, which it recognizes by the file's extension.
-    private static let receiveCompressed = """
-        apt=/usr/lib/apt/apt-helper
-        command -v zstd >/dev/null || [ -x $apt ] || exit \(cannotDecompress)
-        cat > "$new.zst"
-        { zstd -dcq "$new.zst" > "$new" || $apt cat-file "$new.zst" > "$new"; } 2>/dev/null || exit \(cannotDecompress)
+    /// Decompresses a file as it arrives. Not every host has `zstd`, but apt can read the format, which it recognizes by the file's
+    /// extension. Both verify each frame's checksum, and the size shows whether frames are missing.
+    private static func receive(_ file: CompressedFiles.File) -> String {
         """
+        apt=/usr/lib/apt/apt-helper
+        if command -v zstd >/dev/null; then
+            zstd -dcq
+        else
+            [ -x $apt ] && ln -s /dev/stdin "$new.zst" && cat | $apt cat-file "$new.zst"
+        fi > "$new" 2>/dev/null || exit \(cannotDecompress)
+        [ "$(stat -c %s -- "$new")" = \(file.originalSize) ] || exit \(cannotDecompress)
+        """
+    }
+
+    /// OpenSSL, if installed, starts more slowly but hashes large files faster. Reading the file again is cheaper than using `tee`.
+    private static func verify(_ sha256: String, isLarge: Bool) -> String {
+        """
+        sum=$(\(isLarge ? "openssl dgst -r -sha256 < \"$new\" 2>/dev/null || " : "")sha256sum < "$new")
+        if [ "${sum%% *}" != \(sha256.shellQuoted) ]; then
+            echo "what arrived has SHA-256 ${sum%% *}" >&2
+            exit \(corrupted)
+        fi
+        """
+    }
 
     private let host: HostEndpoint
     private let path: String
@@ -30,9 +47,9 @@ struct FileUpload {
     private let script: String
     private var doing: String { "uploading \(path)" }
 
-    /// - Parameter isCompressed: Whether the content is in Zstandard's format. Its checksum is still that of the original.
+    /// - Parameter compressed: The file to send instead of the content's own.
     /// - Throws: `SlipwayError` if the path or mode is invalid.
-    init(_ content: HostFileContent, isCompressed: Bool = false, to path: String, mode: UInt16, on host: HostEndpoint) throws {
+    init(_ content: HostFileContent, compressed: CompressedFiles.File? = nil, to path: String, mode: UInt16, on host: HostEndpoint) throws {
         self.host = host
         self.path = path
         let slash = path.utf8.lastIndex(of: UInt8(ascii: "/"))
@@ -53,12 +70,13 @@ struct FileUpload {
             sha256 = SHA256.hash(data: bytes).hexadecimal
             input = .bytes(bytes)
             isFlushed = bytes.count <= Self.flushLimit
-        case .file(let file, let expected):
+        case .file(let file, let expected), .verifiedFile(let file, let expected):
             sha256 = expected
-            input = .file(path: file)
+            input = .file(path: compressed?.path ?? file)
             isFlushed = false
         }
-        // OpenSSL, if installed, starts more slowly but hashes large files faster. Reading the file again is cheaper than using `tee`.
+        // SSH and the frames' checksums protect a verified file on its way, and hashing it would take longer than decompressing it.
+        let needsDigest = if case .verifiedFile = content { compressed == nil } else { true }
         script = """
             set -eu
             umask 022
@@ -70,12 +88,8 @@ struct FileUpload {
             trap 'rm -f -- "$new" "$new.zst"' EXIT
             trap 'exit 1' HUP INT PIPE TERM
             \(isFlushed ? ":" : Self.widenPipe)
-            \(isCompressed ? Self.receiveCompressed : #"cat > "$new""#)
-            sum=$(\(isFlushed ? "" : "openssl dgst -r -sha256 < \"$new\" 2>/dev/null || ")sha256sum < "$new")
-            if [ "${sum%% *}" != \(sha256.shellQuoted) ]; then
-                echo "what arrived has SHA-256 ${sum%% *}" >&2
-                exit \(Self.corrupted)
-            fi
+            \(compressed.map(Self.receive) ?? #"cat > "$new""#)
+            \(needsDigest ? Self.verify(sha256, isLarge: !isFlushed) : ":")
             chown 0:0 -- "$new"
             chmod \(String(mode, radix: 8)) -- "$new"
             \(isFlushed ? "sync -- \"$new\"" : ":")
@@ -93,7 +107,7 @@ struct FileUpload {
     /// - Throws: `SlipwayError` if the script failed.
     func check(_ result: HostResult) throws {
         guard result.exitStatus != 0 else { return }
-        // The host verifies every upload, so hash the local file only after a mismatch, to find out which side is wrong.
+        // Hash the local file only after a mismatch, to find out which side is wrong.
         if result.exitStatus == Self.corrupted, case .file(let file) = input, let found = try? Self.digest(of: input), found != sha256 {
             throw command(timeout: .zero).failure(LocalFileFailure(path: file, reason: "its SHA-256 is \(found), expected \(sha256)"))
         }

@@ -51,11 +51,9 @@ public final class SSHHosts: HostAccess {
         _ content: HostFileContent, to path: String, mode: UInt16, on host: HostEndpoint, timeout: Duration
     ) async throws {
         let upload = try FileUpload(content, to: path, mode: mode, on: host)
-        if case .file(let original, let sha256) = content, !hostsWithoutDecompression.withLock({ $0.contains(HostWorker.Key(host)) }),
-            let file = await compressedFiles.file(for: original, sha256: sha256)
-        {
+        if !hostsWithoutDecompression.withLock({ $0.contains(HostWorker.Key(host)) }), let file = await compressedFiles.file(for: content) {
             defer { withExtendedLifetime(file) {} }
-            let compressed = try FileUpload(.file(path: file.path, sha256: sha256), isCompressed: true, to: path, mode: mode, on: host)
+            let compressed = try FileUpload(content, compressed: file, to: path, mode: mode, on: host)
             let result = try await perform(compressed.command(timeout: timeout))
             guard FileUpload.needsOriginal(after: result) else { return try compressed.check(result) }
             hostsWithoutDecompression.withLock { _ = $0.insert(HostWorker.Key(host)) }

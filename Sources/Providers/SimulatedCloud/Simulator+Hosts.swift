@@ -24,7 +24,7 @@ extension Simulator: HostAccess {
             contents.machines[host.machine]?.files[path] =
                 switch content {
                 case .bytes(let bytes): SimulatedFile(bytes, keepsText: path == NodePaths.binariesVersion)
-                case .file(_, let sha256): SimulatedFile(sha256: sha256)
+                case .file(_, let sha256), .verifiedFile(_, let sha256): SimulatedFile(sha256: sha256)
                 }
         }
     }

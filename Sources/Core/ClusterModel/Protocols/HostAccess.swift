@@ -48,6 +48,8 @@ public enum HostFileContent: Sendable {
     case bytes([UInt8])
     /// A local file, which is streamed instead of being read into memory. `sha256` is in lower-case hex.
     case file(path: String, sha256: String)
+    /// A local file whose digest the caller has verified, so that each host doesn't have to compute it again.
+    case verifiedFile(path: String, sha256: String)
 }
 
 /// The address and credentials for logging in to a machine.
