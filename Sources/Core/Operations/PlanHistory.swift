@@ -26,6 +26,8 @@ extension ClusterMetadata {
     }
 
     mutating func recordEnd(ofPlan digest: String) {
+        // A run may have been killed between storing the spec and recording the start, and have left nothing for this one to store.
+        recordStart(ofPlan: digest)
         if let index = startedPlans?.firstIndex(where: { $0.digest == digest }) { startedPlans?[index].isFinished = true }
     }
 

@@ -8,6 +8,7 @@ struct PlanProgress: Codable, Equatable, Sendable {
     var digest: String
     /// The machines that the plan has created or is about to create, sorted.
     var created: [String] = []
+    /// Only an earlier release sets this, and it refuses a file without the key. `StartedPlan` records the end of a plan.
     var isFinished = false
 }
 
@@ -16,6 +17,8 @@ struct PlanReview: Sendable {
     let file: PlanFile
     let limits: PlanLimits
     var progress: PlanProgress
+    /// Whether an earlier run has applied the plan in full.
+    var isFinished = false
 
     /// Describes the machines and objects that the plan touches beyond the limits.
     func excess(of plan: Plan) -> [String] { limits.excess(of: plan, created: Set(progress.created)) }
@@ -23,7 +26,7 @@ struct PlanReview: Sendable {
     /// - Throws: `.refused` if the plan goes beyond the limits or the consents, or if the saved plan has nothing left to allow.
     func check(_ plan: Plan, seen: Observation) throws {
         guard !plan.isEmpty else { return }
-        guard !progress.isFinished else {
+        guard !isFinished else {
             throw file.refusal("the plan has already been applied, and the cluster has changed since then")
         }
         let excess = excess(of: plan)
@@ -39,13 +42,13 @@ extension ClusterSession {
     /// - Throws: `.refused` if the file is out of date. Once it has begun, only a change of the stored spec makes it so.
     func adopt(_ file: PlanFile, limits: PlanLimits) async throws {
         let (state, digest) = (try await session.known(), try file.digest)
-        var progress = PlanProgress(digest: digest)
+        var review = PlanReview(file: file, limits: limits, progress: PlanProgress(digest: digest))
         // The spec is stored before the first step, so a run that stopped earlier has changed nothing.
         if state.begunPlan == digest, state.desired == file.desired {
             let stored = try await ClusterMetadata.read(for: state, in: context.store).planProgress
-            if let stored, stored.digest == digest { progress = stored }
-            // A later plan that had nothing to do may have replaced the progress.
-            if try await startedPlan(file)?.isFinished == true { progress.isFinished = true }
+            if let stored, stored.digest == digest { review.progress = stored }
+            let started = try await startedPlan(file)
+            review.isFinished = started?.isFinished == true || review.progress.isFinished
         } else {
             var facts = try await observe()
             _ = try await plan(file.desired, drain: file.drain ?? DrainOverrides(), observation: facts) { input in
@@ -55,7 +58,7 @@ extension ClusterSession {
             let changes = try file.changes(stored: state.desired, facts: facts)
             guard changes.isEmpty else { throw file.refusal(file.staleness(changes, stored: state.desired, serial: state.serial)) }
         }
-        await memory.track(PlanReview(file: file, limits: limits, progress: progress))
+        await memory.track(review)
     }
 
     /// Plans a phase. Pods decide which surplus machine goes, so if they have moved since the review, the reviewed pods decide.
@@ -70,19 +73,15 @@ extension ClusterSession {
     /// Records who creates the plan's new machines. Call this before its first step.
     func recordCreator(of plan: Plan) async throws {
         let names = Set(plan.newMachines.map(\.name))
-        if await memory.review != nil { return try await recordProgress { $0.created = names.union($0.created).sorted() } }
-        // A saved plan that stopped early may have announced the names that this command now takes.
         let state = try await session.known()
+        if var review = await memory.review {
+            review.progress.created = names.union(review.progress.created).sorted()
+            try await ClusterMetadata.update(for: state, in: context.store) { $0.planProgress = review.progress }
+            return await memory.track(review)
+        }
+        // A saved plan that stopped early may have announced the names that this command now takes.
         let taken = names.filter { state.machines[$0] == nil }
         guard state.begunPlan != nil, !taken.isEmpty else { return }
         try await ClusterMetadata.update(for: state, in: context.store) { $0.planProgress?.created.removeAll(where: taken.contains) }
-    }
-
-    /// Does nothing unless the session has adopted a saved plan.
-    func recordProgress(_ change: (inout PlanProgress) -> Void) async throws {
-        guard var review = await memory.review else { return }
-        change(&review.progress)
-        try await ClusterMetadata.update(for: try await session.known(), in: context.store) { $0.planProgress = review.progress }
-        await memory.track(review)
     }
 }

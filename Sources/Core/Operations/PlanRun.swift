@@ -144,8 +144,7 @@ struct Phases {
         if command.permissions.contains(.introduceRelease) { try await open.finishUpgrade() }
         if command.awaitsApplications { try await awaitApplications(after: results.map(\.plan), isResumed: isResumed) }
         try await reportNewAPIURL(replacing: formerURL)
-        try await open.recordProgress { $0.isFinished = true }
-        if let digest = command.planDigest {
+        if let digest = command.planDigest, try await session.known().begunPlan == digest {
             try await ClusterMetadata.update(for: try await session.known(), in: open.context.store) { $0.recordEnd(ofPlan: digest) }
         }
         try await verifyDNSReset()
