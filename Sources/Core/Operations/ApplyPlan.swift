@@ -155,7 +155,7 @@ public struct ApplyPlan: Sendable {
         let now = try await planned(
             towards: file.desired, by: open, drain: file.drain ?? DrainOverrides(), advice: .some(file.facts.cluster.workload))
         let isBegun = try await open.session.known().begunPlan == file.digest
-        let started = try await open.startedPlan(file)
+        let started = await open.memory.startedPlan
         func refusal(_ cause: String) -> SlipwayError {
             var error = file.refusal(cause)
             let name = file.plan.cluster.name

@@ -32,8 +32,12 @@ struct ClusterSession: Sendable {
         private(set) var runningApplications: Set<Application>?
         /// The saved plan whose limits apply to this session.
         private(set) var review: PlanReview?
+        /// What earlier runs recorded about the session's saved plan. Nil if this run is its first.
+        private(set) var startedPlan: StartedPlan?
 
         func track(_ review: PlanReview) { self.review = review }
+
+        func track(_ started: StartedPlan) { startedPlan = started }
 
         func track(_ observation: Observation) {
             self.observation = observation

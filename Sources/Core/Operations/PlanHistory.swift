@@ -38,16 +38,20 @@ extension ClusterMetadata {
 }
 
 extension ClusterSession {
-    /// Returns nil if the plan hasn't begun.
-    func startedPlan(_ file: PlanFile) async throws -> StartedPlan? {
+    /// Prepares the session to apply a saved plan, or to resume it.
+    /// - Throws: as `checkRerun` and `enforce` do.
+    func adopt(_ file: PlanFile) async throws {
         let (state, digest) = (try await session.known(), try file.digest)
-        return try await ClusterMetadata.read(for: state, in: context.store).startedPlans?.first { $0.digest == digest }
+        let metadata = try await ClusterMetadata.read(for: state, in: context.store)
+        if let started = metadata.startedPlans?.first(where: { $0.digest == digest }) {
+            try await checkRerun(of: file, started: started, state: state)
+            await memory.track(started)
+        }
+        if let limits = file.plan.limits { try await enforce(limits, of: file, stored: metadata.planProgress) }
     }
 
-    /// - Throws: `.refused` if the plan has begun, and running it again would undo what someone has done since.
-    func checkRerun(of file: PlanFile) async throws {
-        guard let started = try await startedPlan(file) else { return }
-        let state = try await session.known()
+    /// - Throws: `.refused` if running the plan again would undo what someone has done since it began.
+    private func checkRerun(of file: PlanFile, started: StartedPlan, state: ClusterState) async throws {
         guard state.desired == file.desired else {
             let lines = SpecDiff.differences(old: file.desired, new: state.desired).map { "\n  \($0)" }
             throw file.refusal("\(started.summary), and the stored spec has changed since then:" + lines.joined())

@@ -38,16 +38,16 @@ struct PlanReview: Sendable {
 }
 
 extension ClusterSession {
-    /// Holds every later plan of this session to the file's limits. `audit` enforces them.
+    /// Holds every later plan of this session to the file's limits. `audit` checks them.
+    /// - Parameter stored: the progress in the store, which may be that of another plan.
     /// - Throws: `.refused` if the file is out of date. Once it has begun, only a change of the stored spec makes it so.
-    func adopt(_ file: PlanFile, limits: PlanLimits) async throws {
+    func enforce(_ limits: PlanLimits, of file: PlanFile, stored: PlanProgress?) async throws {
         let (state, digest) = (try await session.known(), try file.digest)
         var review = PlanReview(file: file, limits: limits, progress: PlanProgress(digest: digest))
         // The spec is stored before the first step, so a run that stopped earlier has changed nothing.
         if state.begunPlan == digest, state.desired == file.desired {
-            let stored = try await ClusterMetadata.read(for: state, in: context.store).planProgress
             if let stored, stored.digest == digest { review.progress = stored }
-            let started = try await startedPlan(file)
+            let started = await memory.startedPlan
             review.isFinished = started?.isFinished == true || review.progress.isFinished
         } else {
             var facts = try await observe()

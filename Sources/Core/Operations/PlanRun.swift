@@ -77,8 +77,7 @@ extension OperationContext {
             if command.checksCloud, yes || isOnHosts || open.cloud.provider.traits.isCheckedInPreview {
                 try await open.cloud.preflight(desired.sized(by: state))
             }
-            if let file = run.savedPlan { try await open.checkRerun(of: file) }
-            if let file = run.savedPlan, let limits = file.plan.limits { try await open.adopt(file, limits: limits) }
+            if let file = run.savedPlan { try await open.adopt(file) }
             let phases = Phases(run: run, open: open, desired: desired)
             let location = await open.location(of: state, region: desired.spec.cloud.place.region)
             func show(_ plan: Plan) {
