@@ -1,14 +1,19 @@
 import ClusterModel
 
 extension SpecRules {
+    /// Creates the rules for the spec in which each pool has inherited its `nodeDefaults`.
+    init(resolving cluster: Cluster, instanceTypes: [InstanceType]?, isWritten: @escaping (FieldPath) -> Bool) {
+        var resolved = cluster
+        resolved.spec = cluster.spec.resolvingNodeDefaults
+        self.init(resolved, instanceTypes: instanceTypes, isWritten: isWritten)
+    }
+
     /// Checks the settings that machines really get, which include `nodeDefaults`. A problem with an inherited value is reported once, at
     /// its place in `nodeDefaults`.
     static func findings(
         in cluster: Cluster, instanceTypes: [InstanceType]?, isWritten: @escaping (FieldPath) -> Bool, expectedName: String?
     ) -> [Finding] {
-        var resolved = cluster
-        resolved.spec = cluster.spec.resolvingNodeDefaults
-        var rules = SpecRules(resolved, instanceTypes: instanceTypes, isWritten: isWritten)
+        var rules = SpecRules(resolving: cluster, instanceTypes: instanceTypes, isWritten: isWritten)
         rules.checkAll(expectedName: expectedName)
         rules.checkSecretFiles(defaults: cluster.spec.nodeDefaults)
         guard let defaults = cluster.spec.nodeDefaults else { return rules.findings }

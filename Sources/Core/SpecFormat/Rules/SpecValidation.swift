@@ -38,9 +38,7 @@ public enum SpecValidation {
 
     /// Checks a release that Slipway chose after the rest of the spec was checked. Throws as `check` does.
     public static func checkRelease(of cluster: Cluster) throws {
-        var resolved = cluster
-        resolved.spec = cluster.spec.resolvingNodeDefaults
-        var rules = SpecRules(resolved, instanceTypes: nil, isWritten: { _ in true })
+        var rules = SpecRules(resolving: cluster, instanceTypes: nil, isWritten: { _ in true })
         rules.checkVersions()
         rules.checkSettings()
         rules.checkMergedSettings()
