@@ -33,8 +33,11 @@ public struct SettingsChange: Sendable {
         return names.contains { !others.contains($0) && !$0.hasPrefix(NodeSettings.filePrefix) && !$0.hasPrefix("kubelet.") }
     }
 
-    /// The changed policies that kubelet records in a checkpoint, along with what it assigned to running pods. It doesn't start with others.
-    public var checkpointedPolicies: [String] { names.filter { ["kubelet.cpuManagerPolicy", "kubelet.memoryManagerPolicy"].contains($0) } }
+    /// The policies that kubelet records in a checkpoint, along with what it assigned to running pods. It doesn't start with others.
+    public static let checkpointedNames = ["kubelet.cpuManagerPolicy", "kubelet.memoryManagerPolicy"]
+
+    /// Those of `checkpointedNames` that change.
+    public var checkpointedPolicies: [String] { names.filter { Self.checkpointedNames.contains($0) } }
 
     /// A script that removes kubelet's checkpoints. Run it only while kubelet is stopped.
     public static let checkpointRemoval = "rm -f /var/lib/kubelet/cpu_manager_state /var/lib/kubelet/memory_manager_state"

@@ -1,3 +1,4 @@
+import Bootstrap
 import ClusterModel
 import Operations
 import Planning
@@ -40,8 +41,7 @@ enum StoredSpec {
 
     /// Returns the mildest command that leaves nothing pending. An update never replaces or upgrades a running machine.
     private static func command(applying changes: [SpecChange], to state: ClusterState) -> String {
-        // Kubelet doesn't start with another policy than the one in its checkpoint.
-        let renewsMachines = changes.contains { $0.field.contains("cpuManagerPolicy") || $0.field.contains("memoryManagerPolicy") }
+        let renewsMachines = changes.contains { change in SettingsChange.checkpointedNames.contains { change.field.contains($0) } }
         if renewsMachines { return "slipway rolling-update cluster \(state.name) --all" }
         return state.rollReasons.isEmpty ? "slipway update cluster \(state.name)" : "slipway reconcile cluster \(state.name)"
     }
