@@ -80,7 +80,6 @@ public struct ValidateCluster: Sendable {
                 [.killed, .interrupted].contains(last.outcome), last.command != "serve"
             {
                 report = report.after(unfinished: last.command)
-                if last.command.hasPrefix("apply") { report = Self.resumingSavedPlanFirst(report) }
             }
             report = report.with(keeper, isExpected: state.desired.spec.keeper != nil, now: asked)
             report = report.withAutoscaler(of: state, keeper: keeper)
@@ -95,18 +94,6 @@ public struct ValidateCluster: Sendable {
             report = (isStrict ? report.strict : report).grouped(state: state, observation: observation)
             return Inspection(report: report, state: state, observation: observation)
         }
-    }
-
-    /// The usual remedies, such as uncordoning a node or updating, would act outside the plan that was reviewed.
-    private static func resumingSavedPlanFirst(_ report: ValidationReport) -> ValidationReport {
-        var result = report
-        for (index, condition) in report.conditions.enumerated() {
-            for (number, problem) in condition.problems.enumerated() {
-                result.conditions[index].problems[number].remedy =
-                    "resume the saved plan first: slipway apply FILE --yes; if the problem remains, \(problem.remedy)"
-            }
-        }
-        return result
     }
 
     private func history(of state: ClusterState, metadata: ClusterMetadata, secrets: ClusterSecrets?) async throws -> HealthWarnings.History

@@ -144,10 +144,18 @@ extension ValidationReport {
         return report
     }
 
-    /// Returns the report with a warning that the last command didn't finish, unless another warning already says so.
+    /// Returns the report with a warning that the last command didn't finish, unless another warning already says so. After
+    /// `apply`, each remedy starts with resuming the plan.
     public func after(unfinished command: String) -> ValidationReport {
-        guard !warnings.contains(where: { $0.name == "unfinished" }) else { return self }
         var report = self
+        // The usual remedies, such as uncordoning a node or updating, would act outside the plan that was reviewed.
+        for index in conditions.indices where command == "apply" {
+            for (number, problem) in conditions[index].problems.enumerated() {
+                report.conditions[index].problems[number].remedy =
+                    "resume the saved plan first: slipway apply FILE --yes; if the problem remains, \(problem.remedy)"
+            }
+        }
+        guard !warnings.contains(where: { $0.name == "unfinished" }) else { return report }
         report.warnings.insert(
             Warning(
                 name: "unfinished", address: "\(Address(.cluster, cluster))",
