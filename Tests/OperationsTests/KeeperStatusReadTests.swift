@@ -75,6 +75,14 @@ private struct StateAfterStatus: StateStore {
         try await base.openSecrets(sealed, cluster: cluster)
     }
 
+    func seal(_ values: [String: Secret], cluster: String) async throws -> (sealed: [UInt8], key: KeyInfo) {
+        try await base.seal(values, cluster: cluster)
+    }
+
+    func resealSecrets(_ sealed: [UInt8], cluster: String) async throws -> (sealed: [UInt8], key: KeyInfo) {
+        try await base.resealSecrets(sealed, cluster: cluster)
+    }
+
     func lock(
         _ cluster: String, as owner: LockInfo, timeout: Duration, waiting: @Sendable (LockInfo?) -> Void
     ) async throws -> any StateSession {

@@ -102,14 +102,6 @@ public struct HistoryEntry: Sendable, Equatable {
 
 extension StateStore {
     public func id() async throws -> String? { nil }
-
-    public func seal(_ values: [String: Secret], cluster: String) async throws -> (sealed: [UInt8], key: KeyInfo) {
-        throw SlipwayError(.failed, at: Address(.secrets, cluster), doing: "encrypting secret files", cause: "this store has no key")
-    }
-
-    public func resealSecrets(_ sealed: [UInt8], cluster: String) async throws -> (sealed: [UInt8], key: KeyInfo) {
-        throw SlipwayError(.failed, at: Address(.secrets, cluster), doing: "re-encrypting the secrets", cause: "this store has no key")
-    }
 }
 
 extension StateSession {

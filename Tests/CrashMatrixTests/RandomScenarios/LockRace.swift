@@ -75,6 +75,12 @@ struct LockRaceStore: StateStore {
     func openSecrets(_ sealed: [UInt8], cluster: String) async throws -> [String: Secret] {
         try await base.openSecrets(sealed, cluster: cluster)
     }
+    func seal(_ values: [String: Secret], cluster: String) async throws -> (sealed: [UInt8], key: KeyInfo) {
+        try await base.seal(values, cluster: cluster)
+    }
+    func resealSecrets(_ sealed: [UInt8], cluster: String) async throws -> (sealed: [UInt8], key: KeyInfo) {
+        try await base.resealSecrets(sealed, cluster: cluster)
+    }
     func breakLock(_ cluster: String, id: String) async throws -> BrokenLock { try await base.breakLock(cluster, id: id) }
     func history(_ cluster: String) async throws -> [HistoryEntry] { try await base.history(cluster) }
     func runs(_ cluster: String) async throws -> [String] { try await base.runs(cluster) }
