@@ -179,8 +179,10 @@ extension MachineDriver {
             guard let (placement, origin) = file.first else { continue }
             let name = file.count == 1 ? placement.binary.name : placement.binary.upstream.rawValue
             context.progress("the machine fetches \(name) (\(index + 1) of \(files.count))")
-            let script = (state.proxy?.exports ?? "") + BinaryFetch.script(file.map { ($0.origin, $0.placement.path) })
-            let result = try await RunContext.waiting { try await login.hosts.run(script, on: endpoint, timeout: Self.fetchTimeout) }
+            let script = BinaryFetch.script(file.map { ($0.origin, $0.placement.path) })
+            let result = try await RunContext.waiting {
+                try await login.hosts.run(script, behind: state.proxy, on: endpoint, timeout: Self.fetchTimeout)
+            }
             if result.exitStatus == BinaryFetch.unreachableStatus {
                 // If one upstream is unreachable, the others probably are too. Don't wait for each to time out.
                 context.progress("the machine cannot reach \(origin.url): uploading its binaries from this host")

@@ -18,7 +18,7 @@ extension MachineDriver {
             let endpoint = try await login.endpoint(machine, state: state)
             let installer = MachineRequest.packageInstaller
             let installed = try await login.hosts.run(
-                (state.proxy?.exports ?? "") + "[ ! -x \(installer) ] || \(installer) \(packages.shellWords)", on: endpoint,
+                "[ ! -x \(installer) ] || \(installer) \(packages.shellWords)", behind: state.proxy, on: endpoint,
                 timeout: Self.installTimeout)
             log = (installed.text + installed.errorText).split(separator: "\n").suffix(15).map(String.init)
             checked = try await login.hosts.run(check, on: endpoint, timeout: .seconds(20))

@@ -39,6 +39,14 @@ public struct ProxyEnvironment: Sendable, Hashable {
     public var exports: String { variables.map { "export \($0.0)=\($0.1.shellQuoted)\n" }.joined() }
 }
 
+extension HostAccess {
+    /// Runs a script that may reach servers outside the cluster, and can't rely on the machine to have its files yet.
+    public func run(_ script: String, behind proxy: ProxyEnvironment?, on host: HostEndpoint, timeout: Duration) async throws -> HostResult
+    {
+        try await run((proxy?.exports ?? "") + script, on: host, timeout: timeout)
+    }
+}
+
 extension ClusterState {
     /// The desired proxy, for commands that run before a machine has its files.
     public var proxy: ProxyEnvironment? {
