@@ -3,6 +3,7 @@ import Engine
 import Foundation
 import Planning
 import SimulatedCloud
+import StateStore
 import Synchronization
 import TestSupport
 import Testing
@@ -50,6 +51,30 @@ import Testing
             let advice = "resume the saved plan first: slipway apply FILE --yes; if the problem remains, "
             #expect(!remedies.isEmpty)
             for remedy in remedies { #expect(remedy.hasPrefix(advice), "\(remedy)") }
+        }
+    }
+
+    @Test func validationAdvisesResumingAPlanThatWasKilledBeforeItsFirstStep() async throws {
+        try await Harness.withCluster { harness in
+            func remedies() async throws -> [String] { try await ValidateCluster(harness.context)("demo").rootProblems.map { $0.remedy } }
+            let file = try await ApplyPlan(harness.context).plan("demo", spec: Self.larger)
+            let runs = try await harness.store.runs("demo")
+            // Kill each run one write later, until one has stored the spec.
+            for last in 2...20 {
+                var context = harness.context
+                context.store = FailpointStore(harness.store, failpoints: Failpoints(last: last))
+                _ = try? await ApplyPlan(context)(file, yes: true) { _ in }
+                if try await harness.state().desired == file.desired { break }
+            }
+            #expect(try await harness.store.runs("demo") == runs)
+            let advised = try await remedies()
+            #expect(!advised.isEmpty)
+            for remedy in advised { #expect(remedy.hasPrefix("resume the saved plan first: "), "\(remedy)") }
+
+            // With another stored spec, `apply` would refuse the plan.
+            _ = try await ReplaceSpec(harness.context)(Fixtures.cluster(workers: 2))
+            let later = try await remedies()
+            #expect(!later.isEmpty && !later.joined().contains("saved plan"), "\(later)")
         }
     }
 

@@ -22,16 +22,22 @@ struct AppliedSpec {
     }
 
     /// Call this before the first step towards `desired`.
-    static func begin(_ desired: Cluster, on state: ClusterState, in store: any StateStore) async throws {
+    /// - Parameter plan: the saved plan that `desired` comes from, if any.
+    static func begin(_ desired: Cluster, of plan: PlanFile?, on state: ClusterState, in store: any StateStore) async throws {
         try await ClusterMetadata.update(for: state, in: store) { notes in
-            if !state.machines.isEmpty, desired != notes.appliedSpec ?? state.desired { notes.isSpecUnfinished = true }
+            if !state.machines.isEmpty, desired != notes.appliedSpec ?? state.desired {
+                notes.isSpecUnfinished = true
+                notes.unfinishedPlanSpec = plan?.specDigest
+            }
             notes.appliedSpec = nil
         }
     }
 
     /// Call this once the stored spec has been applied in full.
     static func finish(on state: ClusterState, in store: any StateStore) async throws {
-        try await ClusterMetadata.update(for: state, in: store) { ($0.appliedSpec, $0.isSpecUnfinished) = (nil, nil) }
+        try await ClusterMetadata.update(for: state, in: store) { notes in
+            (notes.appliedSpec, notes.isSpecUnfinished, notes.unfinishedPlanSpec) = (nil, nil, nil)
+        }
     }
 
     /// Returns a warning if the plan of a narrow command may deliver part of an unfinished update.

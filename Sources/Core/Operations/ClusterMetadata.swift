@@ -11,6 +11,8 @@ struct ClusterMetadata: Codable, Equatable, Sendable {
     var appliedSpec: Cluster?
     /// True from the first step towards a changed spec until a command has applied it in full.
     var isSpecUnfinished: Bool?
+    /// The digest of that unfinished spec, if it came from a saved plan. The plan can be resumed while the stored spec is that one.
+    var unfinishedPlanSpec: String?
     /// The release of an upgrade that hasn't finished. Without it, a run that was killed after the last machine would be followed by
     /// an upgrade to the next release.
     var upgradeTarget: KubernetesVersion?

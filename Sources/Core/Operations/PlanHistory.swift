@@ -34,6 +34,14 @@ extension ClusterMetadata {
     /// Marks the last plan, which is the only one that can be resumed.
     mutating func recordStop() {
         if let index = startedPlans?.indices.last { startedPlans?[index].wasStopped = true }
+        unfinishedPlanSpec = nil
+    }
+
+    /// Returns whether a saved plan has stored its spec and is still to be resumed. The run logs can't show that, because a run that
+    /// is killed before its first step or between two phases leaves no unfinished log.
+    func hasUnfinishedPlan(for state: ClusterState) throws -> Bool {
+        guard let unfinishedPlanSpec else { return false }
+        return try PlanFile.digest(state.desired) == unfinishedPlanSpec
     }
 }
 

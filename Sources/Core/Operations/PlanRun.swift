@@ -254,7 +254,7 @@ struct Phases {
     /// Makes the command's spec the stored one, if the command applies a spec.
     private func storeSpec() async throws {
         guard command.appliesSpec else { return }
-        try await AppliedSpec.begin(desired, on: try await session.known(), in: open.context.store)
+        try await AppliedSpec.begin(desired, of: run.savedPlan, on: try await session.known(), in: open.context.store)
         if let digest = command.planDigest { try await session.record(.planBegun(digest)) }
         try await open.saveSecretFiles(of: desired)
         if try await session.known().desired != desired { try await session.record(.desired(desired)) }
