@@ -52,6 +52,24 @@ import Testing
         }
     }
 
+    /// The user may have meant `content`, and pasted a secret.
+    @Test func setDoesNotRepeatABadSource() async throws {
+        try await Shell.with { shell in
+            _ = await shell.run(LifecycleTests.create)
+            let cases: [(String, Int32, String)] = [
+                ("[/etc/a].source=PLANTED", 65, "there is no such file"), ("[/etc/a].source=/PLANTED", 65, "outside"),
+                ("=[{path: /etc/a, source: PLANTED, secret: true}]", 65, "there is no such file"),
+                ("[/etc/a].source={PLANTED: a}", 65, "expected text"), ("[/etc/a].source=*PLANTED", 64, "is not YAML"),
+                ("[/etc/a]={source: *PLANTED}", 64, "is not YAML"),
+            ]
+            for (assignment, code, words) in cases {
+                let run = await shell.run("set", "cluster", "demo", "pools.nodes.files\(assignment)")
+                let text = (run.output + run.messages).split(whereSeparator: \.isWhitespace).joined(separator: " ")
+                #expect(run.code == code && text.contains(words) && !text.contains("PLANTED"), "\(assignment): \(text)")
+            }
+        }
+    }
+
     @Test func standardInputIsOneOfTheFiles() async throws {
         try await Shell.with { shell in
             let base = try shell.write(Self.base, to: "base.yaml")

@@ -45,7 +45,7 @@ struct SetClusterCommand: AsyncParsableCommand {
             let stored = try await Inspect(context).spec(name)
             let text = try SpecEdit.apply(assignments, to: stored, files: Self.read)
             let changed = try await SpecFile.decode(Array(text.utf8), file: "the changed spec", name: name)
-                .tolerating(errorsOf: stored).get()
+                .tolerating(errorsOf: stored).mapError(SpecEdit.hidingSources).get()
             // Print only new warnings. The others were printed when the spec was stored.
             let known = (try? SpecDecoder.decode(SpecEncoder.yaml(stored), file: "").get())?.warnings.map(\.message) ?? []
             for warning in changed.warnings where !known.contains(warning.message) {

@@ -77,7 +77,8 @@ extension SpecReader {
             return text
         } catch {
             let error = error as? SlipwayError
-            report(field, "\(TerminalText.quoted(path)): \(error?.cause ?? "the file cannot be read")", suggestion: error?.hint)
+            // The value isn't quoted, because it may be a secret file's content in the wrong field.
+            report(field, "invalid source: \(error?.cause ?? "the file cannot be read")", suggestion: error?.hint)
             return nil
         }
     }

@@ -42,7 +42,8 @@ struct AssignedValue {
             value = try Self.compose(text) ?? Node("", Yams.Tag(.null), .plain)
         } catch {
             if case let problem = YAMLProblem(error), !problem.isSyntaxError { throw SpecEdit.refuse(problem.message, "correct the value") }
-            let example = text.contains("content:") ? "" : ": \(YAMLText.doubleQuoted(text).shellQuoted)"
+            let mayHoldSecret: Bool = field == "source" || text.contains("content:") || text.contains("source:")
+            let example = mayHoldSecret ? "" : ": \(YAMLText.doubleQuoted(text).shellQuoted)"
             throw SpecEdit.refuse("the value of '\(path)' is not YAML", "put quotes around a text\(example)")
         }
         guard !Self.joinsLines(text, value) else {

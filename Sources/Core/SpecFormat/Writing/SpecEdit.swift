@@ -39,6 +39,16 @@ public enum SpecEdit {
         return try Yams.serialize(node: root, sortKeys: false)
     }
 
+    /// Returns the errors of a changed spec without the lines that show a file's `source`, which may be a secret meant for `content`.
+    public static func hidingSources(in found: SpecDiagnostics) -> SpecDiagnostics {
+        var found = found
+        for (index, diagnostic) in found.diagnostics.enumerated()
+        where diagnostic.path.contains(".files[") && diagnostic.path.hasSuffix(".source") {
+            found.diagnostics[index].sourceLine = nil
+        }
+        return found
+    }
+
     /// Returns the paths in the spec of the files that have no `secret` field.
     private static func unmarkedFiles(in root: Node) -> [String] {
         guard let spec = root["spec"] else { return [] }
