@@ -30,11 +30,13 @@ import Testing
             await shell.run("set", "cluster", "demo", "pools.nodes.kubelet.maxPods=150")
             #expect(await shell.run("update", "cluster", "demo", "--yes").code == 0)
             #expect(setupRuns(shell) == [["date"], ["date"], ["date"]])
+            #expect(shell.simulator.with { $0.machines.values.count { $0.files["/etc/app.conf"] != nil } } == 3)
 
             #expect(await shell.run(["set", "cluster", "demo"] + settings.keys.map { "\($0)=" }).code == 0)
             let removal = await shell.run("update", "cluster", "demo", "--yes")
             #expect(removal.code == 0 && flat(removal.output + removal.messages).contains("remove file /etc/app.conf"), "\(removal)")
             #expect(shell.simulator.with { $0.machines.values.allSatisfy { $0.settingsSummary == nil } })
+            #expect(shell.simulator.with { $0.machines.values.allSatisfy { $0.files["/etc/app.conf"] == nil } })
         }
     }
 

@@ -64,6 +64,8 @@ extension Simulator {
         public var cluster: ClusterIdentity
         public var record: MachineRecord
         public var files: [String: SimulatedFile] = [:]
+        /// The paths in `files` that come from the spec's `files`.
+        var userFiles: Set<String>?
         public var services: [NodeService: String] = [:]
         public var enabled: Set<NodeService> = []
         /// The release that kubelet was started with. It keeps running that release even if the binary changes.

@@ -76,10 +76,20 @@ extension Simulator.Machine {
         "/etc/systemd/system/\(NodeService.apiserver.unit)",
     ]
 
-    /// Applies a delivery and returns the paths of new or changed files.
+    /// Applies a delivery and returns the paths of new, changed or removed files.
     mutating func receive(_ archive: [UInt8]) -> [String] {
+        let entries = TarReader.files(archive)
+        func paths(listedIn name: String) -> Set<String>? {
+            entries.first { $0.name == name }.map { Set(String(decoding: $0.bytes, as: UTF8.self).words(between: "\n")) }
+        }
         var changed: [String] = []
-        for (name, bytes) in TarReader.files(archive) where !name.hasPrefix(".slipway-") {
+        // Only a delivery of the whole content removes anything.
+        if let whole = paths(listedIn: ".slipway-content") {
+            changed = (userFiles ?? []).subtracting(whole).sorted()
+            for path in changed { files[path] = nil }
+            userFiles = paths(listedIn: ".slipway-user-files")
+        }
+        for (name, bytes) in entries where !name.hasPrefix(".slipway-") {
             let path = "/" + name
             let file = SimulatedFile(bytes, keepsText: Self.readBack.contains(path))
             if files[path] != file { changed.append(path) }
