@@ -131,6 +131,15 @@ import Testing
         }
     }
 
+    /// An earlier release, such as a keeper that hasn't been updated, refuses a progress without `isFinished`.
+    @Test func progressKeepsItsStoredForm() throws {
+        let stored = #"{"planProgress":{"created":["a"],"digest":"d","isFinished":true}}"#
+        let metadata = try JSONDecoder().decode(ClusterMetadata.self, from: Data(stored.utf8))
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = .sortedKeys
+        #expect(String(decoding: try encoder.encode(metadata), as: UTF8.self) == stored)
+    }
+
     @Test func onlyAPlanWithLimitsHasTheNewFormat() async throws {
         try await Self.created.copy { harness in
             #expect(try await ApplyPlan(harness.context).plan("demo", spec: Self.resized).formatVersion == 1)
