@@ -168,6 +168,16 @@ extension HostsCloud {
         #expect(silent == [worker])
     }
 
+    @Test func adviceForUnreachableHostLowersTheCount() async throws {
+        let harness = try await HostsHarness.withTwoHosts()
+        harness.hosts.change(2) { $0.isSilent = true }
+        let withState = try await failure { try await harness.cloud().deleteMachine(Sample.identity, name: worker) }
+        let without = try await failure { _ = try await harness.cloud(forNew: Sample.cluster()).observe(Sample.identity) }
+        for error in [withState, without] {
+            #expect(error.hint?.contains("remove its line from the spec and set pools.nodes.count to 0") == true, "\(error)")
+        }
+    }
+
     @Test func unreachableControlPlaneHostIsLostOnceUnlisted() async throws {
         let harness = try await HostsHarness.withTwoHosts()
         harness.hosts.change(1) { $0.isSilent = true }

@@ -292,7 +292,7 @@ import Testing
             "remove some of your own", "remove the cluster's tags from it", "delete the machine with the cloud's own tools",
         ],
         "it needs real hosts, and HostsLongTests follows it": [
-            "remove its line from the spec", "clean it with: slipway delete cluster",
+            "remove its line from the spec", "clean it with: slipway delete cluster", "or delete the cluster with --forget-machines",
         ],
         "DeadHostTests follows it": ["etcd has no quorum without it, so then restore a backup"],
         "it needs machines with clocks, and ClockTests follows it": [#"? "slipway rotate cluster \(state.name) --authorities --yes""#],

@@ -50,6 +50,8 @@ import Testing
                 try await run("update", in: shell), try await run("validate", in: shell, exits: 2),
                 try await run("patch --yes", in: shell, exits: 77), try await run("rolling-update --all --yes", in: shell, exits: 69),
             ]
+            let refusal = await shell.run("delete", "machine", "demo", dead).messages.replacing(/\s+/, with: " ")
+            #expect(refusal.contains("remove its line from the spec and set controlPlane.count to 2"), "\(refusal)")
             for text in others { #expect(text.contains("remove its line from the spec and set controlPlane.count to 2"), "\(text)") }
 
             try await remove(dead, following: failure, in: shell)

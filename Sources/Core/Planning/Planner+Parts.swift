@@ -73,7 +73,9 @@ extension Planner {
         throw SlipwayError(
             .refused, at: Address(.machine, entry.name), doing: "replacing it",
             cause: entry.host == nil ? "its update.strategy is inPlace" : "its host is updated in place, and no spare host replaces it",
-            hint: entry.host.map { "remove \($0.address) from the spec, then update: slipway edit cluster \(name)" }
+            hint: entry.host.map {
+                "to release \($0.address), \(spec.removalAdvice(forHostOf: entry.design)), then update: slipway edit cluster \(name)"
+            }
                 ?? "allow its replacement first: slipway set cluster \(name) \(field).update.strategy=replace")
     }
 }

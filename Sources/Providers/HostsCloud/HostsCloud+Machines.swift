@@ -156,6 +156,7 @@ extension HostsCloud {
         throw SlipwayError(
             .unreachable, at: Address(.machine, name), doing: doing, cause: error.cause,
             hint: (error.hint.map { "\($0); " } ?? "")
-                + "if \(host.address) is gone for good, remove its line from the spec, or delete the cluster with --forget-machines")
+                + "if \(host.address) is gone for good, \(inventory.removalAdvice(forHostAt: host.address))"
+                + ", or delete the cluster with --forget-machines")
     }
 }

@@ -10,7 +10,7 @@ extension HostsCloud {
         if inventory.requiresAllResponses, let (address, error) = unreachableHosts.min(by: { $0.key < $1.key }) {
             throw SlipwayError(
                 .unreachable, at: Address(.host, "\(address)"), doing: "checking who owns it", cause: error.cause,
-                hint: (error.hint.map { "\($0); " } ?? "") + "if the host is gone for good, remove its line from the spec")
+                hint: (error.hint.map { "\($0); " } ?? "") + "if the host is gone for good, \(inventory.removalAdvice(forHostAt: address))")
         }
         try reportRefusedLogins()
         for host in impostors.sorted() where (try? surveys[host]?.get().claimFile?.cluster) == cluster {

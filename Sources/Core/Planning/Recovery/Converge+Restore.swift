@@ -29,7 +29,7 @@ extension Converge {
                     + "it may still be serving the old data",
                 hint: silent.design.host.map {
                     "fix it; if it has another address now, change its line: slipway edit cluster \(name); "
-                        + "or switch \($0.address) off for good, and list another host in its place or remove its line from the spec"
+                        + "or switch \($0.address) off for good, and \(input.desired.spec.removalAdvice(forHostOf: silent.design))"
                 }
                     ?? "fix it, or stop it in its cloud, and run the same command again to start it; if it never answers, delete it there: "
                     + "Slipway will replace it")

@@ -26,6 +26,8 @@ public struct HostInventory: Sendable, Hashable {
     public var listed: [IPv4Address: HostSpec]
     /// The addresses of the hosts that the spec lists for the control plane.
     public var controlPlane: Set<IPv4Address> = []
+    /// The edits that take each listed host out of the spec.
+    private var removals: [IPv4Address: String] = [:]
     /// The state's highest ordinals, by pool.
     public var highWater: [String: Int] = [:]
     /// The cluster, or nil if there is no state. Only the hosts themselves then record which cluster they belong to.
@@ -55,6 +57,10 @@ public struct HostInventory: Sendable, Hashable {
         proxy = ProxyEnvironment(spec)
         listed = spec.listedHosts
         controlPlane = Set((spec.controlPlane.hosts ?? []).map(\.address))
+        for pool in spec.poolNames {
+            let advice = spec.hostRemovalAdvice(in: pool)
+            for host in spec.hosts(of: pool) ?? [] { removals[host.address] = advice }
+        }
         highWater = state?.highWater ?? [:]
         cluster = state?.identity
         for entry in (state?.followingHosts(of: spec).machines ?? [:]).values {
@@ -63,6 +69,9 @@ public struct HostInventory: Sendable, Hashable {
             members[entry.name] = member
         }
     }
+
+    /// Returns the edits that take a host out of the spec.
+    public func removalAdvice(forHostAt address: IPv4Address) -> String { removals[address] ?? ClusterSpec.plainHostRemoval }
 }
 
 extension ClusterState {
