@@ -6,6 +6,8 @@ public enum HostTemplates {
     public static var inspectScript: String { Embedded.host_inspect_sh }
     /// A Perl script.
     public static var probeScript: String { Embedded.host_probe_pl }
+    /// A Perl script.
+    public static var vrrpProbeScript: String { Embedded.host_vrrp_probe_pl }
     public static var claimScript: String { packageFunctions + Embedded.host_originals_sh + Embedded.host_claim_sh }
     /// Defines `install_missing`.
     public static var packageFunctions: String { Embedded.node_apt_sh + Embedded.host_packages_sh }

@@ -23,6 +23,8 @@ final class MockHosts: HostAccess {
         var probeScript = ""
         /// The output of the check of the floating address.
         var floatingAddress = ""
+        /// The output of the VRRP probe.
+        var vrrp = ""
     }
 
     enum Kind: Sendable { case survey, inspect, claim, release, table, other }
@@ -88,6 +90,7 @@ final class MockHosts: HostAccess {
             kind = .table
             change(number) { ($0.digest, $0.tableScript) = (String(lastLine.suffix(64)), script) }
         }
+        if kind == .other, script.contains("cannot open a VRRP socket") { output = host.vrrp }
         if script.contains(" expect:") { change(number) { $0.probeScript = script } }
         let call = (kind: kind, endpoint: endpoint)
         calls.withLock { $0.append(call) }

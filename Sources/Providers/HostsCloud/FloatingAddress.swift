@@ -6,7 +6,7 @@ import Templates
 struct FloatingAddress {
     static let unit = "slipway-floating-address.service"
     private static let unitPath = "\(NodePaths.units)/\(unit)"
-    private static let settingsPath = "/var/lib/slipway-host/floating-address"
+    static let settingsPath = "/var/lib/slipway-host/floating-address"
 
     private let settings: String
 

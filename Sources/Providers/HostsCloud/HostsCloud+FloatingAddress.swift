@@ -42,9 +42,31 @@ extension HostsCloud {
         return findings
     }
 
-    /// Throws the first error of `checkFloatingAddress(on:)`, and reports its warnings.
+    /// Tests VRRP between the control plane's hosts, if one of them doesn't compete for the floating address yet.
+    /// - Parameter joining: control plane hosts that aren't members yet.
+    func checkVRRP(joining: [ReachProbe.Peer]) async throws -> [(host: HostSpec, finding: HostReport.Finding)] {
+        guard inventory.settings.floatingAddress != nil else { return [] }
+        var peers = joining
+        for var peer in memberPeers where peer.role == .controlPlane && inventory.controlPlane.contains(peer.host.address) {
+            let survey = try? surveys[peer.host.address]?.get()
+            peer.isNew = survey?.installation?.checksums[FloatingAddress.settingsPath] == nil
+            peers.append(peer)
+        }
+        guard peers.count > 1, peers.contains(where: \.isNew) else { return [] }
+        let probe = VRRPProbe(peers: peers.sorted { $0.address < $1.address })
+        // Run all probes at once, because each host sends only while its own probe runs.
+        let outputs = try await probe.peers.concurrentMap(atOnce: peers.count) { peer in
+            try await self.attempt(probe.script(for: peer), on: peer.host, timeout: .seconds(60)).text
+        }
+        return probe.findings(outputs)
+    }
+
+    /// Throws the first error of `checkFloatingAddress(on:)` or `checkVRRP(joining:)`, and reports the warnings.
     func requireFloatingAddress(on hosts: [HostSpec]) async throws {
-        let findings = try await checkFloatingAddress(on: hosts)
+        var findings = try await checkFloatingAddress(on: hosts)
+        if !findings.values.contains(where: { $0.severity == .error }) {
+            for (host, finding) in try await checkVRRP(joining: []) { findings[host.address] = finding }
+        }
         for host in hosts {
             guard let finding = findings[host.address] else { continue }
             guard finding.severity != .error else {

@@ -115,6 +115,14 @@ extension HostsCloud: HostChecking {
         for (index, finding) in zip(controlPlane, routes) { lines[index].report.findings += [finding].compactMap(\.self) }
         let floating = try await checkFloatingAddress(on: controlPlane.map { lines[$0].host })
         for index in controlPlane { lines[index].report.findings += [floating[lines[index].host.address]].compactMap(\.self) }
+        let joining = lines.compactMap { line -> ReachProbe.Peer? in
+            // A closed port doesn't exclude a host, so that the owner sees all firewall errors at once.
+            guard line.role == .controlPlane, let address = line.address,
+                line.report.errors.allSatisfy({ $0.check == "firewall" || $0.check == "reach" })
+            else { return nil }
+            return ReachProbe.Peer(host: line.host, address: address, role: line.role, isNew: true)
+        }
+        for (host, finding) in try await checkVRRP(joining: joining) { add([finding], of: host, to: &lines) }
         return HostReport(hosts: lines.map(\.report))
     }
 
@@ -204,15 +212,7 @@ extension HostsCloud: HostChecking {
             peers.append(ReachProbe.Peer(host: line.host, address: address, role: line.role, isNew: true))
         }
         guard !peers.isEmpty else { return }
-        for member in members.values {
-            guard let cluster = inventory.cluster, let claimFile = claimFile(on: member.host, of: member.design.name, in: cluster) else {
-                continue
-            }
-            // A host that has lost its address in the cluster is probed when it joins again with its new one.
-            let addresses = (try? surveys[member.host.address]?.get().addresses) ?? []
-            guard addresses.isEmpty || addresses.contains(claimFile.address) else { continue }
-            peers.append(ReachProbe.Peer(host: member.host, address: claimFile.address, role: claimFile.role, isNew: false))
-        }
+        peers += memberPeers
         let probe = ReachProbe(
             peers: peers, tunnel: inventory.network.connectsPods ? inventory.settings.tunnel : nil,
             isTunnelFixed: peers.contains { !$0.isNew })
@@ -234,13 +234,29 @@ extension HostsCloud: HostChecking {
         // The remaining findings are about the cluster's existing hosts.
         for (address, findings) in found.sorted(by: { $0.key < $1.key }) {
             guard let host = peers.first(where: { $0.address == address })?.host else { continue }
-            if let index = lines.firstIndex(where: { $0.host.address == host.address }) {
-                lines[index].report.findings += findings
-            } else {
-                let design = members.values.first { $0.host.address == host.address }?.design
-                let report = HostReport.Host(address: host.address, pool: design?.pool ?? "", findings: findings)
-                lines.append(Line(host: host, role: design?.role ?? .worker, report: report))
-            }
+            add(findings, of: host, to: &lines)
+        }
+    }
+
+    /// The members that responded. One that has lost its address in the cluster is probed when it joins again with its new one.
+    var memberPeers: [ReachProbe.Peer] {
+        guard let cluster = inventory.cluster else { return [] }
+        return members.values.compactMap { member -> ReachProbe.Peer? in
+            guard let claimFile = self.claimFile(on: member.host, of: member.design.name, in: cluster) else { return nil }
+            let addresses = (try? surveys[member.host.address]?.get().addresses) ?? []
+            guard addresses.isEmpty || addresses.contains(claimFile.address) else { return nil }
+            return ReachProbe.Peer(host: member.host, address: claimFile.address, role: claimFile.role, isNew: false)
+        }
+    }
+
+    /// Adds findings to a host's line. A member that wasn't to be checked gets a line for them.
+    private func add(_ findings: [HostReport.Finding], of host: HostSpec, to lines: inout [Line]) {
+        if let index = lines.firstIndex(where: { $0.host.address == host.address }) {
+            lines[index].report.findings += findings
+        } else {
+            let design = members.values.first { $0.host.address == host.address }?.design
+            let report = HostReport.Host(address: host.address, pool: design?.pool ?? "", findings: findings)
+            lines.append(Line(host: host, role: design?.role ?? .worker, report: report))
         }
     }
 }

@@ -114,7 +114,7 @@ struct ReachProbe: Sendable {
     }
 
     /// Returns an example range with room for hosts that are added later.
-    private static func network(of address: IPv4Address) -> IPv4CIDR? {
+    static func network(of address: IPv4Address) -> IPv4CIDR? {
         IPv4CIDR(base: IPv4Address(rawValue: address.rawValue & IPv4CIDR.mask(24)), prefix: 24)
     }
 }
