@@ -101,6 +101,25 @@ import Testing
         }
     }
 
+    @Test(arguments: [true, false]) func validateWarnsOfAwaitedVolumeWithoutNode(isStranded: Bool) async throws {
+        try await withVolumes { harness in
+            var pod = PodObservation(
+                namespace: "default", name: "db", uid: "db", node: nil, phase: "Pending", isReady: false, podIP: nil, labels: [:],
+                claims: ["12"])
+            // The simulated scheduler ignores volumes.
+            pod.traits = PodObservation.Traits(placement: PodPlacement(nodeSelector: ["disk": "gone"]))
+            pod.details = PodObservation.Details(unschedulable: "no node matches the volume's node affinity")
+            harness.simulator.network(try await harness.uid) { [pod] network in
+                network.pods.append(pod)
+                if isStranded { network.boundVolumes?[0].nodes = [] }
+            }
+            let report = try await ValidateCluster(harness.context)("demo")
+            let warnings: [String] = report.warnings.filter { $0.name == "stranded-volume" }.map { "\($0.cause): \($0.remedy)" }
+            #expect(warnings.count == (isStranded ? 1 : 0))
+            #expect(warnings.allSatisfy { $0.contains("claim default/12") && $0.contains("list its host in the spec again") })
+        }
+    }
+
     @Test func moveNeedsConsentIfASpareMayTakeTheHostsPlace() async throws {
         try await withVolumes { harness in
             var spec = Self.moved

@@ -16,7 +16,7 @@ struct APIProber: Sendable {
     }
 
     func everything(
-        kubelets: [String], pods: [PodObservation], version: KubernetesVersion?
+        kubelets: [String], nodes: [NodeObservation], pods: [PodObservation], version: KubernetesVersion?
     ) async throws -> Probes.API {
         // Older releases can't select Services by type.
         let selector = version?.isAtLeast(1, 33) == true ? "?fieldSelector=spec.type%3DLoadBalancer" : ""
@@ -31,6 +31,7 @@ struct APIProber: Sendable {
             test(\.loadBalancers) { try await items("/api/v1/services\(selector)").filter { $0["spec"]?["type"] == "LoadBalancer" } },
             test(\.budgets) { try await access.disruptionBudgets() },
             test(\.pendingClaims) { try await pendingClaims(of: pods) },
+            test(\.strandedVolumes) { try await strandedVolumes(of: pods, among: nodes) },
         ]
         let permissions =
             ["deployment", "daemon-set", "statefulset", "job", "endpointslice"].map(permissionTest(controller:))
@@ -175,10 +176,20 @@ struct APIProber: Sendable {
         return try await access.get(path: "/api/v1/namespaces/\(namespace)/services/\(service)")?["spec"]?["type"] == "ExternalName"
     }
 
+    private func awaitedClaims(of pods: [PodObservation]) -> Set<String> {
+        Set(pods.filter { $0.node == nil }.flatMap { pod in (pod.claims ?? []).map { "\(pod.namespace)/\($0)" } })
+    }
+
+    /// A volume without a pod may lack a node on purpose, such as in a pool that has scaled to zero.
+    private func strandedVolumes(of pods: [PodObservation], among nodes: [NodeObservation]) async throws -> [BoundVolume] {
+        let wanted = awaitedClaims(of: pods)
+        guard !wanted.isEmpty else { return [] }
+        return try await access.boundVolumes(among: nodes).filter { $0.nodes.isEmpty && wanted.contains("\($0.namespace)/\($0.claim)") }
+    }
+
     /// A claim without a pod may be pending on purpose, until its first use.
     private func pendingClaims(of pods: [PodObservation]) async throws -> [String] {
-        let wanted = Set(pods.filter { $0.node == nil }.flatMap { pod in (pod.claims ?? []).map { "\(pod.namespace)/\($0)" } })
-        return try await wanted.sorted().prefix(10).concurrentMap { claim -> String? in
+        try await awaitedClaims(of: pods).sorted().prefix(10).concurrentMap { claim -> String? in
             guard claim.wholeMatch(of: /[a-z0-9-]+\/[a-z0-9.-]+/) != nil else { return nil }
             let path = "/api/v1/namespaces/\(claim.replacing("/", with: "/persistentvolumeclaims/"))"
             return try await access.get(path: path)?["status"]?["phase"] == "Pending" ? claim : nil

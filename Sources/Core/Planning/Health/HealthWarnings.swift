@@ -35,7 +35,8 @@ public struct HealthWarnings: Sendable {
 
     public var all: [ValidationReport.Warning] {
         [
-            unfinished, pendingRolls, reboots, budgets, pendingObjects, edits, dnsSpread, podPolicy, backups, evenControlPlane, zones,
+            unfinished, pendingRolls, reboots, budgets, pendingObjects, strandedVolumes, edits, dnsSpread, podPolicy, backups,
+            evenControlPlane, zones,
             release, ownClock,
         ].flatMap(\.self)
     }
@@ -133,6 +134,17 @@ public struct HealthWarnings: Sendable {
             + services.compactMap { $0["metadata"] }.map {
                 pending("load balancer of Service", "service", "\($0["namespace"]?.text ?? "")/\($0["name"]?.text ?? "")")
             }
+    }
+
+    private var strandedVolumes: [Warning] {
+        (probes.api?.strandedVolumes ?? []).map { volume in
+            let cause = "no node can mount the volume of claim \(volume.namespace)/\(volume.claim), so its pod can't start"
+            let affinity = "to see the volume's node affinity: \(state.kubectl) describe pv"
+            guard volume.isOfMachine else { return warning("stranded-volume", cause, "add a machine in the volume's zone; \(affinity)") }
+            let follows = volume.followsHost == true && desired.spec.cloud.provider.traits.usesExistingHosts
+            let rejoin = follows ? "list its host in the spec again and update the cluster; " : ""
+            return warning("stranded-volume", cause, "\(rejoin)if its machine is gone for good, give the pod a new claim; \(affinity)")
+        }
     }
 
     private var edits: [Warning] {

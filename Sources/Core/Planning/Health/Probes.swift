@@ -57,6 +57,8 @@ public struct Probes: Sendable {
         public var budgets: [DisruptionBudget] = []
         /// The claims that unscheduled pods wait for, as `NAMESPACE/NAME`.
         public var pendingClaims: [String] = []
+        /// The volumes that unscheduled pods wait for, and that no node can mount.
+        public var strandedVolumes: [BoundVolume] = []
 
         public init() {}
     }
