@@ -131,20 +131,6 @@ private struct HomeLab {
 
     // MARK: Patching
 
-    /// Installs version 1 of a package, and offers version 2, which asks for a reboot as a kernel does.
-    private static let offerUpgrade = """
-        cd /srv/archive
-        for version in 1 2; do
-            mkdir -p /tmp/package/DEBIAN
-            printf 'Package: test-kernel\\nVersion: %s\\nArchitecture: all\\nMaintainer: none\\nDescription: test\\n' $version >/tmp/package/DEBIAN/control
-            printf '#!/bin/sh\\n[ -z "$2" ] || touch /run/reboot-required\\n' | install /dev/stdin /tmp/package/DEBIAN/postinst
-            dpkg-deb --build /tmp/package kernel-$version.deb
-        done
-        dpkg --install kernel-1.deb
-        dpkg-deb --field kernel-2.deb >>Packages
-        printf 'Filename: ./kernel-2.deb\\nSize: %s\\nSHA256: %s\\n\\n' "$(stat -c %s kernel-2.deb)" "$(sha256sum <kernel-2.deb | cut -d ' ' -f 1)" >>Packages
-        """
-
     private func bootIDs() async throws -> [String] {
         var ids: [String] = []
         for host in Self.hosts { ids.append(try await mock.on(host, "cat /proc/sys/kernel/random/boot_id")) }
@@ -153,7 +139,7 @@ private struct HomeLab {
 
     /// There is no load balancer, so the requests enter through a host whose turn hasn't come, and later through one that is done.
     func patchUnderLoad() async throws {
-        for host in Self.hosts { try await mock.on(host, Self.offerUpgrade) }
+        for host in Self.hosts { try await mock.offerKernelUpgrade(to: host) }
         let before = try await bootIDs()
         let preview = try await user.run("./slipway", "patch", "cluster", "lab").expect(0).output
         harness.say(preview)

@@ -44,6 +44,15 @@ struct HostsLongTests {
         }
     }
 
+    @Test("three servers lose one, are recovered, updated and patched on two, and get it back with its volume")
+    func deadHostIsRemovedAndReturnsWithItsVolume() async throws {
+        try await withHarness { harness in
+            try await HostsMock.with(harness, hosts: HostsMock.Host.controlPlane) { mock in
+                try await DeadHostStory(cluster: HostsCluster(mock: mock, name: "rack")).run()
+            }
+        }
+    }
+
     /// Rolls one machine at a time instead of using `--all`, because the client needs a host that stays up.
     private func expectRollWithoutFailure(_ traffic: HostsTraffic) async throws {
         let cluster = traffic.cluster

@@ -131,6 +131,25 @@ struct HostsMock: Sendable {
         try await harness.run(Self.script, ["offer", folder, host.rawValue, package]).expect(0)
     }
 
+    /// Installs version 1 of a package, and offers version 2, which asks for a reboot as a kernel does.
+    func offerKernelUpgrade(to host: Host) async throws {
+        let script = """
+            mkdir -p /srv/archive
+            echo "deb [trusted=yes] file:/srv/archive ./" >/etc/apt/sources.list
+            cd /srv/archive
+            for version in 1 2; do
+                mkdir -p /tmp/package/DEBIAN
+                printf 'Package: test-kernel\\nVersion: %s\\nArchitecture: all\\nMaintainer: none\\nDescription: test\\n' $version >/tmp/package/DEBIAN/control
+                printf '#!/bin/sh\\n[ -z "$2" ] || touch /run/reboot-required\\n' | install /dev/stdin /tmp/package/DEBIAN/postinst
+                dpkg-deb --build /tmp/package kernel-$version.deb
+            done
+            dpkg --install kernel-1.deb
+            dpkg-deb --field kernel-2.deb >>Packages
+            printf 'Filename: ./kernel-2.deb\\nSize: %s\\nSHA256: %s\\n\\n' "$(stat -c %s kernel-2.deb)" "$(sha256sum <kernel-2.deb | cut -d ' ' -f 1)" >>Packages
+            """
+        try await on(host, script)
+    }
+
     func fingerprint(_ host: Host) throws -> String { try read("fingerprints/\(host.rawValue)") }
 
     var jumpFingerprint: String { get throws { try read("fingerprints/jump") } }

@@ -1,26 +1,35 @@
 /// A pod with a volume on one host, tied to its node as the `storage` add-on does. It needs the image of `HostsTraffic`.
 struct HostsVolume: Sendable {
-    private static let folder = "/run/kept-volume"
+    private static let folder = "/srv/kept-volume"
 
     let cluster: HostsCluster
     let host: HostsMock.Host
 
     /// Checks that the pod reads its data again after `body` has turned the host into another node.
     func expectKept(across body: () async throws -> Void) async throws {
-        let old = try await cluster.machine(on: host)
-        try await cluster.mock.on(host, "mkdir \(Self.folder) && echo kept >\(Self.folder)/data")
-        try await cluster.kubectl("apply", "-f", "-", input: manifest(node: old))
-        try await cluster.kubectl("rollout", "status", "deployment/kept", "--timeout=120s")
-
+        let old = try await create()
         try await body()
+        try await expectData(at: host.address, formerly: old)
+        try await cluster.kubectl("delete", "-f", "-", input: manifest(node: old))
+        try await cluster.mock.on(host, "rm -r \(Self.folder)")
+    }
 
-        let node = try await cluster.kubectl("get", "nodes", "-l", "slipway.dev/host=\(host.address)", "-o", "name")
+    /// Starts the pod, and returns the name of its node.
+    func create() async throws -> String {
+        let node = try await cluster.machine(on: host)
+        try await cluster.mock.on(host, "mkdir -p \(Self.folder) && echo kept >\(Self.folder)/data")
+        try await cluster.kubectl("apply", "-f", "-", input: manifest(node: node))
+        try await cluster.kubectl("rollout", "status", "deployment/kept", "--timeout=120s")
+        return node
+    }
+
+    /// Checks that the host with this address is no longer the node `old`, and that the pod reads its data.
+    func expectData(at address: String, formerly old: String) async throws {
+        let node = try await cluster.kubectl("get", "nodes", "-l", "slipway.dev/host=\(address)", "-o", "name")
         try check(node.hasPrefix("node/") && node != "node/\(old)", "the host was \(old), and is '\(node)'")
         try await cluster.kubectl("wait", "--for=condition=Available", "deployment/kept", "--timeout=120s")
         let data = try await cluster.kubectl("exec", "deployment/kept", "--", "/bin/busybox", "cat", "/kept/data")
         try check(data == "kept", "the pod reads '\(data)'")
-        try await cluster.kubectl("delete", "-f", "-", input: manifest(node: old))
-        try await cluster.mock.on(host, "rm -r \(Self.folder)")
     }
 
     private func manifest(node: String) -> String {
