@@ -1,6 +1,27 @@
+import Bootstrap
 import ClusterModel
 import SimulatedCloud
+import Synchronization
 import Testing
+
+/// Runs a command that needs the cluster's lock whenever a machine is asked for its pending updates.
+private final class CompetingHosts: HostAccess {
+    let exitCodes = Mutex<[Int32]>([])
+    private let shell: Shell
+
+    init(_ shell: Shell) { self.shell = shell }
+
+    func run(_ script: String, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
+        if script == SystemPatch.checkScript {
+            let code = await shell.run(Shell.arguments("set deletionProtection=true")).code
+            exitCodes.withLock { $0.append(code) }
+        }
+        return try await shell.simulator.run(script, on: host, input: input, timeout: timeout)
+    }
+
+    func upload(_ content: HostFileContent, to path: String, mode: UInt16, on host: HostEndpoint, timeout: Duration) async throws {}
+    func close() async {}
+}
 
 @Suite struct PatchTests {
     private static let clusters = MatrixCluster.all.filter { $0.provider != .local }
@@ -40,6 +61,19 @@ import Testing
                     .controlPlane, .controlPlane, .controlPlane,
                 ])
             #expect(await !shell.run(Shell.arguments("validate")).output.contains("reboot"))
+        }
+    }
+
+    @Test func previewLetsOtherCommandsRunWhileItChecksForUpdates() async throws {
+        try await Self.hosts.withCopy { shell in
+            shell.offerUpgrades(["curl"])
+            let competing = CompetingHosts(shell)
+            var previewing = shell
+            previewing.hosts = competing
+            let preview = await patch(previewing, "--machine", shell.machines(.worker)[0].name)
+            #expect(preview.code == 0 && preview.output.contains("curl"), "\(preview.messages)")
+            let codes: [Int32] = competing.exitCodes.withLock { $0 }
+            #expect(codes == [0])
         }
     }
 
