@@ -36,8 +36,7 @@ public struct HealthWarnings: Sendable {
     public var all: [ValidationReport.Warning] {
         [
             unfinished, pendingRolls, reboots, budgets, pendingObjects, strandedVolumes, edits, dnsSpread, podPolicy, backups,
-            evenControlPlane, zones,
-            release, ownClock,
+            evenControlPlane, zones, release, ownClock,
         ].flatMap(\.self)
     }
 
