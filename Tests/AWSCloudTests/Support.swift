@@ -2,9 +2,7 @@ import AWSRequests
 import Bootstrap
 import ClusterModel
 import Foundation
-import Subprocess
 import Synchronization
-import SystemPackage
 import TestSupport
 
 @testable import AWSAPI
@@ -80,12 +78,7 @@ struct Account: Sendable {
     func keyPair(_ name: String) async throws { _ = try await script("key_pair.py", [name]) }
 
     private func script(_ name: String, _ arguments: [String] = []) async throws -> String {
-        let script = URL(filePath: #filePath).deletingLastPathComponent().appending(path: name).path
-        let result = try await run(
-            .path(.init(S3Server.python ?? "")), arguments: .init([script, server.url] + arguments), output: .string(limit: 1 << 20),
-            error: .string(limit: 1 << 16))
-        guard result.terminationStatus.isSuccess else { throw Problem(description: result.standardError) }
-        return result.standardOutput
+        try await server.run(script: name, arguments)
     }
 }
 

@@ -4,6 +4,7 @@ https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_evaluation-l
 
 import dataclasses
 import fnmatch
+import functools
 import json
 import operator
 
@@ -69,7 +70,12 @@ def decide(statements, action, resource, context):
 
 def covers(statement, field, name, fold):
     patterns = listed(statement.get(field, statement.get(f"Not{field}")))
-    return any(fnmatch.fnmatchcase(fold(name), fold(pattern)) for pattern in patterns) == (field in statement)
+    return matches_any(name, tuple(patterns), fold) == (field in statement)
+
+
+@functools.cache
+def matches_any(name, patterns, fold):
+    return any(fnmatch.fnmatchcase(fold(name), fold(pattern)) for pattern in patterns)
 
 
 def conditions(statement):

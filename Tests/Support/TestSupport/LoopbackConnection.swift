@@ -24,6 +24,15 @@ final class LoopbackConnection: Sendable {
 
     deinit { close(socket) }
 
+    /// Writes a line, and adds its newline.
+    func write(line: String) throws {
+        let bytes = Array("\(line)\n".utf8)
+        // A blocking socket takes all bytes, unless it fails.
+        guard send(socket, bytes, bytes.count, Int32(MSG_NOSIGNAL)) == bytes.count else {
+            throw Failure(description: "the server closed the connection")
+        }
+    }
+
     /// Reads the next line, without its newline.
     func line() throws -> String {
         var bytes: [UInt8] = []

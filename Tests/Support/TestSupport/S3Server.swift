@@ -1,5 +1,6 @@
 import Foundation
 import HostFiles
+import Synchronization
 
 /// An S3 server on 127.0.0.1 with one empty bucket. It exits when its standard input closes, so it never outlives this process.
 public final class S3Server: Sendable {
@@ -7,7 +8,7 @@ public final class S3Server: Sendable {
     public let bucket = name
     public let url: String
     /// The server exits when this connection closes.
-    private let connection: LoopbackConnection
+    private let connection: Mutex<LoopbackConnection>
 
     /// An access key that is restricted to the policy in the manual (see Tests/Mocks/moto_limits). Any other key has full access.
     public static let operatorKey = "AKIASLIPWAYOPERATOR0"
@@ -36,12 +37,36 @@ public final class S3Server: Sendable {
         guard let port = UInt16(try Self.template.get().firstLine) else {
             throw Failure(description: "the S3 server did not report a port")
         }
-        connection = try LoopbackConnection(port: port)
-        url = "http://127.0.0.1:\(try connection.line())"
+        let opened = try LoopbackConnection(port: port)
+        url = "http://127.0.0.1:\(try opened.line())"
+        connection = Mutex(opened)
     }
 
     /// Starts a server without blocking Swift's thread pool.
     public static func started() async throws -> S3Server { try await BlockingWork.run { try S3Server() } }
+
+    /// The response of Tests/Mocks/moto_scripts.py.
+    private struct ScriptResult: Decodable {
+        var succeeded: Bool
+        var output: String
+        var errors: String
+    }
+
+    /// Runs a script of Tests/AWSCloudTests, with the server's URL as its first argument, and returns what it prints.
+    public func run(script name: String, _ arguments: [String] = []) async throws -> String {
+        let request = String(decoding: try JSONEncoder().encode([name, url] + arguments), as: UTF8.self)
+        let response = try await BlockingWork.run { try self.exchange(request) }
+        let result = try JSONDecoder().decode(ScriptResult.self, from: Data(response.utf8))
+        guard result.succeeded else { throw Failure(description: "\(name): \(result.errors)") }
+        return result.output
+    }
+
+    private func exchange(_ request: String) throws -> String {
+        try connection.withLock { connection in
+            try connection.write(line: request)
+            return try connection.line()
+        }
+    }
 
     /// The environment variables that point a program to this server and hide any real AWS configuration.
     public var environment: [String: String] { Self.environment(url: url) }
