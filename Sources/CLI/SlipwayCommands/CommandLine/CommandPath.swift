@@ -1,8 +1,9 @@
 import ArgumentParser
+import ClusterModel
 
 /// The subcommand that the first words of a command line select.
 struct CommandPath {
-    private static let dump = try? HelpDump.root()
+    private static let declared = Memo<[String], [HelpDump.Argument]>(limit: 256)
 
     /// The words that name the subcommand, such as `get` and `machines`.
     private(set) var words: [String] = []
@@ -22,9 +23,9 @@ struct CommandPath {
     var text: String { words.joined(separator: " ") }
     var subcommands: [String] { command.configuration.subcommands.map { $0._commandName } }
 
-    /// The subcommand's arguments. The first use is slow, because it describes all commands.
+    /// The subcommand's arguments.
     var arguments: [HelpDump.Argument] {
-        words.reduce(Self.dump) { command, word in command?.subcommand(word) }?.arguments ?? []
+        Self.declared.value(for: words) { (try? HelpDump.describing(command))?.arguments ?? [] }
     }
 
     func accepts(_ option: String) -> Bool { arguments.contains { $0.flags.contains(option) } }

@@ -31,8 +31,11 @@ struct HelpDump: Decodable {
     func subcommand(_ name: String) -> HelpDump? { subcommands?.first { $0.commandName == name } }
 
     /// Describes the root command, which is slow.
-    static func root() throws -> HelpDump {
+    static func root() throws -> HelpDump { try describing(Slipway.self) }
+
+    /// Describes a command and its subcommands, without the `--version` that they inherit from the root command.
+    static func describing(_ command: any ParsableCommand.Type) throws -> HelpDump {
         struct Tool: Decodable { var command: HelpDump }
-        return try JSONDecoder().decode(Tool.self, from: Data(Slipway._dumpHelp().utf8)).command
+        return try JSONDecoder().decode(Tool.self, from: Data(command._dumpHelp().utf8)).command
     }
 }

@@ -13,7 +13,7 @@ enum RepeatedOptions {
     /// - Throws: `.usage` if any other option is repeated with different values.
     static func joined(_ arguments: [String]) throws -> [String] {
         let words = arguments.prefix { $0 != "--" }
-        // Repeats are rare, so avoid loading the description of all commands unless there may be one.
+        // Repeats are rare, so avoid describing the command's options unless there may be one.
         let names = words.filter { $0.hasPrefix("-") }.map { $0.prefix { $0 != "=" } }
         let letters = Set(names.filter { !$0.hasPrefix("--") }.map { $0.dropFirst().prefix(1) })
         let mayRepeat =
