@@ -4,6 +4,7 @@ import Operations
 
 struct Backup: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "backup",
         abstract: "Back up a cluster's objects.", subcommands: [BackupClusterCommand.self])
 }
 

@@ -5,6 +5,7 @@ import PKI
 
 struct Restore: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "restore",
         abstract: "Restore a cluster from a backup.", subcommands: [RestoreClusterCommand.self])
 }
 

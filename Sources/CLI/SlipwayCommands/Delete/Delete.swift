@@ -4,6 +4,7 @@ import Operations
 
 struct Delete: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "delete",
         abstract: "Delete a cluster, a pool or a machine.",
         subcommands: [DeleteClusterCommand.self, DeletePoolCommand.self, DeleteMachineCommand.self])
 }

@@ -5,6 +5,7 @@ import PKI
 
 struct Export: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "export",
         abstract: "Export credentials, and the IAM documents for pod roles.",
         subcommands: [ExportKubeconfig.self, ExportCredential.self, ExportTrustPolicy.self, ExportIssuer.self])
 }

@@ -6,6 +6,7 @@ import SpecFormat
 
 struct Get: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "get",
         abstract: "Show clusters, machines, pools, add-ons, backups, specs, states, runs and more.",
         subcommands: [
             GetClusters.self, GetCluster.self, GetPools.self, GetMachines.self, GetAddons.self, GetBackups.self, GetSpec.self,

@@ -3,6 +3,7 @@ import ClusterModel
 
 struct Completion: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "completion",
         abstract: "Print a shell completion script for commands, clusters and machines.",
         usage: "slipway completion <bash|zsh|fish>",
         discussion: """

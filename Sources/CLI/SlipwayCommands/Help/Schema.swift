@@ -4,6 +4,7 @@ import SpecFormat
 
 struct Schema: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "schema",
         abstract: "Print the spec's JSON Schema, for editors.",
         usage: "slipway schema [spec | state | journal] > slipway.schema.json",
         discussion: """

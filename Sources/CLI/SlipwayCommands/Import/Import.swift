@@ -5,6 +5,7 @@ import KopsImport
 
 struct Import: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "import",
         abstract: "Convert another tool's files to a spec.", subcommands: [ImportKopsCommand.self])
 }
 

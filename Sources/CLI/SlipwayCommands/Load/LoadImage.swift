@@ -5,6 +5,7 @@ import Operations
 
 struct Load: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "load",
         abstract: "Load images without using a registry.", subcommands: [LoadImageCommand.self])
 }
 

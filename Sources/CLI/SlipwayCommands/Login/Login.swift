@@ -5,6 +5,7 @@ import StateStore
 
 struct Login: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "login",
         abstract: "Store credentials for a registry or for the backups' bucket.", subcommands: [LoginRegistry.self, LoginBackups.self])
 }
 

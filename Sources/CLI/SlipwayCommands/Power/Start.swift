@@ -3,7 +3,8 @@ import ClusterModel
 import Operations
 
 struct Start: AsyncParsableCommand {
-    static let configuration = CommandConfiguration(abstract: "Start a stopped cluster.", subcommands: [StartClusterCommand.self])
+    static let configuration = CommandConfiguration(
+        commandName: "start", abstract: "Start a stopped cluster.", subcommands: [StartClusterCommand.self])
 }
 
 struct StartClusterCommand: AsyncParsableCommand {

@@ -3,7 +3,8 @@ import ClusterModel
 import Operations
 
 struct Stop: AsyncParsableCommand {
-    static let configuration = CommandConfiguration(abstract: "Stop a cluster's machines.", subcommands: [StopClusterCommand.self])
+    static let configuration = CommandConfiguration(
+        commandName: "stop", abstract: "Stop a cluster's machines.", subcommands: [StopClusterCommand.self])
 }
 
 struct StopClusterCommand: AsyncParsableCommand {

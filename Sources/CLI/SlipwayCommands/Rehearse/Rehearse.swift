@@ -5,6 +5,7 @@ import Rehearsal
 
 struct Rehearse: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "rehearse",
         abstract: "Simulate a plan to see its order, concurrency and expected duration.",
         subcommands: [RehearseClusterCommand.self])
 }

@@ -7,6 +7,7 @@ import UnaryRPC
 
 struct Serve: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "serve",
         abstract: "Continuously watch clusters, repair their workers and scale their pools.",
         discussion: """
             The keeper starts stopped workers, replaces missing ones, and restarts or replaces those whose nodes stay down, within the \

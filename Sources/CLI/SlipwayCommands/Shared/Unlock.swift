@@ -5,6 +5,7 @@ import StateStore
 
 struct Unlock: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "unlock",
         abstract: "Remove a stale lock.",
         usage: "slipway unlock <name> <id> [options]",
         discussion: """

@@ -5,6 +5,7 @@ import Operations
 
 struct Apply: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "apply",
         abstract: "Apply a saved plan.",
         usage: "slipway apply <file> [--yes] [options]",
         discussion: """

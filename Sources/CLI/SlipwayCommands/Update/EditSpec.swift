@@ -6,6 +6,7 @@ import SpecFormat
 
 struct Edit: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "edit",
         abstract: "Edit a cluster's spec.", subcommands: [EditClusterCommand.self])
 }
 

@@ -4,6 +4,7 @@ import Operations
 
 struct Patch: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "patch",
         abstract: "Update the machines' operating system, one at a time.", subcommands: [PatchClusterCommand.self])
 }
 

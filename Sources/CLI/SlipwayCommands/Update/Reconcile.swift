@@ -5,6 +5,7 @@ import Planning
 
 struct Reconcile: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "reconcile",
         abstract: "Repair, update and roll a cluster in one go.", subcommands: [ReconcileClusterCommand.self])
 }
 

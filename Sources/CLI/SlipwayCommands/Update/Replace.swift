@@ -2,6 +2,7 @@ import ArgumentParser
 
 struct Replace: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "replace",
         abstract: "Replace a cluster's stored spec.",
         usage: "slipway replace -f <file> [options]",
         discussion: "No machines are changed: slipway update cluster NAME previews the effect.")

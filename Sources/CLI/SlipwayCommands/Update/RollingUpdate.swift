@@ -5,6 +5,7 @@ import Planning
 
 struct RollingUpdate: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "rolling-update",
         abstract: "Replace machines that differ from the spec, without downtime.", subcommands: [RollingUpdateCluster.self])
 }
 

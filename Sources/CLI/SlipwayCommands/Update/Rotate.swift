@@ -5,6 +5,7 @@ import PKI
 
 struct Rotate: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "rotate",
         abstract: "Rotate a cluster's certificate authorities and keys.", subcommands: [RotateClusterCommand.self])
 }
 

@@ -4,6 +4,7 @@ import Operations
 
 struct Update: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "update",
         abstract: "Update a cluster to match its spec.", subcommands: [UpdateClusterCommand.self])
 }
 

@@ -6,6 +6,7 @@ import Planning
 
 struct Upgrade: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "upgrade",
         abstract: "Upgrade a cluster to a later Kubernetes release.", subcommands: [UpgradeClusterCommand.self])
 }
 
