@@ -33,9 +33,9 @@ public enum KubernetesScalar {
         if noNumbers.contains(text) { return nil }
         // In a number that starts with a point, underscores are allowed only between digits.
         let isOdd = text.hasPrefix(".") && text.contains(/[^0-9]_|_[^0-9]|_$/)
-        let digits = isOdd ? text : text.replacing("_", with: "")
+        let digits = isOdd || !text.utf8.contains(UInt8(ascii: "_")) ? text : text.replacing("_", with: "")
         if let integer = integer(digits) { return integer }
-        guard isDecimal(digits), let number = Double(digits), number.isFinite else { return .string(text) }
+        guard hasOnlyDecimalCharacters(digits), let number = Double(digits), number.isFinite else { return .string(text) }
         return .double(number)
     }
 
@@ -52,10 +52,9 @@ public enum KubernetesScalar {
         return isNegative ? nil : UInt(digits, radix: radix).map { .double(Double($0)) }
     }
 
-    private static func isDecimal(_ text: String) -> Bool {
-        // Exit early, because the regex is compiled on every call and most scalars are words.
-        guard let first = text.utf8.first, first <= UInt8(ascii: "9") else { return false }
-        return text.wholeMatch(of: /[-+]?(\.[0-9]+|[0-9]+(\.[0-9]*)?)([eE][-+]?[0-9]+)?/) != nil
+    /// Rules out the other forms that `Double` parses, such as hexadecimal numbers and `nan`.
+    private static func hasOnlyDecimalCharacters(_ text: String) -> Bool {
+        text.utf8.allSatisfy { "0123456789+-.eE".utf8.contains($0) }
     }
 
     /// Converts a mapping key to a string, as JSON requires. Returns nil if the value can't be a key.
