@@ -128,7 +128,8 @@ enum KubernetesText {
         private func scalar(_ scalar: Node.Scalar) throws(YAMLProblem) -> JSONValue {
             let text = scalar.string
             func refusal(_ message: String) -> YAMLProblem { YAMLProblem(message: message, line: scalar.mark?.line) }
-            let tag = scalar.tag.rawValue.replacing("tag:yaml.org,2002:", with: "!!")
+            let (written, standard) = (scalar.tag.rawValue, "tag:yaml.org,2002:")
+            let tag = written.hasPrefix(standard) ? "!!\(written.dropFirst(standard.count))" : written
             // Quoted scalars have the `!!str` tag. An unknown tag also yields a string.
             guard ["", "!!int", "!!float", "!!bool", "!!null", "!!binary"].contains(tag) else { return .string(text) }
             if tag == "!!null" { return .null }
