@@ -13,7 +13,7 @@ extension Addon {
         }
         let documents: [JSONValue]
         do {
-            documents = try Manifests.documents(yaml: text)
+            documents = try parse(text)
         } catch {
             throw SlipwayError(.bug, at: Address(.addon, name), doing: "reading its manifests", cause: "\(error)")
         }
