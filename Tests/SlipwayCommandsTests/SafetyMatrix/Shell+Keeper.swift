@@ -13,7 +13,8 @@ extension Shell {
             [simulator, hosts, clock] interrupt in
             let infrastructure = Infrastructure(
                 cloud: simulator, hosts: hosts ?? simulator, assets: { _, _ in simulator.assets }, connect: { simulator.connect($0) })
-            let context = OperationContext(run: clock.context, store: store, infrastructure: { _ in infrastructure }, interrupt: interrupt)
+            var context = OperationContext(run: clock.context, store: store, infrastructure: { _ in infrastructure }, interrupt: interrupt)
+            context.digests = Self.digests
             return Keeper.ConnectionScope(context) {}
         }
         let cluster = KeptCluster("demo", by: keeper)

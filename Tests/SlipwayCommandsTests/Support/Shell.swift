@@ -1,4 +1,5 @@
 import ArgumentParser
+import Bootstrap
 import ClusterModel
 import Foundation
 import Operations
@@ -57,6 +58,9 @@ struct Shell: Sendable {
         }
     }
 
+    /// Most tests have the same machines, so all commands share their rendered content.
+    static let digests = NodeDigests()
+
     private static let created = Task {
         try await with { shell in
             let run = await shell.run(LifecycleTests.create + ["--yes"])
@@ -94,7 +98,7 @@ struct Shell: Sendable {
             infrastructure: { [simulator, hosts] _, _ in
                 Infrastructure(
                     cloud: simulator, hosts: hosts ?? simulator, assets: { _, _ in simulator.assets }, connect: { simulator.connect($0) })
-            }, overrides: { try Simulation.overrides($0, $1) },
+            }, overrides: { try Simulation.overrides($0, $1) }, digests: Self.digests,
             // Reminders go by real time, so they would appear in the output whenever the host is busy.
             reminderInterval: .seconds(86_400))
         let code = await SlipwayMain.main(arguments, in: commandEnvironment) { try await CachingParser.shared.asyncParse($0) }

@@ -47,6 +47,7 @@ enum CommandContext {
             lockTimeout: (run?.lockTimeout ?? lockTimeout).duration,
             parallelism: run?.parallelism)
         context.recovery = try options.recovery(mayStart: run?.yes ?? false)
+        context.digests = commandEnvironment.digests
         context.announce = { live?.begin($0) }
         if interactive { context.approve = { await Self.ask($0, commandEnvironment) } }
         do {

@@ -1,3 +1,4 @@
+import Bootstrap
 import ClusterModel
 import Foundation
 import Operations
@@ -22,6 +23,8 @@ struct CommandEnvironment: Sendable {
 
     var overrides = Overrides.real
     let pendingChanges = PendingSpecChanges()
+    /// The cache of rendered node content.
+    var digests = NodeDigests()
     /// How long a waiting command stays silent when there is no terminal.
     var reminderInterval = Duration.seconds(60)
     /// The Git commit that the program was built from, if the build knew it.
