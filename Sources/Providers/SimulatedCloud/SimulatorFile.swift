@@ -22,6 +22,8 @@ public final class SimulatorFile: Sendable {
 
     /// Each machine's last written line. It is cached because a change affects only one or two machines, and each has dozens of files.
     private let written = Mutex<[String: (machine: Simulator.Machine, line: Data)]>([:])
+    /// The last written first line, which most changes to a machine leave as it is.
+    private let firstLine = Mutex<(contents: Simulator.Contents, line: Data)?>(nil)
 
     public init(path: String) { self.path = path }
 
@@ -29,7 +31,7 @@ public final class SimulatorFile: Sendable {
     func transaction<Result>(
         _ contents: inout Simulator.Contents, _ act: (inout Simulator.Contents) throws -> Result
     ) throws -> Result {
-        try createFolder()
+        if stamp() == nil { try createFolder() }
         let lock: Descriptor
         do throws(SystemError) {
             lock = try Descriptor(path + ".lock", O_RDWR | O_CREAT)
@@ -106,7 +108,10 @@ public final class SimulatorFile: Sendable {
             }
             return written.sorted { $0.key < $1.key }.map(\.value.line)
         }
-        return lines.reduce(into: try encoder.encode(Document(contents: rest))) { all, line in
+        let last = firstLine.withLock { $0 }
+        let first = try last.flatMap { $0.contents == rest ? $0.line : nil } ?? encoder.encode(Document(contents: rest))
+        firstLine.withLock { [rest] in $0 = (contents: rest, line: first) }
+        return lines.reduce(into: first) { all, line in
             all.append(Self.newline)
             all.append(line)
         }
