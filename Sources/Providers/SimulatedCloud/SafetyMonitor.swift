@@ -108,8 +108,10 @@ public final class SafetyMonitor: Sendable {
             let ready = Set((old.pods + new.pods).filter(\.isReady).map(\.uid))
             state.replacements = state.replacements.mapValues { $0.subtracting(ready) }.filter { !$0.value.isEmpty }
         }
-        guard new.podsMade > old.podsMade, !effect.plan.allows(.skipPodWait), let replacement = new.pods.last, !replacement.isReady,
-            let evicted = old.pods.first(where: { pod in pod.isReady && new.pods.contains { $0.uid == pod.uid && $0.isEnding } }),
+        guard new.podsMade > old.podsMade, !effect.plan.allows(.skipPodWait), let replacement = new.pods.last, !replacement.isReady
+        else { return }
+        let ending = Set(new.pods.filter(\.isEnding).map(\.uid))
+        guard let evicted = old.pods.first(where: { $0.isReady && ending.contains($0.uid) }),
             let node = evicted.node, evicted.controller == replacement.controller, !effect.allowsDowntime(evicted)
         else { return }
         state.replacements[node, default: []].insert(replacement.uid)
