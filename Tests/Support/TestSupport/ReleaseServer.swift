@@ -14,7 +14,15 @@ public struct ReleaseServer: Sendable {
     /// Returns dummy bytes whose size and content depend on the name.
     public static func content(_ name: String, size: Int = 300_000) -> [UInt8] {
         let seed = Array(SHA256.hash(data: Array(name.utf8)))
-        return (0..<size + Int(seed[0])).map { UInt8(truncatingIfNeeded: $0 &* 31 &+ $0 >> 8) ^ seed[$0 % 32] }
+        let count = size + Int(seed[0])
+        var bytes: [UInt8] = []
+        // The bytes repeat after 64 KiB, and computing each one is slow in a debug build.
+        while bytes.count < min(count, 1 << 16) {
+            let index = bytes.count
+            bytes.append(UInt8(truncatingIfNeeded: index &* 31 &+ index >> 8) ^ seed[index % 32])
+        }
+        while bytes.count < count { bytes += bytes }
+        return Array(bytes.prefix(count))
     }
 
     /// Adds a Kubernetes release in the layout of dl.k8s.io/release.
