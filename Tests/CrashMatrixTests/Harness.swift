@@ -4,6 +4,7 @@ import Foundation
 import Operations
 import SimulatedCloud
 import StateStore
+import Synchronization
 import TestSupport
 import Testing
 
@@ -41,7 +42,20 @@ struct Harness: Sendable {
         return try await body(folder)
     }
 
+    /// Most scenarios start from the same few clusters.
+    private static let startingPoints = Mutex<[(scenario: Scenario, task: Task<StartingPoint, any Error>)]>([])
+
     static func startingPoint(of scenario: Scenario) async throws -> StartingPoint {
+        let task = startingPoints.withLock { known -> Task<StartingPoint, any Error> in
+            if let shared = known.first(where: { $0.scenario.startsLike(scenario) }) { return shared.task }
+            let task = Task { try await createStartingPoint(of: scenario) }
+            known.append((scenario: scenario, task: task))
+            return task
+        }
+        return try await task.value
+    }
+
+    private static func createStartingPoint(of scenario: Scenario) async throws -> StartingPoint {
         try await withFolder { folder in
             let clock = TestClock()
             let harness = Harness(
@@ -128,5 +142,14 @@ struct Harness: Sendable {
         let plan = try await UpdateCluster(context())(name, spec: nil, yes: true) { _ in }.plan
         if !plan.isEmpty || !plan.warnings.isEmpty { problems.append("the next update would do: \(plan.steps.map(\.id)) \(plan.warnings)") }
         return problems
+    }
+}
+
+extension Scenario {
+    fileprivate func startsLike(_ other: Scenario) -> Bool {
+        // A restore starts with a backup and lost machines.
+        if case .restore = action, action != other.action { return false }
+        if case .restore = other.action, action != other.action { return false }
+        return before == other.before && wanted.spec.cloud.provider == other.wanted.spec.cloud.provider
     }
 }
