@@ -89,7 +89,7 @@ let package = Package(
             [
                 "Rehearsal", "Operations", "Engine", "Planning", "LocalCloud", "AWSCloud", "HostsCloud", "AWSAPI", "SSH", "KubernetesAPI",
                 "Assets", "StateStore", "PKI", "KopsImport", "SpecFormat", "Bootstrap", "Addons", "HostFiles", "ClusterModel",
-                argumentParser, yams, "UnaryRPC", nioCore, nioPosix, nioHTTP1, subprocess, "CZlib",
+                argumentParser, yams, "UnaryRPC", nioCore, nioPosix, nioHTTP1, subprocess, crypto,
             ]),
         // Separate from Operations, so that a change to the simulator doesn't rebuild it.
         target(
@@ -99,7 +99,7 @@ let package = Package(
             "Operations", in: .core,
             [
                 "Engine", "Drivers", "Planning", "PlanAudit", "PKI", "StateStore", "SpecFormat", "Bootstrap", "Addons",
-                "Redaction", "HostFiles", "ClusterModel", crypto, cryptoExtras,
+                "Redaction", "HostFiles", "ClusterModel", crypto, cryptoExtras, "CZlib",
             ]),
         target("Redaction", in: .core, ["Addons", "ClusterModel", yams]),
         target("Engine", in: .core, ["ClusterModel"]),

@@ -276,12 +276,12 @@ import Testing
         "the message says what would be lost, and the user has to opt in": [
             "unless you pass --delete-custom-objects: ", "unless you pass --delete-volumes: ", "too; --replace drops other tags",
             #"flag: "--delete-unmanaged-pods""#, "risk with --break-clients",
-            "or allow its loss: --delete-volumes",
+            "or allow its loss: --delete-volumes", "unless you pass --delete-manifest-data: ",
         ],
         "it describes a flag that the user has passed": [
             #"= "--delete-"#, #"case .forceDrain: "delete"#, #"Data: "delete the data"#, #"Pods: "delete pods"#,
             #"Volumes: "delete persistent"#,
-            #"Objects: "delete custom"#,
+            #"Objects: "delete custom"#, #"Data: "delete the CRDs"#,
         ],
         "no Slipway command does it, and less drastic remedies come first": [
             "or remove something", "or remove the record, if the name is no longer in use", "fix or remove the object named in the error",

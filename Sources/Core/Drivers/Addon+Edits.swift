@@ -13,8 +13,9 @@ extension Addon {
         let planned = try AddonInput(state.desired, for: state.heldVersion)
         let applied = try AddonInput(state.desired, of: state, for: state.heldVersion)
         let found = try await addons.concurrentMap { addon -> (String, [ClusterObservation.EditedObject]) in
-            guard installed[addon.name] == ClusterManifests.digest(of: try addon.objects(planned)) else { return (addon.name, []) }
-            let edits = try await addon.edits(to: try addon.objects(applied), spec: state.desired.spec) { try await cluster.get($0) }
+            let digest = try addon.storedDigest(applied) ?? ClusterManifests.digest(of: addon.objects(planned))
+            guard installed[addon.name] == digest else { return (addon.name, []) }
+            let edits = try await addon.edits(to: try addon.outline(applied), spec: state.desired.spec) { try await cluster.get($0) }
             return (addon.name, edits.map { .init(title: $0.reference.title, fields: $0.edits.fields) })
         }
         return Dictionary(found.filter { !$0.1.isEmpty }) { first, _ in first }

@@ -4,6 +4,10 @@ public import ClusterModel
 
 /// Decides which objects in the cluster belong to an add-on. Objects are read right before they are changed or deleted.
 public struct AddonOwnership: Sendable {
+    static let builtInNamespaces: Set<String> = ["default", "kube-system", "kube-public", "kube-node-lease"]
+    /// The annotation on a namespace that was created only because an entry's objects are in it. Any add-on may adopt it.
+    static let createdForAnnotation = "slipway.dev/created-for"
+
     let name: String
     let state: ClusterState
     let cluster: RetryingAccess
@@ -28,6 +32,7 @@ public struct AddonOwnership: Sendable {
             present.insert(reference)
             let owner = there.addon
             if owner == name || owner == nil && reference.isCreatedByKubernetes(there) { continue }
+            if owner == nil, there["metadata"]?["annotations"]?[Self.createdForAnnotation] != nil { continue }
             if let owner, try !wanted(by: { $0 == owner }).contains(where: { reference.mayBeSameObject(of: $0, there) }) { continue }
             throw SlipwayError(
                 .refused, doing: "installing the add-on",
@@ -46,6 +51,8 @@ public struct AddonOwnership: Sendable {
             case deletedWithData
             /// The object is only deleted if the plan lists it, because the side effects are unknown.
             case keptUnlessListed
+            /// Likewise, for an object of a stored entry that is known to hold data.
+            case dataKeptUnlessListed
             /// Kubernetes needs the object, so only the fields that the add-on set are removed.
             case isReleased
         }
@@ -56,8 +63,8 @@ public struct AddonOwnership: Sendable {
         var object: JSONValue
     }
 
-    /// Decides what to do with objects that are no longer part of the add-on. Omits namespaces, volumes and definitions that hold user
-    /// data, objects that changed owner, and objects that are still wanted by another add-on or under another API version.
+    /// Decides what to do with objects that are no longer part of the add-on. Omits namespaces, the volumes and definitions of
+    /// entries that aren't stored, objects that changed owner, and objects that are still wanted by another add-on or under another API version.
     public func leftovers(of references: [AddonRecord.Reference]) async throws -> [Leftover] {
         guard !references.isEmpty else { return [] }
         let wanted = try wanted { _ in true }
@@ -67,6 +74,9 @@ public struct AddonOwnership: Sendable {
                 if try await cluster.get(namesake.object)?["metadata"]?["uid"] == there["metadata"]?["uid"] { return nil }
             }
             let isReleased = reference.isCreatedByKubernetes(there)
+            if !isReleased, there["metadata"]?["annotations"]?[Addon.keepAnnotation] != nil {
+                return Leftover(reference: reference, fate: .dataKeptUnlessListed, object: there)
+            }
             if reference.holdsData, Addon.keepsData(name), !isReleased { return nil }
             let fate: Leftover.Fate =
                 isReleased
@@ -79,7 +89,7 @@ public struct AddonOwnership: Sendable {
     private func wanted(by isMeant: (String) -> Bool) throws -> [AddonRecord.Reference] {
         let input = try AddonInput(state.desired, of: state, for: state.heldVersion)
         return try state.desired.spec.wantedAddons.filter { isMeant($0.name) }.flatMap {
-            try $0.objects(input).map(AddonRecord.Reference.init)
+            try $0.outline(input).map(AddonRecord.Reference.init)
         }
     }
 }
@@ -105,7 +115,7 @@ extension AddonRecord.Reference {
     /// Returns whether Kubernetes creates the object in every cluster or namespace, and recreates it after deletion.
     fileprivate func isCreatedByKubernetes(_ there: JSONValue) -> Bool {
         switch kind {
-        case "Namespace": ["default", "kube-system", "kube-public", "kube-node-lease"].contains(name)
+        case "Namespace": AddonOwnership.builtInNamespaces.contains(name)
         case "ServiceAccount": name == "default"
         case "ConfigMap": name == "kube-root-ca.crt"
         default: there["metadata"]?["labels"]?["kubernetes.io/bootstrapping"] != nil

@@ -13,7 +13,8 @@ extension ClusterDriver {
         let titles = Set((named ?? []).map(\.title))
         // Delete dependents before their dependencies.
         let leftovers = try await ownership.leftovers(of: references.reversed()).filter { leftover in
-            leftover.fate != .keptUnlessListed || titles.contains(leftover.reference.title) || leftover.isTerminating
+            ![.keptUnlessListed, .dataKeptUnlessListed].contains(leftover.fate) || titles.contains(leftover.reference.title)
+                || leftover.isTerminating
         }
         // The plan lists no deletions if the API was unreachable during planning. The add-on's record keeps the object, so the next plan
         // lists it.
@@ -30,7 +31,7 @@ extension ClusterDriver {
         let cluster = ownership.cluster
         for leftover in leftovers where leftover.fate == .isReleased { try await cluster.apply(leftover.reference.object) }
         let going = leftovers.filter { $0.fate != .isReleased }
-        let needingCleanup = going.filter { $0.reference.isCustom || $0.hasFinalizers }
+        let needingCleanup = going.filter(\.needsCleanup)
         for leftover in needingCleanup { try await cluster.delete(leftover.object) }
         for leftover in needingCleanup {
             try await waitUntilDeleted(leftover.reference.object, state: ownership.state, cluster: cluster.access, context: context)
@@ -79,5 +80,13 @@ extension ClusterDriver {
 extension AddonOwnership.Leftover {
     /// Whether an earlier run deleted the object and its controller is still cleaning up.
     fileprivate var isTerminating: Bool { object["metadata"]?["deletionTimestamp"] != nil }
-    fileprivate var hasFinalizers: Bool { object["metadata"]?["finalizers"]?.elements.isEmpty == false }
+
+    fileprivate var needsCleanup: Bool {
+        if fate == .dataKeptUnlessListed {
+            // Deleting a definition deletes its objects. A volume's finalizer waits for the pods that use it, so those go first.
+            if reference.kind == "CustomResourceDefinition" { return true }
+            if reference.holdsData { return false }
+        }
+        return reference.isCustom || object["metadata"]?["finalizers"]?.elements.isEmpty == false
+    }
 }

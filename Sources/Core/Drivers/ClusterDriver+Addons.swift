@@ -16,12 +16,15 @@ extension ClusterDriver {
             throw SlipwayError(
                 .refused, doing: "installing the add-on", cause: "this version of Slipway does not support it", hint: "use a newer Slipway")
         }
+        let input = try AddonInput(state.desired, of: state, for: version)
+        // The API's address may have been unknown to the plan.
+        let digest = addon.storedDigest(input) ?? digest
         let before = try await addonRecord(of: name, state: state, cluster: cluster)
         if !resets, let before, before.digest == digest, try await AddonRecord.lostObjects(of: [before], in: access).isEmpty {
             return .unchanged
         }
         let isUpgrade = before?.wasInstalled ?? false
-        let all = try addon.objects(AddonInput(state.desired, of: state, for: version))
+        let all = try addon.objects(input)
         let objects = all.filter { ChartHook($0)?.isFor(upgrade: isUpgrade) != false }
         let ownership = AddonOwnership(name: name, state: state, access: access, run: context.run)
         let present = try await ownership.check(objects)
@@ -59,6 +62,7 @@ extension ClusterDriver {
         for object in own where isPrerequisite(object) {
             try await apply(object, replacing: present, state: state, cluster: access, context: context)
         }
+        if let stored = addon.stored { try await createMissingNamespaces(for: objects, of: stored, cluster: cluster) }
         var ended = try await run(.before, of: objects, upgrade: isUpgrade, digest: digest, state: state, cluster: access, context: context)
         for object in AddonOrder.injectorsFirst(own) where !isPrerequisite(object) {
             try await apply(object, replacing: present, state: state, cluster: access, context: context)
@@ -134,7 +138,7 @@ extension ClusterDriver {
     private func restartPodsWaitingForImages(state: ClusterState, cluster: RetryingAccess, context: StepContext) async throws {
         let loaded = Set((state.desired.spec.images ?? []).map(\.name))
         let input = try AddonInput(state.desired, of: state, for: state.heldVersion)
-        for object in try state.desired.spec.wantedAddons.flatMap({ try $0.objects(input) }) {
+        for object in try state.desired.spec.wantedAddons.flatMap({ try $0.outline(input) }) {
             let workload = AddonRecord.Reference(object)
             let template = object["spec"]?["template"]?["spec"]
             let images = ["initContainers", "containers"].flatMap { template?[$0]?.elements ?? [] }.compactMap { $0["image"]?.text }
@@ -156,12 +160,22 @@ extension ClusterDriver {
         let used = Set(objects.compactMap { $0["metadata"]?["namespace"]?.text })
         let input = try AddonInput(state.desired, of: state, for: state.heldVersion)
         for other in state.desired.spec.wantedAddons where other.name != name {
-            for object in try other.objects(input) where object["kind"] == "Namespace" {
+            for object in try other.outline(input) where object["kind"] == "Namespace" {
                 guard let namespace = object["metadata"]?["name"]?.text, used.contains(namespace) else { continue }
                 try await waitUntilDeleted(object, state: state, cluster: cluster, context: context)
                 let access = RetryingAccess(access: cluster, run: context.run)
                 if try await access.get(object) == nil { try await access.apply(object) }
             }
+        }
+    }
+
+    /// Creates the namespaces of a stored entry that nothing defines. They belong to no add-on, because several may share one.
+    private func createMissingNamespaces(for objects: [JSONValue], of entry: ManifestSpec, cluster: RetryingAccess) async throws {
+        let used = Set(objects.compactMap { $0["metadata"]?["namespace"]?.text })
+        for name in used.subtracting(AddonOwnership.builtInNamespaces).sorted() {
+            let metadata: JSONValue = ["name": .string(name), "annotations": [AddonOwnership.createdForAnnotation: .string(entry.name)]]
+            let namespace: JSONValue = ["apiVersion": "v1", "kind": "Namespace", "metadata": metadata]
+            if try await cluster.get(namespace) == nil { try await cluster.apply(namespace) }
         }
     }
 
@@ -219,5 +233,15 @@ extension ClusterDriver {
         throw SlipwayError(
             .failed, doing: "waiting for the API to serve \(kind)", cause: "the API server does not serve \(path)",
             hint: "\(state.kubectl) describe customresourcedefinition \(definition["metadata"]?["name"]?.text ?? "")")
+    }
+}
+
+extension SlipwayError {
+    /// The API's refusals and the logs of pods can quote what was applied.
+    func hidingSecrets(of entry: ManifestSpec?) -> SlipwayError {
+        guard let secrets = entry?.objects?.secretTexts else { return self }
+        var error = self
+        (error.cause, error.log, error.events) = (cause.hiding(secrets), log.map { $0.hiding(secrets) }, events.map { $0.hiding(secrets) })
+        return error
     }
 }

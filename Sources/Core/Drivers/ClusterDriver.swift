@@ -21,6 +21,8 @@ public struct ClusterDriver: Driver {
     package var evictionOrder = EvictionOrder()
     /// The user's options, for the evictions that a taint needs.
     package var overrides = DrainOverrides()
+    /// Adds the objects of stored manifests to a state.
+    package var loadingObjects: @Sendable (ClusterState) async throws -> ClusterState = { $0 }
     private let podNetwork = PodNetworkCheck()
     /// Returns the problems of the control plane and of one machine.
     let problems: @Sendable (_ machine: String) async throws -> [String]
@@ -59,9 +61,14 @@ public struct ClusterDriver: Driver {
             for object in try NodeContents.manifests(state) { try await cluster.apply(object) }
             return .changed
         case .applyAddon(let digest, let version, let resets):
-            return try await applyAddon(
-                step, digest: digest, for: version, resets: resets == true, state: state, cluster: cluster, context: context)
-        case .removeAddon: return try await removeAddon(step, state: state, cluster: cluster, context: context)
+            let state = try await loadingObjects(state)
+            do {
+                return try await applyAddon(
+                    step, digest: digest, for: version, resets: resets == true, state: state, cluster: cluster, context: context)
+            } catch let error as SlipwayError {
+                throw error.hidingSecrets(of: state.desired.spec.manifests?.first { $0.name == step.address.name })
+            }
+        case .removeAddon: return try await removeAddon(step, state: try await loadingObjects(state), cluster: cluster, context: context)
         case .spreadDNS: return try await spreadDNS(state: state, cluster: cluster, context: context)
         case .admitNode(var design):
             // The plan couldn't know which of the pool's instance types would have capacity.

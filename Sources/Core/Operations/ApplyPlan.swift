@@ -117,9 +117,12 @@ public struct ApplyPlan: Sendable {
     ) async throws -> OperationResult {
         let (digest, drain) = (try file.digest, file.drain ?? DrainOverrides())
         let desired = try await context.openSecretFiles(file.secretFiles, into: file.desired)
+        // Planning again needs the objects of new charts. They are never encoded, so the file's digest stays the same.
+        var withContent = file
+        withContent.desired = desired
         let location = context.store.location
         var run = PlanRun(
-            command: .apply(planDigest: digest), planners: [{ open, _, before in try await same(file, by: open, before: before) }],
+            command: .apply(planDigest: digest), planners: [{ open, _, before in try await same(withContent, by: open, before: before) }],
             desired: { state in
                 guard state.lineage == file.lineage else { throw file.refusal(ofAnotherClusterIn: location) }
                 return desired

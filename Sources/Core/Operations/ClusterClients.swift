@@ -10,6 +10,7 @@ package struct ClusterClients: Sendable {
     let secretsCache: SecretsCache
     let login: MachineLogin
     let api: APIConnection
+    let objects: ObjectLoader
     private let run: RunContext
 
     init(_ infrastructure: Infrastructure, secretsCache: SecretsCache, run: RunContext) {
@@ -18,6 +19,7 @@ package struct ClusterClients: Sendable {
         self.infrastructure = infrastructure
         self.secretsCache = secretsCache
         self.run = run
+        objects = ObjectLoader(secretsCache)
         login = MachineLogin(hosts: infrastructure.hosts, secretsCache: secretsCache, isInside: infrastructure.isInside)
         api = APIConnection(secretsCache: secretsCache, run: run, login: login, connect: infrastructure.connect)
     }
@@ -34,7 +36,9 @@ package struct ClusterClients: Sendable {
         let observer = Observer(
             cloud: infrastructure.cloud, hosts: infrastructure.hosts, login: login, api: api, workload: workload, machines: machines)
         let secrets = try await secretsCache.existing()
-        let seen = try await RunContext.waiting { try await observer.observe(state, hasSecrets: secrets != nil) }
+        // Only a validation compares objects with their manifests. If they can't be read, the commands that apply them say so.
+        let loaded = workload == .health ? try? await objects.loading(into: state) : nil
+        let seen = try await RunContext.waiting { try await observer.observe(loaded ?? state, hasSecrets: secrets != nil) }
         return secrets.map { seen.withoutUnrenewableCertificates(caExpiry: $0.caExpiry, now: run.now()) } ?? seen
     }
 
@@ -75,6 +79,7 @@ package struct ClusterClients: Sendable {
         var cluster = ClusterDriver(
             api: api, machines: login, images: machines.images, cloud: cloud, runID: runID, problems: problems, blockers: blockers)
         (cluster.applications, cluster.overrides) = (applications, drain)
+        cluster.loadingObjects = { [objects] in try await objects.loading(into: $0) }
         cluster.evictionOrder = EvictionOrder(for: plan, seen: seen)
         return cluster.guarding([
             .cloud: CloudDriver(

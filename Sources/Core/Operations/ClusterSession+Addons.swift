@@ -31,6 +31,9 @@ extension ClusterSession {
     {
         var plan = plan
         let steps = plan.steps.indices.filter { [.applyAddon, .removeAddon].contains(plan.steps[$0].action.name) }
+        for index in steps {
+            try await addObjectChanges(to: &plan, at: index, desired: desired, isNewCluster: !state.etcd.isInitialised, seen: seen)
+        }
         guard !steps.isEmpty, seen.cluster.api.status == .ready else { return plan }
         var state = state
         state.keepVersions(before: desired)
@@ -44,25 +47,55 @@ extension ClusterSession {
             let name = plan.steps[index].address.name
             let ownership = AddonOwnership(name: name, state: state, access: access, run: context.run)
             let addon = desired.spec.wantedAddons.first { $0.name == name }
-            let objects = try addon?.objects(input) ?? []
+            let objects = try addon?.outline(input) ?? []
             let wanted = objects.map(AddonRecord.Reference.init)
             let record = addonRecords.first { $0.name == name }
             let left = (record?.objects ?? []).filter { !wanted.contains($0) }
             let leftovers = try await ownership.leftovers(of: left)
-            let deleted = leftovers.compactMap { DeletedObject($0, deletesCustomObjects: drain.deletesCustomObjects == true) }
+            let deleted = leftovers.compactMap { DeletedObject($0, drain: drain) }
             plan.steps[index].deletes = deleted.isEmpty ? nil : deleted
             let stays = leftovers.filter { $0.fate == .keptUnlessListed }.map(\.reference.title)
-            if !stays.isEmpty, drain.deletesCustomObjects != true {
+            if !stays.isEmpty, drain.deletesCustomObjects != true, drain.deletesManifestData != true {
                 plan.warnings.append(
                     "\(name): these stay in the cluster, because they may hold data, unless you pass --delete-custom-objects: "
                         + stays.joined(separator: ", "))
             }
+            let data = leftovers.filter { $0.fate == .dataKeptUnlessListed }.map(\.reference.title)
+            if !data.isEmpty, drain.deletesManifestData != true {
+                plan.warnings.append(
+                    "\(name): these stay in the cluster with their data, unless you pass --delete-manifest-data: "
+                        + data.joined(separator: ", "))
+            }
             if addon == nil, name == AddonSpec.loadBalancerController { plan.warnings += try await strandedLoadBalancers(access) }
             let isUpgrade = record?.wasInstalled ?? false
             let now = objects.filter { ChartHook($0)?.isFor(upgrade: isUpgrade) != false }
-            plan.warnings += try await warnings(on: now, of: name, ownership: ownership, access: access)
+            let found = try await warnings(on: now, of: name, isOutline: addon?.stored != nil, ownership: ownership, access: access)
+            let secrets: Set<String> = found.isEmpty ? [] : addon?.stored?.objects?.secretTexts ?? []
+            plan.warnings += found.map { $0.hiding(secrets) }
         }
         return plan
+    }
+
+    /// Compares the objects of a stored entry with those that were applied last, and explains what differs from Helm.
+    private func addObjectChanges(to plan: inout Plan, at index: Int, desired: Cluster, isNewCluster: Bool, seen: Observation) async throws
+    {
+        let name = plan.steps[index].address.name
+        let digest = seen.cluster.addons?[name]
+        let installed = try await clients.objects.installed(digest: digest ?? "")
+        let wanted = desired.spec.manifests?.first { $0.name == name }?.objects
+        var notes: [String] = []
+        if let wanted {
+            let isNew = isNewCluster || seen.cluster.api.status == .ready && digest == nil
+            let changes = wanted.changes(since: installed, isNew: isNew, isUpgrade: isNew ? false : digest == "" ? nil : true)
+            plan.steps[index].objects = changes
+            if changes.contains(where: { $0.title.hasPrefix("CustomResourceDefinition ") }) {
+                notes.append("\(name): its CRDs are applied first, also in upgrades, and stay if the entry is removed.")
+            }
+        }
+        if let hooks = (wanted ?? installed)?.ignoredHooks, !hooks.isEmpty {
+            notes.append("\(name): hooks for tests, rollbacks and uninstalling never run: \(hooks.joined(separator: ", ")).")
+        }
+        if !notes.isEmpty { plan.notes = (plan.notes ?? []) + notes }
     }
 
     /// Warns about the load balancers that nothing would update or delete once the Load Balancer Controller is removed.
@@ -76,8 +109,9 @@ extension ClusterSession {
         ]
     }
 
+    /// - Parameter isOutline: whether the CRDs lack their schemas, so that the API would reject them.
     private func warnings(
-        on objects: [JSONValue], of addon: String, ownership: AddonOwnership, access: any ClusterAccess
+        on objects: [JSONValue], of addon: String, isOutline: Bool, ownership: AddonOwnership, access: any ClusterAccess
     ) async throws -> [String] {
         do {
             try await ownership.check(objects)
@@ -85,6 +119,7 @@ extension ClusterSession {
             return ["\(addon): it will be refused: \(error.cause); \(error.hint ?? "")"]
         }
         return try await objects.concurrentMap { object -> [String] in
+            if isOutline, object["kind"] == "CustomResourceDefinition" { return [] }
             guard let forecast = try? await access.forecast(applying: object) else { return [] }
             return Self.lines(forecast, AddonRecord.Reference(object), of: addon)
         }.flatMap(\.self)
@@ -108,12 +143,15 @@ extension ClusterSession {
 
 extension DeletedObject {
     /// Returns nil if the object stays in the cluster.
-    fileprivate init?(_ leftover: AddonOwnership.Leftover, deletesCustomObjects: Bool) {
+    fileprivate init?(_ leftover: AddonOwnership.Leftover, drain: DrainOverrides) {
+        // Deleting a CRD deletes its objects anyway.
+        let deletesCustomObjects = drain.deletesCustomObjects == true || drain.deletesManifestData == true
         switch leftover.fate {
         case .deleted: self.init(leftover.reference.title)
         case .deletedWithData: self.init(leftover.reference.title, holdsData: true)
         case .keptUnlessListed where deletesCustomObjects: self.init(leftover.reference.title, holdsData: true)
-        case .keptUnlessListed, .isReleased: return nil
+        case .dataKeptUnlessListed where drain.deletesManifestData == true: self.init(leftover.reference.title, holdsData: true)
+        case .keptUnlessListed, .dataKeptUnlessListed, .isReleased: return nil
         }
     }
 }

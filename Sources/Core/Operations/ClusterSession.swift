@@ -141,6 +141,7 @@ struct ClusterSession: Sendable {
         _ desired: Cluster, drain: DrainOverrides = DrainOverrides(), observation: Observation? = nil,
         _ planner: (PlanningInput) throws -> Plan
     ) async throws -> Plan {
+        let desired = try await clients.objects.loading(into: desired)
         let version = try await secretsCache.existing()?.versionID
         let state = try await session.known()
         var content = try DesiredContent(desired: desired, state: state, secretsVersion: version, digests: digests)

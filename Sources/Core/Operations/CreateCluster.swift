@@ -173,7 +173,7 @@ public struct CreateCluster: Sendable {
         let source = try infrastructure.assets(cluster.spec.assets.source, .host)
         var addons: [AddonSpec] = []
         var without: [(name: String, image: String)] = []
-        let replaced = Manifests.replacedAddons(in: cluster.spec)
+        let replaced = Manifests.replacedAddons(in: try await context.versioningSecretFiles(in: cluster).spec)
         let hasOwnNetwork = cluster.spec.network.provider != .other
         let known = Addon.all(on: cluster.spec.cloud.provider).filter {
             Addon.isDefault($0.name) && !replaced.contains($0.name) && $0.isConfigured(in: cluster.spec)

@@ -1,3 +1,4 @@
+import Addons
 import Bootstrap
 public import ClusterModel
 import Drivers
@@ -6,17 +7,23 @@ import PKI
 import Planning
 import StateStore
 
-/// Stores the content of secret files with the cluster's secrets. Content is saved before the stored spec refers to it, and is removed
-/// only once no machine needs it to undo a change.
+/// Stores the content of secret files and the objects of stored manifests with the cluster's secrets. Content is saved before the stored
+/// spec refers to it, and is removed only once no machine needs it to undo a change.
 extension OperationContext {
-    /// Returns the spec with a version for each secret file. Stores nothing.
+    /// Returns the spec with a version for each secret file and each stored entry of `manifests`. Stores nothing.
     /// - Throws: `.invalidSpec` if a file's content is neither in the spec nor in the secrets.
     public func versioningSecretFiles(in cluster: Cluster) async throws -> Cluster {
-        guard !cluster.spec.secretFiles.isEmpty else { return cluster }
+        guard !cluster.spec.secretFiles.isEmpty || !cluster.spec.storedManifestVersions.isEmpty else { return cluster }
         let secrets = try await storedSecrets(of: cluster.name)
         let versioned = cluster.versioningSecretFiles(with: secrets)
         try ClusterSecrets.requireContent(of: versioned.spec.secretFiles, in: secrets)
-        return versioned
+        let stored = try await store.readState(cluster.name)?.desired
+        let rendered = try await versioned.renderingManifests(with: secrets, stored: stored)
+        // A preview stores the spec without its objects.
+        if secrets == nil, let entry = rendered.spec.manifests?.first(where: { $0.isStored && $0.secretContent == nil }) {
+            throw entry.missingObjects
+        }
+        return rendered
     }
 
     /// Saves the content that the spec carries. A new cluster gets its other secrets in the same write.
@@ -26,8 +33,8 @@ extension OperationContext {
         guard !cluster.spec.secretContents.isEmpty else { return nil }
         let stored = try await session.secretsIfCreated(doing: "saving the secret files").map { try ClusterSecrets(decoding: $0) }
         let base = try stored ?? ClusterSecrets.generate(clusterName: cluster.name, now: run.now())
-        let secrets = try base.including(cluster.spec.secretFiles)
-        guard secrets.files != stored?.files else { return nil }
+        let secrets = try base.including(cluster.spec.secretFiles).adding(manifests: cluster.spec.manifestContents)
+        guard secrets.files != stored?.files || secrets.manifests != stored?.manifests else { return nil }
         reportIfCreated(try await session.saveSecrets(secrets.encoded()))
         return secrets
     }
@@ -36,7 +43,7 @@ extension OperationContext {
     func sealSecretFiles(of cluster: Cluster) async throws -> String? {
         guard !cluster.spec.secretContents.isEmpty else { return nil }
         let stored = try await storedSecrets(of: cluster.name)
-        let new = cluster.spec.secretContents.filter { stored?.files[$0.key] == nil }
+        let new = cluster.spec.secretContents.filter { stored?.files[$0.key] == nil && stored?.manifests[$0.key] == nil }
         guard !new.isEmpty else { return nil }
         let (sealed, key) = try await store.seal(new, cluster: cluster.name)
         reportIfCreated(key)
@@ -71,6 +78,7 @@ extension ClusterSession {
     /// Drops the content that neither the spec nor a machine's last settings refer to. Call it once the stored spec is applied in full.
     func dropUnusedSecretFiles() async throws {
         let state = try await session.known()
+        try await dropUnusedManifests(of: state)
         var used = Set(state.desired.spec.secretFiles.compactMap(\.secretVersion))
         guard let known = try await secretsCache.existing(), !used.isSuperset(of: known.files.keys) else { return }
         let seen = try await observe()
@@ -80,6 +88,16 @@ extension ClusterSession {
         }
         guard !used.isSuperset(of: known.files.keys), let stored = try await session.secrets() else { return }
         let secrets = try ClusterSecrets(decoding: stored).keepingFiles(used)
+        try await session.saveSecrets(secrets.encoded())
+        await secretsCache.assume(secrets)
+    }
+
+    private func dropUnusedManifests(of state: ClusterState) async throws {
+        let used = state.desired.spec.storedManifestVersions
+        guard let known = try await secretsCache.existing(), !used.isSuperset(of: known.manifests.keys),
+            let stored = try await session.secrets()
+        else { return }
+        let secrets = try ClusterSecrets(decoding: stored).keepingManifests(used)
         try await session.saveSecrets(secrets.encoded())
         await secretsCache.assume(secrets)
     }

@@ -27,14 +27,16 @@ extension DesiredContent {
             },
             node: { DesiredNodes.node(for: $0, of: spec, version: version, region: spec.cloud.place.region) },
             manifestsDigest: ClusterManifests.digest(cluster: cluster, version: version),
-            addons: try Self.addons(of: desired, for: held), nextAddons: try held.map { _ in try Self.addons(of: desired, for: nil) },
+            addons: try Self.addons(of: desired, for: held, apiHost: state.network?.apiAddress),
+            nextAddons: try held.map { _ in try Self.addons(of: desired, for: nil, apiHost: state.network?.apiAddress) },
             recoveryDigest: RecoveryBundle.digest(
                 cluster: cluster, desired: desired, secretsVersion: secretsVersion ?? "not made yet"))
     }
 
-    private static func addons(of desired: Cluster, for version: KubernetesVersion?) throws -> [DesiredAddon] {
-        let input = try AddonInput(desired, for: version)
-        let addons = try desired.spec.wantedAddons.map { (name: $0.name, objects: try $0.objects(input)) }
+    private static func addons(of desired: Cluster, for version: KubernetesVersion?, apiHost: String?) throws -> [DesiredAddon] {
+        var input = try AddonInput(desired, for: version)
+        input.apiHost = apiHost
+        let addons = try desired.spec.wantedAddons.map { (name: $0.name, objects: try $0.outline(input)) }
         var needs = AddonOrder.needs(of: addons)
         // Manifests wait for the images. Otherwise their pods could time out during the upload.
         if desired.spec.images?.isEmpty == false {
@@ -53,8 +55,9 @@ extension DesiredContent {
                 needs[name, default: []].insert(AddonSpec.podIdentityWebhook)
             }
         }
-        return addons.map { name, objects in
-            DesiredAddon(name: name, digest: ClusterManifests.digest(of: objects), needs: needs[name] ?? [], version: version)
+        return zip(desired.spec.wantedAddons, addons).map { addon, rendered in
+            let digest = addon.storedDigest(input) ?? ClusterManifests.digest(of: rendered.objects)
+            return DesiredAddon(name: addon.name, digest: digest, needs: needs[addon.name] ?? [], version: version)
         }
     }
 

@@ -38,7 +38,7 @@ public struct RehearseCluster: Sendable {
             var desired = (spec ?? state.desired).resolved(as: state.desired)
             desired.spec.kubernetesVersion = try await version(desired)
             let known = try secrets.map { try ClusterSecrets(decoding: $0) }
-            desired = desired.versioningSecretFiles(with: known)
+            desired = try await desired.versioningSecretFiles(with: known).renderingManifests(with: known, stored: nil)
             let content = try DesiredContent(desired: desired, state: state, secretsVersion: known?.versionID)
             plan = try Planner.converge(
                 PlanningInput(

@@ -22,6 +22,8 @@ public struct Addon: Sendable {
     let defaultImages: @Sendable (KubernetesVersion) -> [ContainerImage]
     /// Renders the manifests as YAML, one document per object.
     let manifests: @Sendable (AddonInput) -> String
+    /// The spec's entry, if its objects are stored outside the spec. `manifests` is empty then.
+    public internal(set) var stored: ManifestSpec?
 
     public static let all: [Addon] = [
         .dns, .metrics, .networkPolicies, .storage, .loadBalancer, .awsLoadBalancer, .awsStorage, .awsSnapshots, .autoscaler,
@@ -112,6 +114,8 @@ public struct AddonInput: Sendable {
     public var clusterUID: String?
     /// The ID of the cluster's VPC, which is nil in the same case.
     var vpcID: String?
+    /// The address at which workers reach the API, or nil while the cluster has no network.
+    public var apiHost: String?
 
     public init(version: KubernetesVersion, network: NetworkSpec, workers: Int, resolvesOutside: Bool) {
         self.version = version
@@ -150,6 +154,7 @@ extension AddonInput {
         machineRange = state.network?.cidr
         clusterUID = state.identity.uid
         vpcID = state.network?.ids?[AWSNetworkPart.vpc]
+        apiHost = state.network?.apiAddress
     }
 
     /// The tags of cloud resources that add-ons create, as `KEY=VALUE,...`. The uid tells them from those of a cluster with the same name.

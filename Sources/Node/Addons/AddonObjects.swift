@@ -6,6 +6,7 @@ extension Addon {
 
     /// Returns the objects in apply order, with dependencies first.
     public func objects(_ input: AddonInput) throws -> [JSONValue] {
+        if let stored { return try objects(of: stored, input) }
         var text = manifests(input)
         // Replace images in the text, because some appear inside configuration files.
         for (usual, actual) in zip(defaultImages(input.version), images(input.version, tags: input.imageTags)) where usual != actual {
@@ -17,7 +18,12 @@ extension Addon {
         } catch {
             throw SlipwayError(.bug, at: Address(.addon, name), doing: "reading its manifests", cause: "\(error)")
         }
-        return documents.map(marked).enumerated().sorted { left, right in
+        return inApplyOrder(documents)
+    }
+
+    /// Labels the objects as this add-on's, and sorts them.
+    func inApplyOrder(_ documents: [JSONValue]) -> [JSONValue] {
+        documents.map(marked).enumerated().sorted { left, right in
             (Self.rank(left.element), left.offset) < (Self.rank(right.element), right.offset)
         }.map(\.element)
     }

@@ -15,21 +15,58 @@ public enum Manifests {
     /// Returns all objects in a text, with the items of a `List` flattened.
     static func documents(yaml text: String) throws -> [JSONValue] { try objects(text).map(\.value) }
 
-    private static func objects(_ text: String) throws(YAMLProblem) -> [KubernetesText.Document] {
-        let all = try KubernetesText.documents(text).filter { $0.value != .null }.flatMap { document -> [KubernetesText.Document] in
+    /// Returns whether the text has a Secret with data. Returns false for invalid YAML.
+    public static func hasSecretData(_ text: String) -> Bool {
+        text.contains("Secret") && ((try? documents(yaml: text)) ?? []).contains(where: isSecretWithData)
+    }
+
+    private static func isSecretWithData(_ object: JSONValue) -> Bool {
+        object["kind"] == "Secret" && [object["data"], object["stringData"]].contains { $0?.members.isEmpty == false }
+    }
+
+    /// Returns an entry's objects. For a stored entry, that is the outline, if it was loaded.
+    public static func outline(of manifest: ManifestSpec) -> [JSONValue] {
+        manifest.objects?.outline ?? (try? documents(yaml: manifest.content)) ?? []
+    }
+
+    /// Returns the mappings in a file with a chart's values.
+    /// - Throws: `.invalidSpec`, without quoting the text.
+    public static func values(yaml text: String) throws -> [JSONValue] {
+        func refusal(_ cause: String, line: Int?, _ hint: String? = nil) -> SlipwayError {
+            SlipwayError(.invalidSpec, doing: "reading a chart's values", cause: cause + (line.map { ", on line \($0)" } ?? ""), hint: hint)
+        }
+        let documents: [KubernetesText.Document]
+        do {
+            documents = try KubernetesText.documents(text).filter { $0.value != .null }
+        } catch {
+            throw refusal(error.message, line: error.line, error.suggestion)
+        }
+        if let other = documents.first(where: { $0.value != .object($0.value.members) }) {
+            throw refusal("values are a mapping", line: other.line)
+        }
+        return documents.map(\.value)
+    }
+
+    /// Like `documents(yaml:)`, but with the hooks that never run, and with duplicates.
+    static func flattened(_ text: String) throws(YAMLProblem) -> [KubernetesText.Document] {
+        try KubernetesText.documents(text).filter { $0.value != .null }.flatMap { document -> [KubernetesText.Document] in
             let isList = document.value["kind"]?.text?.hasSuffix("List") == true
             let items = isList ? document.value["items"]?.elements : nil
             return items?.enumerated().map { index, item in
                 KubernetesText.Document(value: item, line: document.itemLines.dropFirst(index).first ?? document.line)
             } ?? [document]
-        }.filter { !isSkippedHook($0.value) }
+        }
+    }
+
+    private static func objects(_ text: String) throws(YAMLProblem) -> [KubernetesText.Document] {
+        let all = try flattened(text).filter { !isSkippedHook($0.value) }
         // Standalone files each declare their namespace, so identical duplicates aren't conflicts.
         var seen: [AddonRecord.Reference: JSONValue] = [:]
         return all.filter { seen.updateValue($0.value, forKey: AddonRecord.Reference($0.value)) != $0.value }
     }
 
     /// Returns whether the object is a Helm hook that doesn't run on install or upgrade, such as an uninstall job or a test pod.
-    private static func isSkippedHook(_ object: JSONValue) -> Bool {
+    static func isSkippedHook(_ object: JSONValue) -> Bool {
         guard let hooks = object["metadata"]?["annotations"]?["helm.sh/hook"]?.text else { return false }
         return !hooks.split(separator: ",").contains { $0.hasSuffix("-install") || $0.hasSuffix("-upgrade") }
     }
@@ -60,7 +97,7 @@ public enum Manifests {
     /// Returns the built-in add-ons whose workloads the spec's own manifests replace.
     public static func replacedAddons(in spec: ClusterSpec) -> Set<String> {
         let owners = possibleOwners(in: spec)
-        let brought = (spec.manifests ?? []).flatMap { (try? documents(yaml: $0.content)) ?? [] }
+        let brought = (spec.manifests ?? []).flatMap { outline(of: $0) }
         return Set(
             brought.filter { ["Deployment", "DaemonSet"].contains($0["kind"]?.text) }.compactMap {
                 owners[AddonRecord.Reference($0).identity]
@@ -68,8 +105,12 @@ public enum Manifests {
     }
 
     /// Validates a user's manifest. An empty result means that it can be sent to the API.
-    /// - Parameter owners: The objects of earlier manifests, mapped to those manifests' names. This manifest's objects are added.
-    public static func problems(_ text: String, of name: String, owners: inout [AddonRecord.Reference: String]) -> [Problem] {
+    /// - Parameters:
+    ///   - owners: The objects of earlier manifests, mapped to those manifests' names. This manifest's objects are added.
+    ///   - isStored: Whether the text is kept with the secrets instead of in the spec.
+    public static func problems(
+        _ text: String, of name: String, owners: inout [AddonRecord.Reference: String], isStored: Bool = false
+    ) -> [Problem] {
         let objects: [KubernetesText.Document]
         do {
             objects = try self.objects(text)
@@ -79,7 +120,7 @@ public enum Manifests {
         guard !objects.isEmpty else { return [Problem(message: "the manifest contains no objects")] }
         var problems: [Problem] = []
         for (index, object) in objects.enumerated() {
-            guard var problem = problem(object.value, number: index + 1, of: name, owners: &owners) else { continue }
+            guard var problem = problem(object.value, number: index + 1, of: name, owners: &owners, isStored: isStored) else { continue }
             problem.line = object.line
             problems.append(problem)
         }
@@ -95,8 +136,31 @@ public enum Manifests {
         return problems
     }
 
+    /// Validates the objects of all entries together, once the stored ones are rendered.
+    /// - Throws: `.invalidSpec` for the first error.
+    public static func checkRendered(_ manifests: [ManifestSpec]) throws {
+        var owners: [AddonRecord.Reference: String] = [:]
+        // The spec's rules have reported on the other entries, so those only claim their objects.
+        for manifest in manifests where !manifest.isStored {
+            for object in outline(of: manifest) { owners[AddonRecord.Reference(object).identity] = manifest.name }
+        }
+        for manifest in manifests {
+            guard let objects = manifest.objects?.outline else { continue }
+            var problems = objects.isEmpty ? [Problem(message: "there are no objects", suggestion: "check the chart's values")] : []
+            for (index, object) in objects.enumerated() {
+                if let problem = problem(object, number: index + 1, of: manifest.name, owners: &owners, isStored: true) {
+                    problems.append(problem)
+                }
+            }
+            guard let first = problems.first(where: { !$0.isWarning }) else { continue }
+            throw SlipwayError(
+                .invalidSpec, at: Address(.addon, manifest.name), doing: "checking its objects", cause: first.message,
+                hint: first.suggestion)
+        }
+    }
+
     private static func problem(
-        _ object: JSONValue, number: Int, of name: String, owners: inout [AddonRecord.Reference: String]
+        _ object: JSONValue, number: Int, of name: String, owners: inout [AddonRecord.Reference: String], isStored: Bool
     ) -> Problem? {
         for path in [["apiVersion"], ["kind"], ["metadata", "name"]]
         where path.reduce(Optional(object), { $0?[$1] })?.text?.isEmpty != false {
@@ -104,7 +168,7 @@ public enum Manifests {
         }
         let reference = AddonRecord.Reference(object)
         if let problem = unreachable(reference, number: number) { return problem }
-        if reference.kind == "Secret", [object["data"], object["stringData"]].contains(where: { $0?.members.isEmpty == false }) {
+        if !isStored, isSecretWithData(object) {
             return Problem(
                 message: "\(reference.title) contains secret data, which does not belong in a spec",
                 suggestion: "remove it, and create it with kubectl apply instead")
@@ -167,5 +231,6 @@ extension Addon {
     /// Creates an add-on from a manifest in the spec. Its images are pulled from registries.
     init(_ manifest: ManifestSpec) {
         self.init(name: manifest.name, images: { _ in [] }, manifests: { _ in manifest.content })
+        if manifest.isStored { stored = manifest }
     }
 }

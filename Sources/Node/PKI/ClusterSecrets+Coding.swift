@@ -12,6 +12,7 @@ extension ClusterSecrets {
         static let hostKeySeed = "host-key.seed"
         static let registryLogin = "registry-login."
         static let file = "file."
+        static let manifests = "manifests."
         /// The number of the key in `encryptionKey`. Absent for the first key.
         static let encryptionNumber = "encryption.number"
         /// The prefix for other encryption keys, followed by the key's number.
@@ -49,6 +50,7 @@ extension ClusterSecrets {
         }
         for (id, login) in registryLogins { parts[Part.registryLogin + id] = login }
         for (version, content) in files { parts[Part.file + version] = content }
+        for (version, content) in manifests { parts[Part.manifests + version] = content }
         return parts
     }
 
@@ -89,7 +91,8 @@ extension ClusterSecrets {
             encryption: EncryptionKey(number: number, bytes: encryptionKey),
             otherEncryptionKeys: others.sorted { $0.number > $1.number }, generation: generation, rotation: rotation, sshKey: sshKey,
             hostKeySeed: hostKeySeed,
-            registryLogins: Self.parts(parts, under: Part.registryLogin), files: Self.parts(parts, under: Part.file))
+            registryLogins: Self.parts(parts, under: Part.registryLogin), files: Self.parts(parts, under: Part.file),
+            manifests: Self.parts(parts, under: Part.manifests))
     }
 
     /// Returns the parts whose names have the prefix, by the rest of their names.

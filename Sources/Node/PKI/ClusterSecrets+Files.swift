@@ -51,6 +51,11 @@ extension ClusterSecrets {
     fileprivate func version(of content: Secret, preferring first: String) -> String {
         if files[first] == content { return first }
         if let stored = files.filter({ $0.value == content }).keys.min() { return stored }
+        return keyedDigest(of: content)
+    }
+
+    /// Returns 16 hexadecimal digits that identify the content.
+    public func keyedDigest(of content: Secret) -> String {
         let key = HKDF<SHA256>.deriveKey(
             inputKeyMaterial: SymmetricKey(data: hostKeySeed.reveal()), info: Array("slipway.dev secret file v1".utf8), outputByteCount: 32)
         return Array(HMAC<SHA256>.authenticationCode(for: content.reveal(), using: key)).prefix(FileSpec.versionDigits / 2).hexadecimal

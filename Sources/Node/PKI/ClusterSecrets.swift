@@ -28,6 +28,8 @@ public struct ClusterSecrets: Sendable, Equatable {
     public private(set) var registryLogins: [String: Secret] = [:]
     /// The content of the user's secret files, by `FileSpec.secretVersion`.
     public internal(set) var files: [String: Secret] = [:]
+    /// The encoded objects of the stored entries of `manifests`, by `ManifestSpec.storedVersion`.
+    public internal(set) var manifests: [String: Secret] = [:]
 
     static let symmetricKeySize = 32
 
@@ -50,6 +52,7 @@ public struct ClusterSecrets: Sendable, Equatable {
         copy.otherEncryptionKeys = allEncryptionKeys.sorted { $0.number > $1.number }
         copy.registryLogins = registryLogins
         copy.files = files
+        copy.manifests = manifests
         return copy
     }
 

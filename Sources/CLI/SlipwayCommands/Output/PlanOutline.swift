@@ -46,7 +46,7 @@ struct PlanOutline {
             }
             return whole.entry(group.change.verb, isIrreversible: group.change.isIrreversible, text)
         }
-        lines += after.filter(isWorthShowing).flatMap { [line($0)] + whole.deletions($0) }
+        lines += after.filter(isWorthShowing).flatMap { [line($0)] + whole.objects($0) }
         lines.append("")
         lines += notes
         lines += whole.warnings(plan.warnings.map(names.shortened) + whole.outages(naming: 5))

@@ -16,7 +16,7 @@ struct PlanText {
             let steps = plan.steps.filter { PlanSection(of: $0) == section }
             guard !steps.isEmpty else { continue }
             lines.append("\(section.title):")
-            lines += section == .software ? software(steps) : steps.flatMap { [line($0)] + deletions($0) }
+            lines += section == .software ? software(steps) : steps.flatMap { [line($0)] + objects($0) }
             lines.append("")
         }
         lines += (plan.notes ?? []).map { wrap($0, width: page.textWidth) }
@@ -94,8 +94,27 @@ struct PlanText {
         return entry(PlanVerb(of: step.action), isIrreversible: step.action.isIrreversible, text)
     }
 
+    /// Lists what a step does with Kubernetes objects. Changed ones get a line each, with their fields.
+    func objects(_ step: Step) -> [String] {
+        let all = step.objects ?? []
+        func list(_ verb: PlanVerb, _ heading: String, _ objects: [ObjectChange]) -> [String] {
+            objects.isEmpty ? [] : [entry(verb, heading + objects.map(\.title).joined(separator: ", "))]
+        }
+        var lines = list(.make, "", all.filter { $0.change == .create })
+        lines += list(.change, "created or changed as needed: ", all.filter { $0.change == .apply })
+        for object in all where object.change == .change {
+            lines.append(entry(.change, object.title + (object.detail.map { ": \($0)" } ?? "")))
+        }
+        var hooks = all.filter { $0.change == .hook }
+        while let time = hooks.first.map({ $0.detail ?? "" }) {
+            lines += list(.change, "hooks \(time): ", hooks.filter { $0.detail ?? "" == time })
+            hooks.removeAll { $0.detail ?? "" == time }
+        }
+        return lines + deletions(step)
+    }
+
     /// Lists the Kubernetes objects that a step deletes, with a separate entry for those that hold user data.
-    func deletions(_ step: Step) -> [String] {
+    private func deletions(_ step: Step) -> [String] {
         let objects = step.deletes ?? []
         return [true, false].compactMap { holdsData in
             let titles = objects.filter { ($0.holdsData == true) == holdsData }.map(\.title)

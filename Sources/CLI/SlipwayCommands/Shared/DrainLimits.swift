@@ -23,6 +23,9 @@ struct DrainLimits: ParsableArguments {
         help: "Also delete custom resources that were removed from spec.manifests. This may delete data.")
     var deleteCustomObjects = false
 
+    @Flag(name: .long, help: "Also delete the CRDs, volume claims and custom resources that were removed from charts, with their data.")
+    var deleteManifestData = false
+
     @Flag(name: .long, help: "Delete pods that still can't be evicted when the drain times out, even against a PodDisruptionBudget.")
     var forceDrain = false
     @Flag(name: .long, help: "Allow downtime: evict an application's last pod, and don't wait for pods to run again.")
@@ -33,7 +36,7 @@ struct DrainLimits: ParsableArguments {
         let flags: [(name: String, isSet: Bool)] = [
             ("--delete-emptydir-data", deleteEmptyDirData), ("--delete-unmanaged-pods", deleteUnmanagedPods),
             ("--delete-volumes", deleteVolumes), ("--delete-custom-objects", deleteCustomObjects), ("--force-drain", forceDrain),
-            ("--skip-pod-wait", skipPodWait),
+            ("--skip-pod-wait", skipPodWait), ("--delete-manifest-data", deleteManifestData),
         ]
         let timeout: [String] = drainTimeout.map { ["--drain-timeout", $0.description] } ?? []
         return timeout + flags.filter { $0.isSet }.map { $0.name }
@@ -43,6 +46,7 @@ struct DrainLimits: ParsableArguments {
         var overrides = DrainOverrides(
             timeout: drainTimeout, deletesEmptyDirData: deleteEmptyDirData, deletesUnmanagedPods: deleteUnmanagedPods,
             deletesVolumes: deleteVolumes ? true : nil, deletesCustomObjects: deleteCustomObjects ? true : nil)
+        if deleteManifestData { overrides.deletesManifestData = true }
         if forceDrain { overrides.isForced = true }
         if skipPodWait { overrides.skipsPodWait = true }
         return overrides

@@ -32,15 +32,14 @@ struct ManifestFiles: Sendable {
             throw refusal(path, "this folder cannot be read")
         }
         if names.contains(where: ["kustomization.yaml", "kustomization.yml", "Kustomization"].contains) {
-            return [try await output(of: "kubectl", ["kustomize", whole], for: path, "a kustomization")]
+            return [located(try await output(of: "kubectl", ["kustomize", whole], for: path, "a kustomization"), at: whole)]
         }
         if names.contains("Chart.yaml") {
             let version = release.map { ["--kube-version", "\($0)"] } ?? []
-            return [
-                try await output(
-                    of: "helm", ["template", URL(filePath: whole).lastPathComponent, whole, "--include-crds"] + version, for: path,
-                    "a chart")
-            ]
+            var text = try await output(
+                of: "helm", ["template", URL(filePath: whole).lastPathComponent, whole, "--include-crds"] + version, for: path, "a chart")
+            text.isChart = true
+            return [located(text, at: whole)]
         }
         let title = path.hasSuffix("/") ? String(path.dropLast()) : path
         let folders = names.filter {
@@ -74,10 +73,16 @@ struct ManifestFiles: Sendable {
 
     private func file(_ file: String, of path: String) throws -> NamedText {
         do {
-            return try text(UserFile.read(file, limit: .spec), of: path)
+            return located(try text(UserFile.read(file, limit: .spec), of: path), at: file)
         } catch let problem as UserFile.Problem {
             throw refusal(path, problem.readMessage)
         }
+    }
+
+    private func located(_ text: NamedText, at file: String) -> NamedText {
+        var text = text
+        text.isOutside = !SourceFiles(folder: folder).contains(file)
+        return text
     }
 
     private func text(_ bytes: [UInt8], of path: String) throws -> NamedText {
@@ -114,7 +119,7 @@ struct ManifestFiles: Sendable {
     }
 
     /// Extracts the error from a program's stderr. It may follow warnings and span several lines, and helm appends advice about flags.
-    private static func errorMessage(in text: String) -> String? {
+    static func errorMessage(in text: String) -> String? {
         let lines = text.split(separator: "\n").map { $0.trimmingCharacters(in: .whitespaces) }
             .filter { !$0.isEmpty && !$0.hasPrefix("Use --debug flag") }
         guard let first = lines.firstIndex(where: { $0.lowercased().hasPrefix("error:") }) else { return lines.last }

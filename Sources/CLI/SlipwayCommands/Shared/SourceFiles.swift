@@ -3,7 +3,7 @@ import Foundation
 import Glibc
 import HostFiles
 
-/// Reads the files that a spec names in `files[].source`.
+/// Reads the files that a spec names in `files[].source`, and charts with their values.
 ///
 /// A spec can read only files in its own folder. Otherwise a pull request could make CI print any of the runner's files in a plan.
 struct SourceFiles: Sendable {
@@ -11,33 +11,54 @@ struct SourceFiles: Sendable {
 
     /// Returns the file's text, byte for byte. Blocks.
     func read(_ path: String) throws -> String {
-        func refusal(_ cause: String, _ hint: String? = nil) -> SlipwayError {
-            SlipwayError(.usage, doing: "reading \(path)", cause: cause, hint: hint)
+        let bytes = try bytes(path, limit: .small, hintIfLarger: "download large files in setupScript")
+        guard let text = String(validating: bytes, as: UTF8.self) else {
+            let line = TextFile.validPart(bytes).utf8.count { $0 == UInt8(ascii: "\n") } + 1
+            throw refusal(path, "its line \(line) is not UTF-8 text", "save it as UTF-8, or as Base64 that setupScript decodes")
         }
-        let outside = refusal("the file is outside the spec's folder", "move it there, or name it in a second -f file next to it")
-        guard !path.isEmpty, !path.utf8.contains(0) else { throw refusal("this is not the name of a file") }
+        return text
+    }
+
+    /// Blocks.
+    func bytes(_ path: String, limit: ReadLimit, hintIfLarger: String? = nil) throws -> [UInt8] {
+        let file = try resolve(path)
+        let type = try FileManager.default.attributesOfItem(atPath: file)[.type] as? FileAttributeType
+        guard type != .typeDirectory else { throw refusal(path, "this is a folder", "list each of its files with its own path") }
+        guard type == .typeRegular else { throw refusal(path, "this is not a regular file") }
+        do {
+            return try UserFile.read(file, limit: limit)
+        } catch {
+            throw refusal(path, error.readMessage, error.exceededLimit == nil ? nil : hintIfLarger)
+        }
+    }
+
+    /// Returns the absolute path of a file or folder, without symbolic links.
+    /// - Throws: `.usage` if it is missing, or if a spec may not read it.
+    func resolve(_ path: String) throws -> String {
+        let outside = refusal(path, "the file is outside the spec's folder", "move it there, or name it in a second -f file next to it")
+        guard !path.isEmpty, !path.utf8.contains(0) else { throw refusal(path, "this is not the name of a file") }
         // This check comes first, so that the error doesn't show whether such a file exists.
         guard !path.hasPrefix("/"), !path.hasPrefix("~/"), !Self.parts(path).contains("..") else { throw outside }
-        let bytes: [UInt8]
         do {
             let (base, file) = (try Self.resolved(folder), try Self.resolved("\(folder)/\(path)"))
             let (root, parts) = (Self.parts(base), Self.parts(file))
             guard parts.starts(with: root) else { throw outside }
             // A CI job's checkout keeps its access token there.
-            guard !parts.dropFirst(root.count).contains(".git") else { throw refusal("files in .git can't be a source") }
-            let type = try FileManager.default.attributesOfItem(atPath: file)[.type] as? FileAttributeType
-            guard type != .typeDirectory else { throw refusal("this is a folder", "list each of its files with its own path") }
-            guard type == .typeRegular else { throw refusal("this is not a regular file") }
-            bytes = try UserFile.read(file, limit: .small)
+            guard !parts.dropFirst(root.count).contains(".git") else { throw refusal(path, "files in .git can't be a source") }
+            return file
         } catch let problem as UserFile.Problem {
-            let hint: String? = problem.isMissing ? "the path starts at \(TerminalText.clean(folder))" : nil
-            throw refusal(problem.readMessage, problem.exceededLimit == nil ? hint : "download large files in setupScript")
+            throw refusal(path, problem.readMessage, problem.isMissing ? "the path starts at \(TerminalText.clean(folder))" : nil)
         }
-        guard let text = String(validating: bytes, as: UTF8.self) else {
-            let line = TextFile.validPart(bytes).utf8.count { $0 == UInt8(ascii: "\n") } + 1
-            throw refusal("its line \(line) is not UTF-8 text", "save it as UTF-8, or as Base64 that setupScript decodes")
-        }
-        return text
+    }
+
+    /// Returns whether an absolute path leads to something in the spec's folder.
+    func contains(_ file: String) -> Bool {
+        guard let base = try? Self.resolved(folder), let file = try? Self.resolved(file) else { return false }
+        return Self.parts(file).starts(with: Self.parts(base))
+    }
+
+    private func refusal(_ path: String, _ cause: String, _ hint: String? = nil) -> SlipwayError {
+        SlipwayError(.usage, doing: "reading \(path)", cause: cause, hint: hint)
     }
 
     /// Splits by bytes, because a slash and a combining mark after it are one character.

@@ -87,6 +87,11 @@ enum SpecFile {
                     }
                 },
                 sources: { path, input in try SourceFiles(folder: layers[input].folder).read(path) },
+                charts: { entry, input in try ChartFiles(folder: layers[input].folder, environment: environment).read(entry) },
+                values: { path, input in
+                    let bytes = try SourceFiles(folder: layers[input].folder).bytes(path, limit: .spec)
+                    return String(decoding: TextFile.body(bytes), as: UTF8.self)
+                },
                 resolveHost: { name in try BlockingWork.wait { try await localUser.address(of: name) } })
             if case .failure(let found) = result, let first = failedDownloads.first, found.errors.count <= failedDownloads.count {
                 throw first

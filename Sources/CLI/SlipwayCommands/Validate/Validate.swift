@@ -100,6 +100,7 @@ struct ValidateSpecCommand: AsyncParsableCommand {
         }
         let console = Console.current
         let cluster = try await SpecFile.read(path.map { [$0] } ?? file, console: console)
+        try await cluster.checkManifests()
         console.say("the spec of cluster \(cluster.name) is valid")
     }
 }

@@ -44,6 +44,7 @@ extension Plan {
         case deleteUnmanagedPods = "--delete-unmanaged-pods"
         case deleteVolumes = "--delete-volumes"
         case deleteCustomObjects = "--delete-custom-objects"
+        case deleteManifestData = "--delete-manifest-data"
 
         /// Completes the sentence "The plan may ...".
         public var explanation: String {
@@ -54,6 +55,7 @@ extension Plan {
             case .deleteUnmanagedPods: "delete pods that no controller re-creates"
             case .deleteVolumes: "delete persistent volumes with their machines"
             case .deleteCustomObjects: "delete custom resources that were removed from the manifests"
+            case .deleteManifestData: "delete the CRDs, volume claims and custom resources that were removed from charts"
             }
         }
     }

@@ -103,6 +103,8 @@ public struct Step: Codable, Sendable, Equatable, Identifiable {
     public var reason: Reason
     /// The Kubernetes objects that the step deletes. Nil if there are none, or if the API was unreachable.
     public var deletes: [DeletedObject]?
+    /// The objects of a stored entry of `manifests` that the step creates, changes or runs. Nil for other steps.
+    public var objects: [ObjectChange]?
 
     public init(
         _ address: Address, _ action: Action, after: [String] = [], tokens: [Token] = [], guards: [Guard] = [], reason: Reason

@@ -4,9 +4,9 @@ extension ClusterSpec {
         ([nodeDefaults?.files, controlPlane.files] + pools.map(\.files)).flatMap { $0 ?? [] }.filter(\.isSecret)
     }
 
-    /// The content that the user gave for secret files, by version.
+    /// The content that secret files and stored manifests carry for the secrets, by version. Their versions differ in length.
     public var secretContents: [String: Secret] {
-        secretFiles.reduce(into: [:]) { contents, file in
+        secretFiles.reduce(into: manifestContents) { contents, file in
             if let version = file.secretVersion, let content = file.secretContent { contents[version] = content }
         }
     }
@@ -37,10 +37,13 @@ extension ClusterSpec {
 }
 
 extension Cluster {
-    /// Returns the spec with the content of its secret files, which encoding leaves out.
+    /// Returns the spec with the content of its secret files and stored manifests, which encoding leaves out.
     public func attaching(secretContents contents: [String: Secret]) -> Cluster {
         var cluster = self
         cluster.spec.changeSecretFiles { _, file in file.secretContent = file.secretVersion.flatMap { contents[$0] } }
+        for (index, manifest) in (spec.manifests ?? []).enumerated() {
+            cluster.spec.manifests?[index].secretContent = manifest.storedVersion.flatMap { contents[$0] }
+        }
         return cluster
     }
 }

@@ -1,6 +1,7 @@
 import ClusterModel
 import Crypto
 import Foundation
+import PKI
 import StateStore
 
 /// A cluster's backups in the state store. Each has a folder with the etcd snapshot in encrypted parts, the cluster's secrets as the store
@@ -75,8 +76,25 @@ struct BackupStore: Sendable {
     func refreshSecrets(of cluster: ClusterIdentity, from store: any StateStore) async throws {
         guard let sealed = try await store.sealedSecrets(cluster.name) else { return }
         _ = try await records(uid: cluster.uid).concurrentMap { record in
-            if try await secrets(of: record) != sealed { try await files.write(path(record.id, Self.secretsName), sealed) }
+            let old = try await secrets(of: record)
+            guard old != sealed else { return }
+            try await files.write(path(record.id, Self.secretsName), try await keepingManifests(of: record, from: old, in: sealed, store))
         }
+    }
+
+    /// Returns the sealed secrets with the stored objects of the backup's spec, which the cluster may have dropped since. A delete works
+    /// without the key, and then can't keep them.
+    private func keepingManifests(
+        of record: BackupRecord, from old: [UInt8]?, in sealed: [UInt8], _ store: any StateStore
+    ) async throws -> [UInt8] {
+        let versions = record.desired.spec.storedManifestVersions
+        guard !versions.isEmpty, let old,
+            let current = try? ClusterSecrets(decoding: await store.openSecrets(sealed, cluster: cluster)),
+            !versions.isSubset(of: current.manifests.keys),
+            let own = try? ClusterSecrets(decoding: await store.openSecrets(old, cluster: cluster))
+        else { return sealed }
+        let merged = current.adding(manifests: own.manifests).keepingManifests(versions)
+        return try await store.seal(merged.encoded(), cluster: cluster).sealed
     }
 
     /// Returns the cluster names that have backups, including those of deleted clusters.

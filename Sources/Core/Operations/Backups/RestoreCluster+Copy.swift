@@ -49,6 +49,7 @@ extension RestoreCluster {
         var desired = try spec.map { try Self.copySpec($0, of: original.record.desired) } ?? original.record.desired
         desired.metadata.name = name
         desired = desired.versioningSecretFiles(with: original.secrets)
+        desired = try await desired.renderingManifests(with: original.secrets, stored: original.record.desired)
         // Two clusters cannot share a DNS name, so the original keeps it.
         if let dnsName = desired.spec.cloud.settings.dnsName, dnsName == original.record.desired.spec.cloud.settings.dnsName {
             desired.spec.cloud = desired.spec.cloud.withoutCustomAPIName
@@ -66,7 +67,7 @@ extension RestoreCluster {
         }
         if desired.spec.cloud.provider.traits.usesExistingHosts { try await checkHosts(of: desired, isOwnSpec: spec != nil) }
         let secrets = try original.secrets.forCopy(named: name, now: context.run.now(), keepsTokens: desired.spec.hasNonExpiringTokens)
-            .including(desired.spec.secretFiles)
+            .including(desired.spec.secretFiles).adding(manifests: desired.spec.manifestContents)
         var state = ClusterState(lineage: UUID().uuidString.lowercased(), uid: context.run.randomHex(8), desired: desired)
         state.restoring = RestoreRecord(
             id: RestoreRecord.newID(context.run), backup: original.record.id, from: original.record.cluster.name)

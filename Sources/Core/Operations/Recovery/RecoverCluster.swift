@@ -206,7 +206,9 @@ public struct RecoverCluster: Sendable {
     ) throws -> ClusterSecrets? {
         let kept = try bundles(answers).sorted { $0.serial > $1.serial }.map { try ClusterSecrets(decoding: $0.secrets) }
         let all = prefersBundles ? kept + [stored].compactMap(\.self) : [stored].compactMap(\.self) + kept
-        return all.dropFirst().reduce(all.first) { newest, next in newest.map { next.isNewer(than: $0) ? next : $0 } }
+        let newest = all.dropFirst().reduce(all.first) { newest, next in newest.map { next.isNewer(than: $0) ? next : $0 } }
+        // The spec may come from another copy than the keys do. The next update drops the objects that it doesn't need.
+        return all.reduce(newest) { $0?.adding(manifests: $1.manifests) }
     }
 
     /// Returns the secrets, marked as successors of those on the machines.

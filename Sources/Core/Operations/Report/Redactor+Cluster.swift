@@ -1,3 +1,4 @@
+import Addons
 import ClusterModel
 import Foundation
 import PKI
@@ -15,6 +16,10 @@ extension Redactor {
             add(content)
             // A log is more likely to quote one value than a whole line.
             for word in ClusterSecrets.longWords(in: content.revealText()) { add(Secret(String(word))) }
+        }
+        for objects in secrets.manifests.values.compactMap({ try? StoredObjects(decoding: $0) }) {
+            for text in objects.secretTexts { add(Secret(text)) }
+            leaveOut(objects.inputs.request.values)
         }
         for login in secrets.registryLogins.values {
             add(login)

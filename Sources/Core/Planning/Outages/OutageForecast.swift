@@ -149,6 +149,7 @@ extension DrainOverrides {
             case .deleteUnmanagedPods: deletesUnmanagedPods
             case .deleteVolumes: deletesVolumes == true
             case .deleteCustomObjects: deletesCustomObjects == true
+            case .deleteManifestData: deletesManifestData == true
             }
         }
     }

@@ -45,6 +45,8 @@ public struct DrainOverrides: Codable, Sendable, Equatable {
     public var deletesVolumes: Bool?
     /// Whether custom resources may be deleted when they are removed from the manifests. Nil means no.
     public var deletesCustomObjects: Bool?
+    /// Whether that also holds for the CRDs and volume claims of stored manifests. Nil means no.
+    public var deletesManifestData: Bool?
     /// Delete pods that still can't be evicted when the drain times out.
     public var isForced: Bool?
     /// Move on after a drain without waiting for the evicted pods to run again.

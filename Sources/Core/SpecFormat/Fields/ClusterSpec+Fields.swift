@@ -24,7 +24,7 @@ extension ClusterSpec {
             example: "{name: dns}", without: "the add-ons whose images the asset source has, resolved at create"),
         SpecField(
             "manifests", listOf: \.manifests, blank: ManifestSpec(name: ""), ManifestSpec.fields, name: \.name,
-            summary: { YAMLText.lineCount($0.content) }, example: "{name: shop, files: [shop.yaml]}", without: nil),
+            summary: { $0.summary }, example: "{name: shop, files: [shop.yaml]}", without: nil),
         SpecField(
             "registries", listOf: \.registries, blank: RegistrySpec(name: ""), RegistrySpec.fields, name: \.name,
             summary: { "\(TerminalText.counted($0.mirrors.count, "mirror"))" },
@@ -235,18 +235,6 @@ extension AddonSpec {
     fileprivate static let fields: [SpecField<AddonSpec>] = [
         SpecField("name", \.name, .text, required: "name: dns", "One of \(Suggestion.choice(Addon.names))."),
         SpecField("flags", \.flags, .flags, "For autoscaler: flags of cluster-autoscaler, by name without the leading dashes."),
-    ]
-}
-
-extension ManifestSpec {
-    fileprivate static let fields: [SpecField<ManifestSpec>] = [
-        SpecField("name", \.name, .name, required: "name: shop", "A name for this set of objects."),
-        SpecField(
-            "files", \.files, .lines,
-            "Files, folders, kustomizations and charts with Kubernetes objects, or URL#sha256=DIGEST. Read once and kept as `content`. "
-                + "Absent, and without content: the published manifests with this name, one of \(Suggestion.choice(PublishedManifests.names))."
-        ),
-        SpecField("content", \.content, .text, where: { text, _ in !text.isEmpty }, "The objects themselves, as YAML after a |."),
     ]
 }
 

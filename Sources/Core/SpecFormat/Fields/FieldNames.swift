@@ -44,7 +44,8 @@ enum FieldNames {
         let folded = key.lowercased().filter { $0.isLetter || $0.isNumber }
         if let meant = synonyms[folded], known.contains(meant) { return "did you mean '\(meant)'?" }
         if let place = kopsPlaces[folded] { return "in Slipway, this is \(place)" }
-        let elsewhere = mappings.filter { $0.fields.contains(key) }
+        // In a cluster's metadata, a namespace is a habit from Kubernetes objects rather than a misplaced field of a chart.
+        let elsewhere = key == "namespace" && known == ["name"] ? [] : mappings.filter { $0.fields.contains(key) }
         if (1...2).contains(elsewhere.count) { return "'\(key)' belongs in \(elsewhere.map(\.path).joined(separator: " or "))" }
         return "known here: \(known.joined(separator: ", "))"
     }

@@ -7,11 +7,17 @@ extension SpecValueFormat where Value == [String: JSONValue] {
     static let object = SpecValueFormat(
         read: { reader, entry in reader.map(entry) { $0.anyValue($1, depth: 1) } }, write: { SpecValue(members: $0) },
         schema: { .object(["type": "object", "description": .string($0)]) })
+
+    /// Like `object`, but null is a value, with which Helm removes one of the chart's defaults.
+    static let chartValues = SpecValueFormat(
+        read: { reader, entry in reader.map(entry) { $0.chartValue($1, depth: 1) } }, write: object.write, schema: object.schema)
 }
 
 extension SpecReader {
     /// No field of `KubeletConfiguration` is nested nearly this deep.
     private static let maximumDepth = 8
+    /// A chart's values can hold whole objects.
+    private static let maximumChartDepth = 50
 
     /// Reads a value with the types that Kubernetes would infer. Returns nil for null.
     fileprivate mutating func anyValue(_ entry: Entry, depth: Int) -> JSONValue? {
@@ -26,6 +32,20 @@ extension SpecReader {
         // The state stores 1.0 as 1, and must read back the same value.
         if case .double(let number) = value, let whole = Int(exactly: number) { return .int(whole) }
         return value
+    }
+
+    fileprivate mutating func chartValue(_ entry: Entry, depth: Int) -> JSONValue? {
+        guard depth <= Self.maximumChartDepth else {
+            report(entry.path, "the value is nested more than \(Self.maximumChartDepth) levels deep")
+            return nil
+        }
+        guard entry.path.components.last != .key("<<") else {
+            report(entry.path, "merge keys are not supported", suggestion: "write the fields out, or use valuesFiles")
+            return nil
+        }
+        if entry.node.mapping != nil { return map(entry) { $0.chartValue($1, depth: depth + 1) }.map(JSONValue.object) }
+        if entry.node.sequence != nil { return .array((list(entry) ?? []).compactMap { chartValue($0, depth: depth + 1) }) }
+        return Self.isNull(entry.node) ? JSONValue.null : anyValue(entry, depth: 1)
     }
 }
 

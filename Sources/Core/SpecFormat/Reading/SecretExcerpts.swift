@@ -1,23 +1,29 @@
 import ClusterModel
 
-/// Keeps the content of secret files out of the lines that diagnostics quote.
+/// Keeps the content of secret files, Secrets and chart values out of the lines that diagnostics quote.
 enum SecretExcerpts {
     /// Returns the diagnostics without their source lines in every file that may have such content. This goes by the text, because a
     /// file with a syntax error has no fields, and because one file may mark as secret what another contains.
     static func hidden(in diagnostics: [Diagnostic], of inputs: [SpecInput]) -> [Diagnostic] {
         guard diagnostics.contains(where: { $0.sourceLine != nil }) else { return diagnostics }
         let texts = inputs.map { (name: $0.name, text: String(decoding: TextFile.body($0.bytes), as: UTF8.self)) }
-        guard texts.contains(where: { marksSecret($0.text) }) else { return diagnostics }
-        var names = Set(texts.filter { $0.text.contains("content") }.map(\.name))
-        // An unknown key in a file's entry may be a misspelling of `content`.
-        for diagnostic in diagnostics where diagnostic.path.contains(".files[") && diagnostic.message.hasPrefix("unknown key") {
-            if let file = diagnostic.file { names.insert(file) }
+        var names = Set(texts.filter { mayHaveSecretManifests($0.text) }.map(\.name))
+        if texts.contains(where: { marksSecret($0.text) }) {
+            names.formUnion(texts.filter { $0.text.contains("content") }.map(\.name))
+            // An unknown key in a file's entry may be a misspelling of `content`.
+            for diagnostic in diagnostics where diagnostic.path.contains(".files[") && diagnostic.message.hasPrefix("unknown key") {
+                if let file = diagnostic.file { names.insert(file) }
+            }
         }
         return diagnostics.map { diagnostic in
             var diagnostic = diagnostic
             if diagnostic.file.map(names.contains) == true { diagnostic.sourceLine = nil }
             return diagnostic
         }
+    }
+
+    private static func mayHaveSecretManifests(_ text: String) -> Bool {
+        text.contains("manifests") && ["values:", "values\"", "kind: Secret", "\"Secret\""].contains { text.contains($0) }
     }
 
     /// Searches the bytes, because a regular expression takes seconds on the largest specs. The typos `secrets` and `yes` count too.

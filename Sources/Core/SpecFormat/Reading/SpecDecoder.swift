@@ -18,6 +18,10 @@ public struct ValidatedSpec: Sendable, Equatable {
 public struct NamedText: Sendable, Equatable {
     public var name: String
     public var text: String
+    /// Whether it comes from outside the spec's folder.
+    public var isOutside = false
+    /// Whether it is the output of a chart.
+    public var isChart = false
 
     public init(name: String, text: String) {
         self.name = name
@@ -33,8 +37,11 @@ public enum SpecDecoder {
     /// Like `FileReader`, for a path in the file with the index `input`.
     public typealias LayerFileReader = (_ path: String, _ release: KubernetesVersion?, _ input: Int) throws -> [NamedText]
 
-    /// Returns the exact text of a `files[].source` in the file with the index `input`.
+    /// Returns the exact text of a `files[].source` or a values file in the file with the index `input`.
     public typealias SourceReader = (_ path: String, _ input: Int) throws -> String
+
+    /// Returns the chart of an entry of `manifests` in the file with the index `input`.
+    public typealias ChartReader = (_ entry: ManifestSpec, _ input: Int) throws -> ChartSource
 
     /// Returns the address of a host that is listed by name.
     public typealias HostResolver = @Sendable (_ name: String) throws -> IPv4Address
@@ -46,6 +53,11 @@ public enum SpecDecoder {
 
     /// A `SourceReader` that always throws, like `noFiles`.
     public static func noSources(_ path: String, _ input: Int) throws -> String { try noFiles(path, nil).map(\.text).joined() }
+
+    /// A `ChartReader` that always throws, like `noFiles`.
+    public static func noCharts(_ entry: ManifestSpec, _ input: Int) throws -> ChartSource {
+        throw SlipwayError(.usage, doing: "reading \(entry.name)", cause: "only a spec that was read from a file can refer to a chart")
+    }
 
     /// - Parameters:
     ///   - bytes: the file's contents, up to `SpecText.maximumBytes`.
@@ -66,7 +78,8 @@ public enum SpecDecoder {
     /// Merges the files in order and reads the result. The other parameters are those for a single file.
     public static func decode(
         _ inputs: [SpecInput], expectedName: String? = nil, instanceTypes: [InstanceType]? = nil, assetsSource: String? = nil,
-        files: LayerFileReader, sources: SourceReader = SpecDecoder.noSources, resolveHost: HostResolver? = nil
+        files: LayerFileReader, sources: SourceReader = SpecDecoder.noSources, charts: ChartReader = SpecDecoder.noCharts,
+        values: SourceReader = SpecDecoder.noSources, resolveHost: HostResolver? = nil
     ) -> Result<ValidatedSpec, SpecDiagnostics> {
         let layers: SpecLayers
         do {
@@ -81,7 +94,7 @@ public enum SpecDecoder {
             let locator = FindingLocator(file: inputs.first?.name, lines: layers.lines, marks: reader.marks)
             return .failure(SpecDiagnostics(shown(reader.findings.map(locator.diagnostic))))
         }
-        reader.fillManifests(&draft.cluster.spec, read: files)
+        reader.fillManifests(&draft.cluster.spec, read: files, charts: charts, sources: values)
         reader.fillFiles(&draft.cluster.spec, read: sources)
         if let assetsSource, !draft.given.contains(.assetsSource) { draft.cluster.spec.assets.source = assetsSource }
         let assembly = SpecAssembly(

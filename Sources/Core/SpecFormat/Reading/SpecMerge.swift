@@ -11,7 +11,7 @@ struct SpecMerge {
 
     /// The fields of a list's items that exclude each other, by list. Setting one discards the others.
     private static let alternatives: [String: Set<String>] = [
-        "manifests": ["files", "content"], "files": ["content", "source", "secretVersion"],
+        "manifests": ["files", "content", "chart"], "files": ["content", "source", "secretVersion"],
     ]
 
     private static let documentFields = [

@@ -10,37 +10,84 @@ struct ManifestSourceFile {
 }
 
 extension SpecReader {
-    /// Replaces each manifest's `files` with their content.
+    /// Replaces each manifest's `files` with their content, and moves whatever can't be in the spec to where it is never printed or stored.
     /// - Parameter read: reads one entry of `files`. Its errors are reported at that entry.
-    mutating func fillManifests(_ spec: inout ClusterSpec, read: SpecDecoder.LayerFileReader) {
-        for index in spec.manifests?.indices ?? 0..<0 {
+    mutating func fillManifests(
+        _ spec: inout ClusterSpec, read: SpecDecoder.LayerFileReader, charts: SpecDecoder.ChartReader, sources: SpecDecoder.SourceReader
+    ) {
+        var room = SpecRules.manifestBytes
+        for (index, written) in (spec.manifests ?? []).enumerated() {
             let path = FieldPath.manifests.index(index)
-            let given = spec.manifests?[index].files
-            // An entry with only a name refers to the published manifests of that name.
-            let name = spec.manifests?[index].name ?? ""
-            let published = values.contains(path.field("content")) ? nil : PublishedManifests.files(name)
-            guard let files = given ?? published else { continue }
-            if values.contains(path.field("content")) {
-                report(path.field("files"), "the objects are in files and in 'content'", suggestion: "keep one of them")
-                continue
+            var manifest = written
+            (manifest.files, manifest.values, manifest.valuesFiles) = (nil, nil, nil)
+            if written.isStored {
+                refuse(
+                    ["files", "content", "values", "valuesFiles"], in: path, "storedVersion stands for objects that are already rendered",
+                    "make the change in the spec that the entry came from; or leave storedVersion out, and give all of its values or objects"
+                )
+            } else if written.settings.chart != nil {
+                refuse(["files", "content"], in: path, "the entry also has a chart", "give the chart an entry of its own")
+                manifest.input = chartInput(of: written, at: path, charts: charts, sources: sources)
+                manifest.storedVersion = ManifestSpec.pendingVersion
+            } else {
+                refuse(Self.chartFields, in: path, "only an entry with a chart can have this field", "name the chart in 'chart'")
+                let texts = self.texts(of: written, at: path, in: spec, read: read)
+                if let texts { manifest.content = join(texts.map { $0.text }, at: path) }
+                let size = manifest.content.utf8.count
+                let isStored = size > 0 && (written.settings.namespace != nil || size > room || Manifests.hasSecretData(manifest.content))
+                checkOrigins(of: texts ?? [], isStored: isStored)
+                if isStored { manifest.moveContentToInput() } else { room -= size }
             }
-            var texts: [NamedText] = []
-            for (position, file) in files.enumerated() where !file.isEmpty {
-                do {
-                    let found = try read(file, spec.kubernetesVersion, self.file(of: path.field("files")))
-                    for text in found {
-                        let content = given == nil ? try PublishedManifests.text(text.text, of: name, for: spec.network) : text.text
-                        texts.append(NamedText(name: text.name, text: content))
-                    }
-                } catch {
-                    let error = error as? SlipwayError
-                    report(
-                        given == nil ? path.field("name") : path.field("files").index(position),
-                        "\(TerminalText.quoted(file)): \(error?.cause ?? "the file cannot be read")", suggestion: error?.hint)
+            spec.manifests?[index] = manifest
+        }
+    }
+
+    private static let chartFields = [
+        "repository", "version", "sha256", "release", "values", "valuesFiles", "certificatesRevision", "secretsRevision",
+    ]
+
+    private mutating func refuse(_ fields: [String], in entry: FieldPath, _ message: String, _ suggestion: String) {
+        for field in fields where values.contains(entry.field(field)) { report(entry.field(field), message, suggestion: suggestion) }
+    }
+
+    /// Returns the texts of an entry's files, each with the field that names it, or nil if the entry has none.
+    private mutating func texts(
+        of manifest: ManifestSpec, at path: FieldPath, in spec: ClusterSpec, read: SpecDecoder.LayerFileReader
+    ) -> [(field: FieldPath, text: NamedText)]? {
+        // An entry with only a name refers to the published manifests of that name.
+        let published = values.contains(path.field("content")) ? nil : PublishedManifests.files(manifest.name)
+        guard let files = manifest.files ?? published else { return nil }
+        if values.contains(path.field("content")) {
+            report(path.field("files"), "the objects are in files and in 'content'", suggestion: "keep one of them")
+            return nil
+        }
+        var texts: [(field: FieldPath, text: NamedText)] = []
+        for (position, file) in files.enumerated() where !file.isEmpty {
+            let field = manifest.files == nil ? path.field("name") : path.field("files").index(position)
+            do {
+                for var text in try read(file, spec.kubernetesVersion, self.file(of: path.field("files"))) {
+                    if manifest.files == nil { text.text = try PublishedManifests.text(text.text, of: manifest.name, for: spec.network) }
+                    texts.append((field, text))
                 }
+            } catch {
+                report(error, reading: file, at: field)
             }
-            spec.manifests?[index].files = nil
-            spec.manifests?[index].content = join(texts, at: path)
+        }
+        return texts
+    }
+
+    /// Earlier releases accepted files from anywhere, but no stored entry, so only those can be held to the rules without breaking a spec.
+    private mutating func checkOrigins(of texts: [(field: FieldPath, text: NamedText)], isStored: Bool) {
+        for (field, text) in texts {
+            if text.isChart, isStored {
+                report(
+                    field, "a chart in files can't have a namespace or Secrets, or exceed \(SpecRules.manifestBytes >> 20) MiB",
+                    suggestion: "name it in 'chart' instead")
+            } else if text.isOutside {
+                let message = "\(TerminalText.quoted(text.name)) is outside the spec's folder"
+                let suggestion = "move it there, or name it in a second -f file next to it"
+                if isStored { report(field, message, suggestion: suggestion) } else { warn(field, message, suggestion: suggestion) }
+            }
         }
     }
 
@@ -57,5 +104,14 @@ extension SpecReader {
             line += text.text.utf8.count { $0 == UInt8(ascii: "\n") } + (text.text.hasSuffix("\n") ? 0 : 1)
         }
         return content
+    }
+}
+
+extension ManifestSpec {
+    fileprivate mutating func moveContentToInput() {
+        let text = content
+        let renderer = ManifestRenderer(of: name) { _ in ManifestRenderer.Output(first: text, second: text) }
+        input = ManifestInput(source: Secret(text), values: [:]) { try await renderer.render($0) }
+        (content, storedVersion) = ("", Self.pendingVersion)
     }
 }

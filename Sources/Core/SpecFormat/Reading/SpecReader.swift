@@ -42,6 +42,16 @@ struct SpecReader {
         if isLost { unreadable.append(path) }
     }
 
+    /// Records that a file that the spec names can't be read.
+    mutating func report(_ error: any Error, reading file: String, at path: FieldPath) {
+        let error = error as? SlipwayError
+        report(path, "\(TerminalText.quoted(file)): \(error?.cause ?? "the file cannot be read")", suggestion: error?.hint)
+    }
+
+    mutating func warn(_ path: FieldPath, _ message: String, suggestion: String) {
+        findings.append(Finding(severity: .warning, path: path, message: message, suggestion: suggestion))
+    }
+
     mutating func record(valueAt path: FieldPath) { values.insert(path) }
 
     mutating func record(_ piece: ManifestSourceFile, in path: FieldPath) { pieces[path, default: []].append(piece) }
@@ -167,7 +177,8 @@ struct SpecReader {
 
     private mutating func refuseTag(_ tag: Yams.Tag, _ allowed: String, _ entry: Entry) {
         guard !["", "!", allowed].contains(tag.rawValue) else { return }
-        if entry.path.lastField == "content", entry.path.parent?.parent?.lastField == "files" {
+        let isContent = entry.path.lastField == "content" && entry.path.parent?.parent?.lastField == "files"
+        if isContent || entry.path.components.contains(.field("values")) {
             // The tag may be the start of a secret.
             report(
                 entry.path, "YAML reads a value that starts with ! as a tag", suggestion: "put quotes around the content",

@@ -21,8 +21,13 @@ extension SpecRules {
             } else if !seen.insert(manifest.name).inserted {
                 error(path.field("name"), "the manifests \(TerminalText.quoted(manifest.name)) are named twice", "name each once")
             }
+            checkStorageFields(of: manifest, at: path)
             size += manifest.content.utf8.count
             let place = isWritten(path.field("files")) ? path.field("files") : path.field("content")
+            if manifest.isStored {
+                if manifest.settings.chart == nil, let text = manifest.input?.source { checkStored(text, of: manifest.name, at: place) }
+                continue
+            }
             if manifest.content.isEmpty {
                 error(
                     path, "there are no objects",
@@ -30,12 +35,7 @@ extension SpecRules {
                 )
                 continue
             }
-            for problem in Manifests.problems(manifest.content, of: manifest.name, owners: &owners) {
-                add(
-                    Finding(
-                        severity: problem.isWarning ? .warning : .error, path: place, message: problem.message,
-                        suggestion: problem.suggestion, hidesSource: true, textLine: problem.line))
-            }
+            add(Manifests.problems(manifest.content, of: manifest.name, owners: &owners), at: place)
         }
         if size > Self.manifestBytes {
             error(
@@ -44,6 +44,35 @@ extension SpecRules {
         }
     }
 
-    /// The size limit for all manifests. They are part of the state, which is rewritten on every change.
-    private static let manifestBytes = 3 << 20
+    private mutating func checkStorageFields(of manifest: ManifestSpec, at path: FieldPath) {
+        let settings = manifest.settings
+        if let name = settings.namespace { error(path.field("namespace"), SpecName.problem(name, what: "a namespace", maximum: 63)) }
+        if let name = settings.release { error(path.field("release"), SpecName.problem(name, what: "a release name", maximum: 53)) }
+        if let (field, problem) = ChartReference.problem(settings) {
+            // The URL may have a password.
+            error(path.field(field), problem.message, problem.suggestion, hidesSource: true)
+        }
+    }
+
+    /// Conflicts with other entries are found later, when the objects have their namespaces.
+    private mutating func checkStored(_ text: Secret, of name: String, at place: FieldPath) {
+        let (size, limit) = (text.reveal().count, ManifestRenderer.maximumBytes)
+        guard size <= limit else {
+            return error(place, "the objects have more than \(limit >> 20) MiB", "split them into several entries", hidesSource: true)
+        }
+        var owners: [AddonRecord.Reference: String] = [:]
+        add(Manifests.problems(text.revealText(), of: name, owners: &owners, isStored: true), at: place)
+    }
+
+    private mutating func add(_ problems: [Manifests.Problem], at place: FieldPath) {
+        for problem in problems {
+            add(
+                Finding(
+                    severity: problem.isWarning ? .warning : .error, path: place, message: problem.message,
+                    suggestion: problem.suggestion, hidesSource: true, textLine: problem.line))
+        }
+    }
+
+    /// The size limit for the manifests in the spec. They are part of the state, which is rewritten on every change.
+    static let manifestBytes = 3 << 20
 }

@@ -8,6 +8,10 @@ public enum SpecJSONSchema {
     /// The schema of a spec as stored in a state, for any provider.
     static var stored: JSONValue {
         let fields = ClusterSpec.fields.map(\.outline).map { field in
+            if field.key == "manifests" {
+                let kept = field.fields.filter { !["values", "valuesFiles"].contains($0.key) }
+                return FieldOutline(key: field.key, schema: SchemaBuilder.list(of: SchemaBuilder.mapping(kept)))
+            }
             guard field.key == "assets" else { return field }
             return FieldOutline(key: field.key, schema: SchemaBuilder.mapping(field.fields + [mirrorVersions]))
         }

@@ -28,12 +28,12 @@ enum KubernetesText {
     }
 
     /// Splits the text into documents at lines that begin with `---`.
-    private static func pieces(_ text: String) -> [(text: String, line: Int)] {
+    static func pieces(_ text: String) -> [(text: String, line: Int)] {
         var pieces: [(text: String, line: Int)] = []
         let bytes = Array(text.utf8)
         var (start, startLine, line, place) = (0, 1, 1, 0)
         while place < bytes.count {
-            let end = bytes[place...].firstIndex(of: UInt8(ascii: "\n")).map { $0 + 1 } ?? bytes.count
+            let end = endOfLine(at: place, in: bytes)
             let rest = bytes[place..<end].drop { $0 == UInt8(ascii: "-") }
             // Only a comment may follow the separator.
             let next = rest.first { ![0x09, 0x0A, 0x0D, 0x20].contains($0) }
@@ -44,6 +44,14 @@ enum KubernetesText {
             (place, line) = (end, line + 1)
         }
         return pieces + [(String(decoding: bytes[start...], as: UTF8.self), startLine)]
+    }
+
+    /// Returns the index after the next line break. `firstIndex(of:)` takes seconds for a large chart in a debug build.
+    private static func endOfLine(at place: Int, in bytes: [UInt8]) -> Int {
+        bytes.withUnsafeBytes { buffer -> Int in
+            guard let base = buffer.baseAddress, let found = memchr(base + place, 0x0A, buffer.count - place) else { return buffer.count }
+            return base.distance(to: UnsafeRawPointer(found)) + 1
+        }
     }
 
     private static func read(_ text: String, from line: Int) throws(YAMLProblem) -> [Document] {

@@ -2,8 +2,8 @@ import CZlib
 import ClusterModel
 
 /// Compresses data in the gzip format.
-enum Gzip {
-    static func compress(_ bytes: [UInt8]) throws -> [UInt8] {
+package enum Gzip {
+    package static func compress(_ bytes: [UInt8]) throws -> [UInt8] {
         // zlib keeps a pointer to the stream, so its address must not change between calls.
         var storage = z_stream()
         return try withUnsafeMutablePointer(to: &storage) { stream in
@@ -31,7 +31,31 @@ enum Gzip {
         }
     }
 
+    /// Returns nil unless the bytes are one complete gzip member.
+    package static func decompress(_ bytes: [UInt8]) -> [UInt8]? {
+        // The last four bytes have the original size. Deflate never shrinks data to less than about a thousandth.
+        let size = bytes.suffix(4).reversed().reduce(0) { $0 << 8 | Int($1) }
+        guard size <= bytes.count * 1100, bytes.count <= uInt.max else { return nil }
+        var storage = z_stream()
+        return withUnsafeMutablePointer(to: &storage) { stream -> [UInt8]? in
+            guard inflateInit2_(stream, MAX_WBITS + 16, ZLIB_VERSION, Int32(MemoryLayout<z_stream>.size)) == Z_OK else { return nil }
+            defer { inflateEnd(stream) }
+            var status = Z_OK
+            let result = bytes.withUnsafeBufferPointer { input in
+                [UInt8](unsafeUninitializedCapacity: size) { output, count in
+                    stream.pointee.next_in = UnsafeMutablePointer(mutating: input.baseAddress)
+                    stream.pointee.avail_in = uInt(input.count)
+                    stream.pointee.next_out = output.baseAddress
+                    stream.pointee.avail_out = uInt(size)
+                    status = inflate(stream, Z_FINISH)
+                    count = Int(stream.pointee.total_out)
+                }
+            }
+            return status == Z_STREAM_END ? result : nil
+        }
+    }
+
     private static func failure(_ status: Int32) -> SlipwayError {
-        SlipwayError(.failed, doing: "compressing the archive", cause: "zlib returned error \(status)")
+        SlipwayError(.failed, doing: "compressing data", cause: "zlib returned error \(status)")
     }
 }

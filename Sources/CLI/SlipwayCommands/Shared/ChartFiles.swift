@@ -1,0 +1,99 @@
+import Addons
+import Assets
+import ClusterModel
+import Crypto
+import Foundation
+import HostFiles
+import SpecFormat
+
+/// Reads the charts that a spec names in `manifests[].chart`.
+struct ChartFiles: Sendable {
+    /// The spec's folder. Local charts must be inside it, for the reason that `SourceFiles` gives.
+    let folder: String
+    let environment: [String: String]
+
+    /// Reads a local chart, or prepares to fetch a remote one. Blocks.
+    func read(_ manifest: ManifestSpec) throws -> ChartSource {
+        let chart = manifest.settings.chart ?? ""
+        let isRemote = manifest.settings.isPulled || chart.contains("://")
+        let files: [String: [UInt8]]? = try isRemote ? nil : local(chart)
+        var hash = SHA256()
+        for (name, bytes) in (files ?? [:]).sorted(by: { $0.key < $1.key }) {
+            hash.update(data: Array("\(name)\0\(bytes.count)\0".utf8))
+            hash.update(data: bytes)
+        }
+        let copy = ChartCopy(manifest, files: files, environment: environment)
+        return ChartSource(digest: isRemote ? "" : hash.finalize().hexadecimal) { try await copy.render($0) }
+    }
+
+    /// Returns the chart's files by the paths that `Helm` expects. Helm gets a copy, because it would follow any link out of the folder.
+    private func local(_ chart: String) throws -> [String: [UInt8]] {
+        let sources = SourceFiles(folder: folder)
+        func refusal(_ cause: String, _ hint: String? = nil) -> SlipwayError {
+            SlipwayError(.usage, doing: "reading \(chart)", cause: cause, hint: hint)
+        }
+        func isFolder(_ path: String) -> Bool { FileSystem().status(path, followsLinks: true)?.isFolder == true }
+        let root = try sources.resolve(chart)
+        guard isFolder(root) else { return [Helm.archive: try sources.bytes(chart, limit: .spec)] }
+        guard FileManager.default.fileExists(atPath: "\(root)/Chart.yaml") else { throw refusal("this folder has no Chart.yaml") }
+        guard root != (try sources.resolve(".")) else {
+            throw refusal("this is the spec's own folder", "give the chart a folder of its own")
+        }
+        var files: [String: [UInt8]] = [:]
+        var (folders, seen, size) = ([""], Set([root]), 0)
+        while let below = folders.popLast() {
+            guard let names = try? FileManager.default.contentsOfDirectory(atPath: "\(root)/\(below)") else {
+                throw refusal("its folder \(TerminalText.quoted(below)) cannot be read")
+            }
+            for name in names where name != ".git" {
+                let path = below + name
+                do {
+                    let real = try sources.resolve("\(chart)/\(path)")
+                    if isFolder(real) {
+                        guard seen.insert(real).inserted else { throw refusal("a link leads to this folder a second time") }
+                        folders.append("\(path)/")
+                        continue
+                    }
+                    let bytes = try sources.bytes("\(chart)/\(path)", limit: .spec)
+                    files["\(Helm.folder)/\(path)"] = bytes
+                    size += bytes.count
+                } catch let error as SlipwayError {
+                    throw refusal("\(TerminalText.clean(path)): \(error.cause)", error.hint)
+                }
+                guard size <= ReadLimit.document.bytes else {
+                    throw refusal("this folder has more than \(ReadLimit.document.rawValue) MiB")
+                }
+            }
+        }
+        return files
+    }
+}
+
+/// A chart's files in memory. A remote chart is fetched at its first rendering.
+private actor ChartCopy {
+    private let manifest: ManifestSpec
+    private let environment: [String: String]
+    private var files: [String: [UInt8]]?
+
+    init(_ manifest: ManifestSpec, files: [String: [UInt8]]?, environment: [String: String]) {
+        self.manifest = manifest
+        self.files = files
+        self.environment = environment
+    }
+
+    func render(_ request: RenderRequest) async throws -> ManifestRenderer.Output {
+        let helm = try Helm(for: manifest.name, environment: environment)
+        defer { helm.removeFiles() }
+        let settings = manifest.settings
+        if files == nil, settings.isPulled {
+            files = [Helm.archive: try await helm.pull(settings)]
+        } else if files == nil {
+            let archive = try await PinnedFile.bytes(settings.chart ?? "", limit: ReadLimit.spec.bytes, environment: environment)
+            files = [Helm.archive: archive]
+        }
+        let chart = try helm.write(files ?? [:])
+        let (first, second) = (try await helm.template(chart, request), try await helm.template(chart, request))
+        let pulled: [UInt8]? = settings.isPulled ? files?[Helm.archive] : nil
+        return ManifestRenderer.Output(first: first, second: second, sha256: pulled.map { SHA256.hash(data: $0).hexadecimal })
+    }
+}

@@ -1,0 +1,112 @@
+import Addons
+import ClusterModel
+import Foundation
+import HostFiles
+import Subprocess
+
+/// Runs `helm` in a private folder, without the user's kubeconfig, repositories or plugins.
+struct Helm: Sendable {
+    /// The name of a packaged chart in the private folder.
+    static let archive = "chart.tgz"
+    /// The name of an unpacked one.
+    static let folder = "chart"
+
+    /// The variables that a download needs. A registry login is used only if the user names its file.
+    private static let inherited: Set<String> = [
+        "PATH", "HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY", "SSL_CERT_FILE", "SSL_CERT_DIR", "HELM_REGISTRY_CONFIG",
+    ]
+    private static let installation = "install Helm 3.16 or later: https://helm.sh/docs/intro/install/"
+
+    private let entry: String
+    private let home: String
+    private let variables: [String: String]
+
+    /// Creates the private folder. Call `removeFiles` afterwards.
+    /// - Parameter entry: The name of the spec's entry, for errors.
+    init(for entry: String, environment: [String: String]) throws {
+        let home = FileManager.default.temporaryDirectory.appendingPathComponent("slipway-helm-\(UUID().uuidString)").path
+        try FileManager.default.createDirectory(atPath: home, withIntermediateDirectories: false, attributes: [.posixPermissions: 0o700])
+        self.entry = entry
+        self.home = home
+        variables = environment.filter { Self.inherited.contains($0.key.uppercased()) }
+            .merging(["HOME": home, "TMPDIR": home, "KUBECONFIG": "/dev/null"]) { $1 }
+    }
+
+    func removeFiles() { try? FileManager.default.removeItem(atPath: home) }
+
+    /// Writes a chart's files, and returns the path to pass to `template`.
+    func write(_ files: [String: [UInt8]]) throws -> String {
+        for (name, bytes) in files {
+            let file = URL(filePath: "\(home)/\(name)")
+            try FileManager.default.createDirectory(at: file.deletingLastPathComponent(), withIntermediateDirectories: true)
+            try Data(bytes).write(to: file)
+        }
+        return "\(home)/\(files[Self.archive] == nil ? Self.folder : Self.archive)"
+    }
+
+    /// Returns the archive of a chart in a repository or registry.
+    /// - Throws: `.unreachable` if the pull fails.
+    func pull(_ settings: ManifestSpec.Settings) async throws -> [UInt8] {
+        let (chart, destination) = (settings.chart ?? "", "\(home)/pulled")
+        try FileManager.default.createDirectory(atPath: destination, withIntermediateDirectories: false)
+        var arguments = ["pull", chart, "--version", settings.version ?? "", "--destination", destination]
+        if let repository = settings.repository { arguments += ["--repo", repository] }
+        // As with container runtimes, a registry on this computer needs no TLS.
+        if chart.firstMatch(of: /^oci:\/\/(localhost|127\.0\.0\.1)[:\/]/) != nil { arguments.append("--plain-http") }
+        let doing = "pulling the chart"
+        _ = try await output(of: arguments, doing: doing, failure: .unreachable)
+        do {
+            let name = try FileManager.default.contentsOfDirectory(atPath: destination).first ?? Self.archive
+            return try UserFile.read("\(destination)/\(name)", limit: .spec)
+        } catch let problem as UserFile.Problem {
+            throw SlipwayError(.invalidSpec, at: Address(.addon, entry), doing: doing, cause: problem.readMessage)
+        }
+    }
+
+    /// Returns the chart's objects as YAML. The values go through standard input, so that they are in no file or argument.
+    func template(_ chart: String, _ request: RenderRequest) async throws -> String {
+        // A chart's schema can refer to any URL or file, which Helm would fetch to validate the values.
+        var arguments = ["template", request.release, chart, "--include-crds", "--skip-schema-validation", "--values", "-"]
+        arguments += ["--namespace", request.namespace ?? "default", "--kube-version", request.kubernetesVersion]
+        arguments += request.apiVersions.map { "--api-versions=\($0)" }
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
+        let json = String(decoding: try encoder.encode(request.values), as: UTF8.self)
+        do {
+            let yaml = JSONText.values(json)?.first ?? json
+            let bytes = try await output(of: arguments, input: Array(yaml.utf8), doing: "rendering the chart", failure: .invalidSpec)
+            return String(decoding: bytes, as: UTF8.self)
+        } catch var error as SlipwayError {
+            error.cause = error.cause.hiding(request.credentials)
+            throw error
+        }
+    }
+
+    private func output(of arguments: [String], input: [UInt8] = [], doing: String, failure: SlipwayError.Code) async throws -> [UInt8] {
+        func refusal(_ code: SlipwayError.Code, _ cause: String, _ hint: String?) -> SlipwayError {
+            SlipwayError(code, at: Address(.addon, entry), doing: doing, cause: cause, hint: hint)
+        }
+        let custom = Dictionary(uniqueKeysWithValues: variables.map { (Environment.Key(stringLiteral: $0.key), $0.value) })
+        do {
+            let result = try await run(
+                .name("helm"), arguments: Arguments(arguments), environment: .custom(custom), input: .array(input),
+                output: .bytes(limit: ManifestRenderer.maximumBytes), error: .string(limit: 1 << 20))
+            guard !result.terminationStatus.isSuccess else { return result.standardOutput }
+            let words = ManifestFiles.errorMessage(in: result.standardError) ?? "no error message, \(result.terminationStatus)"
+            throw refusal(failure, "helm failed: \(TerminalText.clean(words.replacing("\(home)/", with: "")))", Self.hint(for: words))
+        } catch let error as SubprocessError where error.code == .executableNotFound {
+            throw refusal(.invalidSpec, "helm is not installed", Self.installation)
+        } catch let error as SubprocessError where error.code == .outputLimitExceeded {
+            throw refusal(
+                .invalidSpec, "its objects have more than \(ManifestRenderer.maximumBytes >> 20) MiB",
+                "turn off the parts that you don't need in its values")
+        } catch let error as SubprocessError {
+            throw refusal(.failed, "helm could not be run: \(error)", Self.installation)
+        }
+    }
+
+    private static func hint(for message: String) -> String? {
+        if message.contains("unknown flag") { return installation }
+        return message.contains("missing in charts/") ? "fetch its dependencies first: helm dependency build FOLDER" : nil
+    }
+}

@@ -1,0 +1,40 @@
+public import ClusterModel
+
+extension StoredObjects {
+    private static let shownFields = 5
+
+    /// Returns what applying the objects does, without the ones that stay the same.
+    /// - Parameters:
+    ///   - installed: The objects that were applied last, or nil if they are unknown.
+    ///   - isNew: Whether none of the entry has been applied yet.
+    ///   - isUpgrade: Nil after an interrupted run, which may have been the first.
+    public func changes(since installed: StoredObjects?, isNew: Bool, isUpgrade: Bool?) -> [ObjectChange] {
+        let old = Dictionary((installed?.outline ?? []).map { (AddonRecord.Reference($0).identity, $0) }, uniquingKeysWith: { $1 })
+        var changes: [ObjectChange] = []
+        for object in outline where ChartHook(object) == nil {
+            let reference = AddonRecord.Reference(object)
+            guard let before = old[reference.identity] else {
+                changes.append(ObjectChange(reference.title, isNew || installed != nil ? .create : .apply))
+                continue
+            }
+            let hasNewSchema = object.isDefinition && schemas[reference.name] != installed?.schemas[reference.name]
+            guard before != object || hasNewSchema else { continue }
+            let (left, right) = (before.leaves, object.leaves)
+            let paths = Set(left.keys).union(right.keys).filter { left[$0] != right[$0] }.sorted()
+            let fields = (hasNewSchema ? [".spec.versions"] : []) + paths
+            let rest = fields.count > Self.shownFields ? " and \(fields.count - Self.shownFields) more" : ""
+            let detail = TerminalText.clean(fields.prefix(Self.shownFields).joined(separator: ", ") + rest)
+            changes.append(ObjectChange(reference.title, .change, detail: detail.isEmpty ? nil : detail))
+        }
+        for moment in [ChartHook.Moment.before, .after] {
+            for upgrade in isUpgrade.map({ [$0] }) ?? [false, true] {
+                let event = "\(isUpgrade == nil ? "an" : "the") \(upgrade ? "upgrade" : "installation")"
+                for hook in ChartHook.all(in: outline, moment, upgrade: upgrade) {
+                    changes.append(
+                        ObjectChange(hook.object.objectTitle, .hook, detail: "\(moment == .before ? "before" : "after") \(event)"))
+                }
+            }
+        }
+        return changes
+    }
+}
