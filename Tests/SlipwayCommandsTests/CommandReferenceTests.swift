@@ -12,7 +12,7 @@ import Testing
     /// The options of `DrainLimits`, which have a section of their own.
     private static let drainFlags: Set = [
         "--drain-timeout", "--delete-emptydir-data", "--delete-unmanaged-pods", "--delete-volumes", "--delete-custom-objects",
-        "--force-drain", "--skip-pod-wait",
+        "--delete-manifest-data", "--force-drain", "--skip-pod-wait",
     ]
 
     @Test func referenceMatchesTheHelp() throws {

@@ -508,6 +508,11 @@ import Testing
         newer.desired.spec.addons = [AddonSpec(name: AddonSpec.dns)]
         // In real use, manifest files are read before the spec is stored.
         newer.desired.spec.manifests = [ManifestSpec(name: "shop", files: ["shop.yaml"], content: "a: b\n")]
+        var chart = ManifestSpec(name: "web")
+        (chart.settings.chart, chart.settings.repository, chart.settings.version) = ("web", "https://charts.example.com", "1.2.3")
+        (chart.settings.namespace, chart.settings.release, chart.storedVersion) = ("web", "web", ManifestSpec.pendingVersion)
+        (chart.settings.certificatesRevision, chart.settings.secretsRevision) = (1, 1)
+        newer.desired.spec.manifests?.append(chart)
         newer.desired.spec.access.people = [UserSpec(name: "ana")]
         newer.desired.spec.access.groups = [UserSpec(name: "web team")]
         newer.desired.spec.access.oidc = OIDCSpec(

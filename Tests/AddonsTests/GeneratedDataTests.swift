@@ -1,0 +1,60 @@
+import ClusterModel
+import Foundation
+import Testing
+
+@testable import Addons
+
+/// Keeping what a chart generated, for the shapes that real charts give it.
+@Suite struct GeneratedDataTests {
+    /// Renders a Secret twice. Each `@` in its data becomes a word that is unique to the rendering.
+    private func stored(
+        _ data: [String: String], seed: String, values: JSONValue = [:], after previous: StoredObjects? = nil
+    ) throws -> StoredObjects {
+        func secret(_ word: String) -> JSONValue {
+            let encoded = data.mapValues { JSONValue.string($0.replacing("@", with: word).base64Encoded) }
+            return ["apiVersion": "v1", "kind": "Secret", "metadata": ["name": "a"], "data": .object(encoded)]
+        }
+        var rendered = RenderedObjects()
+        (rendered.outline, rendered.secondOutline) = ([secret("\(seed)0first")], [secret("\(seed)0second")])
+        var request = RenderRequest(namespace: nil)
+        request.values = values
+        let inputs = StoredObjects.Inputs(name: "shop", settings: ManifestSpec.Settings(), source: seed, request: request)
+        return try GeneratedData(rendered, from: inputs, after: previous, certificateNames: { _ in nil }).objects()
+    }
+
+    private func data(_ objects: StoredObjects) -> [String: String] {
+        (objects.outline.first?["data"]?.members ?? [:]).compactMapValues { $0.text?.base64Decoded }
+    }
+
+    @Test func onlyTheGeneratedPartOfAFieldIsKept() throws {
+        let old = try stored(["config": "host=a\npassword=@\n", "given": "chosen"], seed: "old")
+        let new = try stored(["config": "host=b\nport=1\npassword=@\n", "copy": "user-@", "given": "x@"], seed: "new", after: old)
+        #expect(data(new) == ["config": "host=b\nport=1\npassword=old0first\n", "copy": "user-old0first", "given": "chosen"])
+    }
+
+    @Test func aValueReplacesWhatWasGenerated() throws {
+        let new = try stored(["password": "chosen"], seed: "new", after: try stored(["password": "@"], seed: "old"))
+        #expect(data(new) == ["password": "chosen"] && new.generated.isEmpty)
+    }
+
+    @Test func aRandomOrderIsNotGeneratedData() {
+        #expect(GeneratedField.all(in: ["args": ["--alpha=1", "--beta"]], comparedWith: ["args": ["--beta", "--alpha=1"]]).isEmpty)
+    }
+
+    @Test func aHashFollowsItsPassword() throws {
+        let old = try stored(["hash": "me:$2a$10$@"], seed: "old", values: ["password": "one"])
+        let same = try stored(["hash": "me:$2a$10$@"], seed: "new", values: ["password": "one", "replicas": 2], after: old)
+        let changed = try stored(["hash": "me:$2a$10$@"], seed: "new", values: ["password": "two"], after: old)
+        #expect(data(same) == data(old) && data(changed) == ["hash": "me:$2a$10$new0first"])
+    }
+
+    /// A second certificate would be signed by a CA that is discarded, and two passwords can't be told apart.
+    @Test(arguments: [
+        (["ca": "-----BEGIN A-----\n@\n-----END A-----"], "more", "-----BEGIN B-----\nb@b\n-----END B-----"),
+        (["config": "a=1@"], "config", "b=2@ a=1@"), (["password": "@1"], "hash", "$2a$10$@"),
+    ]) func dataThatMayNotFitIsRefused(_ before: [String: String], _ key: String, _ added: String) throws {
+        let old = try stored(before, seed: "old")
+        let error = #expect(throws: SlipwayError.self) { try stored(before.merging([key: added]) { $1 }, seed: "new", after: old) }
+        #expect(error?.code == .refused && error?.cause.hasSuffix("Secret a .data.\(key)") == true)
+    }
+}
