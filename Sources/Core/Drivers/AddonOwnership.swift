@@ -64,7 +64,8 @@ public struct AddonOwnership: Sendable {
     }
 
     /// Decides what to do with objects that are no longer part of the add-on. Omits namespaces, the volumes and definitions of
-    /// entries that aren't stored, objects that changed owner, and objects that are still wanted by another add-on or under another API version.
+    /// entries that aren't stored, objects that changed owner, and objects that are still wanted by another add-on or under another API
+    /// version.
     public func leftovers(of references: [AddonRecord.Reference]) async throws -> [Leftover] {
         guard !references.isEmpty else { return [] }
         let wanted = try wanted { _ in true }

@@ -105,7 +105,7 @@ extension Shell {
 
     /// Runs a command that must exit with `code`, and returns all that it printed, with wrapped and indented lines joined.
     @discardableResult
-    func printed(_ arguments: [String], code: Int32 = 0, sourceLocation: SourceLocation = #_sourceLocation) async throws -> String {
+    func transcript(_ arguments: [String], code: Int32 = 0, sourceLocation: SourceLocation = #_sourceLocation) async throws -> String {
         let result = await run(arguments)
         try #require(result.code == code, "\(arguments): \(result)", sourceLocation: sourceLocation)
         return (result.output + result.messages).split(whereSeparator: \.isWhitespace).joined(separator: " ")

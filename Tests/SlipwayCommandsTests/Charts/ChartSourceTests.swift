@@ -25,8 +25,10 @@ import Testing
             let (sum, configSum) = (try await digest(of: "shop.tgz", shell), try await digest(of: "config.json", shell))
             let manifest = """
                 {"schemaVersion":2,\
-                "config":{"mediaType":"application/vnd.cncf.helm.config.v1+json","digest":"sha256:\(configSum)","size":\(config.utf8.count)},\
-                "layers":[{"mediaType":"application/vnd.cncf.helm.chart.content.v1.tar+gzip","digest":"sha256:\(sum)","size":\(archive.count)}]}
+                "config":{"mediaType":"application/vnd.cncf.helm.config.v1+json",\
+                "digest":"sha256:\(configSum)","size":\(config.utf8.count)},\
+                "layers":[{"mediaType":"application/vnd.cncf.helm.chart.content.v1.tar+gzip",\
+                "digest":"sha256:\(sum)","size":\(archive.count)}]}
                 """
             _ = try shell.write(manifest, to: "manifest.json")
             let manifestSum = try await digest(of: "manifest.json", shell)
@@ -44,14 +46,14 @@ import Testing
             let registry = "chart: '\(server.url.replacing("http", with: "oci"))/charts/shop', version: 1.2.3"
             let sources = ["chart: shop.tgz", "chart: '\(server.url)/shop.tgz#sha256=\(sum)'", "\(repository), version: 1.2.3", registry]
             for source in sources {
-                let plan = try await shell.printed(["create", "cluster"] + shell.chartSpec("{name: shop, \(source)}"))
+                let plan = try await shell.transcript(["create", "cluster"] + shell.chartSpec("{name: shop, \(source)}"))
                 #expect(plan.contains("Deployment default/web"), "\(source)")
             }
-            #expect(try await shell.printed(["get", "spec", "demo"]).contains(sum))
+            #expect(try await shell.transcript(["get", "spec", "demo"]).contains(sum))
 
             let pinned = try shell.chartSpec("{name: shop, \(registry), sha256: \(configSum)}")
-            #expect(try await shell.printed(["validate", "spec"] + pinned, code: 77).contains(sum))
-            try await shell.printed(["validate", "spec"] + shell.chartSpec("{name: shop, \(repository), version: 9.9.9}"), code: 69)
+            #expect(try await shell.transcript(["validate", "spec"] + pinned, code: 77).contains(sum))
+            try await shell.transcript(["validate", "spec"] + shell.chartSpec("{name: shop, \(repository), version: 9.9.9}"), code: 69)
             #expect(server.count("/schema.json") == 0)
         }
     }

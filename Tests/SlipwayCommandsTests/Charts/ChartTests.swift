@@ -39,7 +39,7 @@ import Testing
                 """
             let api = "api: '$(slipway.apiHost):$(slipway.apiPort)'"
             var spec = try shell.chartSpec("\(shop("replicas: 2, \(api)")), \(monitors)")
-            var all = try await shell.printed(create + spec)
+            var all = try await shell.transcript(create + spec)
             for words in [
                 "Deployment store/web", "hooks before the installation: Job store/migrate", "CRDs are applied first", "Pod check",
             ] {
@@ -58,26 +58,26 @@ import Testing
 
             // An unchanged chart isn't rendered again, and the printed spec is a spec without changes.
             let bare = shell.withoutPrograms
-            try await bare.printed(update + spec + ["--detailed-exit-code"])
+            try await bare.transcript(update + spec + ["--detailed-exit-code"])
             let stored = await bare.run("get", "spec", "demo").output
-            #expect(try await bare.printed(["replace", "-f", shell.write(stored, to: "stored.yaml")]).contains("no changes"))
+            #expect(try await bare.transcript(["replace", "-f", shell.write(stored, to: "stored.yaml")]).contains("no changes"))
             for change in ["manifests.shop.namespace=other", "manifests.shop.values.replicas=9"] {
-                #expect(try await bare.printed(["set", "cluster", "demo", change], code: 65).contains("already rendered"))
+                #expect(try await bare.transcript(["set", "cluster", "demo", change], code: 65).contains("already rendered"))
             }
 
             spec = try shell.chartSpec("\(shop("replicas: 3, \(api)")), \(monitors)")
             let plan = "\(shell.folder)/demo.plan"
-            let shown = try await shell.printed(["plan", "cluster", "--out", plan] + spec)
+            let shown = try await shell.transcript(["plan", "cluster", "--out", plan] + spec)
             #expect(shown.contains("Deployment store/web: .spec.replicas ") && !shown.contains("Secret store/shop"), "\(shown)")
-            all += try await bare.printed(["apply", plan, "--yes"])
+            all += try await bare.transcript(["apply", plan, "--yes"])
             #expect(shell.clusterObject("Deployment/store/web")?["spec"]?["replicas"] == 3)
             #expect(shell.secretData() == first && authority(shell) == firstAuthority && checksum(shell) == firstChecksum)
 
             // The certificate no longer fits its Service, so only a new one will do.
             let moved = "host: other, service: renamed"
-            let refusal = try await shell.printed(update + shell.chartSpec(shop(moved)), code: 77)
+            let refusal = try await shell.transcript(update + shell.chartSpec(shop(moved)), code: 77)
             #expect(refusal.contains("Secret store/shop .data.tls.crt") && refusal.contains("certificatesRevision"), "\(refusal)")
-            all += try await shell.printed(update + ["--yes"] + shell.chartSpec(shop(moved, fields: ", certificatesRevision: 1")))
+            all += try await shell.transcript(update + ["--yes"] + shell.chartSpec(shop(moved, fields: ", certificatesRevision: 1")))
             let second = shell.secretData()
             #expect(second["password"] == password && second["url"] == "postgres://shop:\(password)@other/shop")
             #expect(second["tls.crt"] != first["tls.crt"] && authority(shell) != firstAuthority && checksum(shell) != firstChecksum)
@@ -92,9 +92,9 @@ import Testing
             for (place, data) in texts { #expect(!forms.contains { data.range(of: $0) != nil }, "a secret is in \(place)") }
 
             let none = try shell.chartSpec("")
-            let preview = try await bare.printed(update + none + ["--delete-manifest-data"])
+            let preview = try await bare.transcript(update + none + ["--delete-manifest-data"])
             #expect(preview.contains("with its data: ") && preview.contains("PersistentVolumeClaim store/data"), "\(preview)")
-            #expect(try await bare.printed(update + none + ["--yes"]).contains("unless you pass --delete-manifest-data"))
+            #expect(try await bare.transcript(update + none + ["--yes"]).contains("unless you pass --delete-manifest-data"))
             #expect(shell.clusterObject("Deployment/store/web") == nil && shell.secretData().isEmpty)
             for key in ["PersistentVolumeClaim/store/data", "CustomResourceDefinition/carts.shop.example.com", "Namespace/store"] {
                 #expect(shell.clusterObject(key) != nil, "\(key)")
@@ -112,18 +112,18 @@ import Testing
             await shell.runFailing(at: "apply Deployment/web", "create", "cluster", "--yes", old[0], old[1])
             let first = shell.secretData()
             try #require(first["password"] != nil && authority(shell) == nil)
-            try await shell.withoutPrograms.printed(create + old)
+            try await shell.withoutPrograms.transcript(create + old)
             let firstAuthority = try #require(authority(shell))
 
-            try await shell.withoutPrograms.printed(["upgrade", "cluster", "demo", "--yes"])
-            try await shell.printed(update + ["--yes"] + shell.chartSpec(shop()))
+            try await shell.withoutPrograms.transcript(["upgrade", "cluster", "demo", "--yes"])
+            try await shell.transcript(update + ["--yes"] + shell.chartSpec(shop()))
             #expect(fact("release", shell) == versions[1].tag)
             #expect(shell.secretData() == first && authority(shell) == firstAuthority)
 
-            try await shell.printed(update + ["--yes"] + shell.chartSpec(shop(fields: ", secretsRevision: 1")))
+            try await shell.transcript(update + ["--yes"] + shell.chartSpec(shop(fields: ", secretsRevision: 1")))
             #expect(shell.secretData()["password"] != first["password"] && authority(shell) != firstAuthority)
 
-            try await shell.printed(update + ["--yes", "--delete-manifest-data"] + shell.chartSpec(""))
+            try await shell.transcript(update + ["--yes", "--delete-manifest-data"] + shell.chartSpec(""))
             #expect(shell.clusterObject("PersistentVolumeClaim/store/data") == nil)
             #expect(shell.clusterObject("CustomResourceDefinition/carts.shop.example.com") == nil)
         }
@@ -142,16 +142,16 @@ import Testing
         }
         try await Shell.with { shell in
             let shell = try shell.withChart(files)
-            try await shell.printed(create + shell.chartSpec("{name: shop, chart: shop}"))
-            let state = try await shell.printed(["state", "pull", "demo"])
+            try await shell.transcript(create + shell.chartSpec("{name: shop, chart: shop}"))
+            let state = try await shell.transcript(["state", "pull", "demo"])
             #expect(state.utf8.count < 20_000)
 
             // The backup has to keep the objects although the cluster has dropped them.
             let bare = shell.withoutPrograms
-            try await bare.printed(["backup", "cluster", "demo"])
-            try await bare.printed(update + ["--yes", "--delete-manifest-data"] + shell.chartSpec(""))
-            try await bare.printed(["delete", "cluster", "demo", "--yes"])
-            try await bare.printed(["restore", "cluster", "demo", "--yes"])
+            try await bare.transcript(["backup", "cluster", "demo"])
+            try await bare.transcript(update + ["--yes", "--delete-manifest-data"] + shell.chartSpec(""))
+            try await bare.transcript(["delete", "cluster", "demo", "--yes"])
+            try await bare.transcript(["restore", "cluster", "demo", "--yes"])
             #expect(try await shell.storedRenderings() == 1)
             let versions = shell.clusterObject("CustomResourceDefinition/large.example.com")?["spec"]?["versions"]
             let size = versions?.elements.first?["schema"]?["description"]?.text?.utf8.count

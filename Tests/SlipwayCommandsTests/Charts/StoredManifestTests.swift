@@ -14,19 +14,19 @@ import Testing
         try await Shell.with { shell in
             let entries = "{name: shop, namespace: store, content: '\(Self.secret)'}, {name: plain, content: '\(Self.plain)'}"
             let spec = try shell.chartSpec(entries)
-            try await shell.printed(["rehearse", "cluster"] + spec)
-            try await shell.printed(["create", "cluster"] + spec)
-            #expect(try await shell.printed(["update", "cluster", "demo", "--yes"], code: 65).contains("storedVersion"))
-            try await shell.printed(["create", "cluster", "--yes"] + spec)
-            let stored = try await shell.printed(["get", "spec", "demo"])
+            try await shell.transcript(["rehearse", "cluster"] + spec)
+            try await shell.transcript(["create", "cluster"] + spec)
+            #expect(try await shell.transcript(["update", "cluster", "demo", "--yes"], code: 65).contains("storedVersion"))
+            try await shell.transcript(["create", "cluster", "--yes"] + spec)
+            let stored = try await shell.transcript(["get", "spec", "demo"])
             #expect(stored.contains("kind: ConfigMap") && !stored.contains("kind: Secret"))
 
             try shell.remove("state/demo/secrets.enc")
-            try await shell.printed(["update", "cluster", "demo", "--recover", "--yes"])
+            try await shell.transcript(["update", "cluster", "demo", "--recover", "--yes"])
             let other = "\(shell.folder)/other"
-            try await shell.printed(["state", "move", "demo", "--to", other])
+            try await shell.transcript(["state", "move", "demo", "--to", other])
             shell.simulator.network(try shell.uid) { $0.objects["Secret/store/shop"] = nil }
-            try await shell.printed(["update", "cluster", "demo", "--state", other, "--yes"])
+            try await shell.transcript(["update", "cluster", "demo", "--state", other, "--yes"])
             #expect(shell.secretData() == ["password": Self.password])
         }
     }
@@ -48,7 +48,7 @@ import Testing
             for (text, code) in [(Self.plain, Int32(0)), (Self.secret, 65)] {
                 _ = try shell.write(text, to: "objects.yaml")
                 let spec = try shell.write(UsageTests.spec + "  manifests: [{name: m, files: [../objects.yaml]}]\n", to: "inner/demo.yaml")
-                #expect(try await shell.printed(["validate", "spec", spec], code: code).contains("outside the spec's folder"))
+                #expect(try await shell.transcript(["validate", "spec", spec], code: code).contains("outside the spec's folder"))
             }
         }
     }
@@ -67,7 +67,7 @@ import Testing
             try FileManager.default.createDirectory(atPath: "\(shell.folder)/linked", withIntermediateDirectories: false)
             try FileManager.default.createSymbolicLink(atPath: "\(shell.folder)/linked/Chart.yaml", withDestinationPath: #filePath)
             let spec = try shell.chartSpec("{name: shop, \(fields.replacing("PASSWORD", with: Self.password))}")
-            let text = try await shell.printed(["validate", "spec"] + spec, code: 65)
+            let text = try await shell.transcript(["validate", "spec"] + spec, code: 65)
             #expect(text.contains(words) && !text.contains(Self.password), "\(text)")
         }
     }

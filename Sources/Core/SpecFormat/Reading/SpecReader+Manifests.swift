@@ -23,7 +23,7 @@ extension SpecReader {
             if written.isStored {
                 refuse(
                     ["files", "content", "values", "valuesFiles"], in: path, "storedVersion stands for objects that are already rendered",
-                    "make the change in the spec that the entry came from; or leave storedVersion out, and give all of its values or objects"
+                    "change the spec that the entry came from; or leave storedVersion out, and give all values or objects"
                 )
             } else if written.settings.chart != nil {
                 refuse(["files", "content"], in: path, "the entry also has a chart", "give the chart an entry of its own")

@@ -6,8 +6,8 @@ extension Addon {
     /// The annotation on objects that stay when they leave a stored entry, unless the user allows the loss of their data.
     public static let keepAnnotation = "slipway.dev/keep"
 
-    /// Returns the digest for the add-on's record without loading its objects, or nil unless they are stored. It includes the API's address,
-    /// which the objects may contain, and which changes when a deleted cluster is restored.
+    /// Returns the digest for the add-on's record without loading its objects, or nil unless they are stored. It includes the API's
+    /// address, which the objects may contain, and which changes when a deleted cluster is restored.
     public func storedDigest(_ input: AddonInput) -> String? {
         stored?.objectsID.map { id in input.apiHost.map { "\(id)@\($0)" } ?? id }
     }
