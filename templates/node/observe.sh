@@ -176,6 +176,7 @@ check_binaries() {
         if [ -z "$number" ]; then upstream=kubernetes folder=/opt/slipway/bin; fi
         for binary in $binaries; do
             [ "${binary%/*}" = "$upstream" ] || continue
+            [ "$binary" != kubernetes/kube-proxy ] || is_delivered /etc/systemd/system/kube-proxy.service || continue
             path=$folder/${binary#*/}
             case $replaced in
             *"$path "*) ;;

@@ -33,8 +33,8 @@ extension MachineDriver {
         try await check(version, staged: staged, on: machine, state: state)
         if beginsUpgrade {
             try await login.run(
-                NodeBinaries.retirementScript(for: role), on: machine, state: state, doing: "stopping the previous release",
-                timeout: .seconds(120))
+                NodeBinaries.retirementScript(for: role, kubeProxy: state.desired.spec.network.runsKubeProxy), on: machine, state: state,
+                doing: "stopping the previous release", timeout: .seconds(120))
             try await context.record(.machineUpgrading(name: machine))
         }
         if !staged.isEmpty {

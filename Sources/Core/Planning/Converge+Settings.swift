@@ -4,7 +4,9 @@ import ClusterModel
 /// Orders changes of the user's settings and of component versions, so that a bad one reaches a single machine.
 extension Converge {
     func settingsChange(of machine: MachineSituation) -> SettingsChange? {
-        SettingsChange(on: machine.facts, to: NodeSettings(of: machine.design, in: input.desired.spec), role: machine.design.role)
+        SettingsChange(
+            on: machine.facts, to: NodeSettings(of: machine.design, in: input.desired.spec), role: machine.design.role,
+            nodeServices: input.desired.spec.network.nodeServices)
     }
 
     /// Makes workers wait for the control plane, whose nodes change one at a time, and then for one worker of their pool. Call it after all

@@ -215,16 +215,17 @@ struct Converge {
         guard !changedInPlace.contains(design.name) else { return }
         let route = routes[design.name]
         let before = (prepared[design.name] ?? []) + apiReady + [manifests, route].compactMap { $0 }
+        let network = input.desired.spec.network
         let started: Bool
         if let runtime = runtimes[design.name] {
             let count = builder.steps.count
             // Start kubelet in parallel with the API servers, because some releases spend their first five seconds searching for Docker.
             // The proxy doesn't wait for kubelet, because after a reboot kubelet waits for the proxy.
             start([.kubelet], part: "kubelet", on: machine, after: runtime + [route, formed].compactMap { $0 })
-            start([.proxy], part: "proxy", on: machine, after: before + runtime)
+            if network.runsKubeProxy { start([.proxy], part: "proxy", on: machine, after: before + runtime) }
             started = builder.steps.count > count
         } else {
-            started = start(NodeService.node, part: "node", on: machine, after: before) != nil
+            started = start(network.nodeServices, part: "node", on: machine, after: before) != nil
         }
         let wanted = input.desiredNode(of: design)
         let node = input.seen.nodes[design.name]

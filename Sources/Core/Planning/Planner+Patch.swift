@@ -130,7 +130,7 @@ private struct Patch {
         func add(_ address: Address, _ action: Action, guards: [Guard] = []) {
             last = builder.add(address, action, after: [last], guards: guards, reason: reason)
         }
-        let services = (machine.role == .controlPlane ? NodeService.controlPlane : []) + NodeService.node
+        let services = (machine.role == .controlPlane ? NodeService.controlPlane : []) + input.desired.spec.network.nodeServices
         if updates == nil { add(host, .machine(.connect)) }
         if machine.isNode {
             let guards: [Guard] = interrupted.contains(machine.name) ? [] : [.poolAvailable(pool: machine.pool, least: othersInPool)]

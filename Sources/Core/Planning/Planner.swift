@@ -174,6 +174,10 @@ public enum Planner {
             let names = [old, new].map { ($0.network.provider ?? .bridge).rawValue }
             throw refuse("spec.network.provider", names[0], names[1])
         }
+        // A switch would cut off Services, or leave kube-proxy's stale rules on running nodes.
+        if old.network.runsKubeProxy != new.network.runsKubeProxy {
+            throw refuse("spec.network.kubeProxy", "\(old.network.runsKubeProxy)", "\(new.network.runsKubeProxy)")
+        }
         try EvenControlPlane.check(desired, existing: max(old.controlPlane.count, state.machines.controlPlane.count))
         try UpgradeRules.check(state, desired: desired)
         try checkIssuer(state, desired: desired)

@@ -181,7 +181,8 @@ public enum Validation {
                     problems.append(unseen(Address(.service, entry.name), of: entry))
                     continue
                 }
-                let wanted = (entry.role == .controlPlane ? NodeService.controlPlane.filter { $0 != .etcd } : []) + NodeService.node
+                let own: [NodeService] = entry.role == .controlPlane ? NodeService.controlPlane.filter { $0 != .etcd } : []
+                let wanted = own + desired.spec.network.nodeServices
                 for service in wanted where facts.services[service] != "active" {
                     let address = Address(.service, "\(entry.name)/\(service.rawValue)")
                     if service == .apiAddress, observation.cloud.endpointMachines != nil {

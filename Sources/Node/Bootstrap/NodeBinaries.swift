@@ -8,18 +8,23 @@ public struct NodeBinaries: Sendable {
 
     /// - Throws: `.usage` for a release that isn't supported.
     public init(for role: MachineRole, _ version: KubernetesVersion, of spec: ClusterSpec) throws {
-        self.init(for: role, version, companions: try spec.companions(for: version), ecr: spec.pullsFromECR)
+        self.init(
+            for: role, version, companions: try spec.companions(for: version), ecr: spec.pullsFromECR, kubeProxy: spec.network.runsKubeProxy
+        )
     }
 
-    /// - Parameter ecr: whether the cluster pulls from ECR.
-    init(for role: MachineRole, _ version: KubernetesVersion, companions: ComponentVersions?, ecr: Bool) {
+    /// - Parameters:
+    ///   - ecr: whether the cluster pulls from ECR.
+    ///   - kubeProxy: whether the cluster runs kube-proxy.
+    init(for role: MachineRole, _ version: KubernetesVersion, companions: ComponentVersions?, ecr: Bool, kubeProxy: Bool = true) {
         self.version = version
         guard role.isNodeRole else {
             all = []
             return
         }
         func binaries(_ upstream: Upstream, _ version: String) -> [NodeBinary] {
-            Self.names(from: upstream, for: role).map { NodeBinary(upstream, version, $0) }
+            let names = Self.names(from: upstream, for: role).filter { kubeProxy || $0 != KubernetesBinary.proxy.rawValue }
+            return names.map { NodeBinary(upstream, version, $0) }
         }
         let others: [(upstream: Upstream, version: ComponentVersion?)] = [
             (.cniPlugins, companions?.cniPlugins), (.containerd, companions?.containerd), (.crictl, companions?.crictl),
@@ -80,8 +85,9 @@ public struct NodeBinaries: Sendable {
 
     /// Returns a script to run before the Kubernetes binaries are replaced. It disables their units and removes the version file, so that
     /// not even a reboot runs a mix of two releases and neither appears fully installed.
-    public static func retirementScript(for role: MachineRole) -> String {
-        let services: [NodeService] = (role == .controlPlane ? [.apiserver, .controllerManager, .scheduler] : []) + [.proxy, .kubelet]
+    public static func retirementScript(for role: MachineRole, kubeProxy: Bool = true) -> String {
+        var services: [NodeService] = role == .controlPlane ? [.apiserver, .controllerManager, .scheduler] : []
+        services += kubeProxy ? [.proxy, .kubelet] : [.kubelet]
         let units = services.map(\.unit).joined(separator: " ")
         // A failed unit would count as unhealthy rather than stopped, and the delivery of its new files would wait for it.
         return """

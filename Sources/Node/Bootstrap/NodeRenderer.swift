@@ -26,7 +26,7 @@ struct NodeRenderer {
     var isControlPlane: Bool { input.role == .controlPlane }
     private var services: [NodeService] {
         let controlPlaneNode = NodeService.controlPlane.filter { $0 != .apiAddress || input.sharesAPIAddress }
-        return (isControlPlane ? controlPlaneNode : []) + NodeService.node
+        return (isControlPlane ? controlPlaneNode : []) + input.network.nodeServices
     }
 
     /// Renders the content, leaving the digest empty.

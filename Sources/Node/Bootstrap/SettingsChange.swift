@@ -9,16 +9,18 @@ public struct SettingsChange: Sendable {
     private let old: [String: String]
     private let new: [String: String]
     private let wanted: NodeSettings
-    private let role: MachineRole
+    /// The machine's services, in start order.
+    private let all: [NodeService]
     /// The names of the settings that differ, sorted.
     private let names: [String]
 
     /// Returns nil if nothing differs, or if the machine has never had a complete delivery.
-    public init?(on facts: HostFacts?, to wanted: NodeSettings, role: MachineRole) {
+    public init?(on facts: HostFacts?, to wanted: NodeSettings, role: MachineRole, nodeServices: [NodeService] = NodeService.node) {
         guard let facts, facts.specDigest != nil else { return nil }
         let (old, new) = (facts.settings ?? [:], wanted.summary)
         guard old != new else { return nil }
-        (self.old, self.new, self.wanted, self.role) = (old, new, wanted, role)
+        (self.old, self.new, self.wanted) = (old, new, wanted)
+        all = (role == .controlPlane ? NodeService.controlPlane : []) + nodeServices
         names = Set(old.keys).union(new.keys).filter { old[$0] != new[$0] }.sorted()
     }
 
@@ -44,7 +46,6 @@ public struct SettingsChange: Sendable {
 
     /// The services that restart, in start order.
     public var restarts: [NodeService] {
-        let all = (role == .controlPlane ? NodeService.controlPlane : []) + NodeService.node
         let affected = Set(names.flatMap(services))
         return all.filter(affected.contains)
     }

@@ -281,7 +281,7 @@ enum MachineScript {
             machine.start(words(script, after: "systemctl start --no-block"), &etcd, moment)
             return success("")
         }
-        if script == NodeBinaries.retirementScript(for: machine.record.role) {
+        if [true, false].contains(where: { script == NodeBinaries.retirementScript(for: machine.record.role, kubeProxy: $0) }) {
             let units = words(script, after: "--quiet")
             for unit in units { machine.stop(unit) }
             machine.enabled = machine.enabled.filter { !units.contains($0.unit) }

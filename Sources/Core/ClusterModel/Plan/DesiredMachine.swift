@@ -86,7 +86,7 @@ public enum NodeService: String, Codable, Sendable, CaseIterable {
     /// The systemd unit.
     public var unit: String { "\(rawValue).\(self == .etcdBackup ? "timer" : "service")" }
 
-    /// The services of every node, in start order.
+    /// The services that any node may have, in start order. `NetworkSpec.nodeServices` has those of a cluster.
     public static let node: [NodeService] = [.podBridge, .containerd, .proxy, .kubelet]
     /// The additional services of a control plane node, in start order.
     public static let controlPlane: [NodeService] = [.etcd, .apiserver, .apiAddress, .controllerManager, .scheduler, .etcdBackup]

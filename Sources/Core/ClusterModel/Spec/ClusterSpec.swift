@@ -445,6 +445,8 @@ public struct NetworkSpec: Codable, Sendable, Hashable {
     /// Whether machines and pods can reach addresses outside the cluster. Nil until `create` has resolved it, and for clusters that predate
     /// this field, whose pods have no egress.
     public var egress: Bool?
+    /// False if the user's pod network implements Services in place of kube-proxy.
+    public var kubeProxy: Bool?
 
     /// Whether Slipway provides the pod network, as opposed to the user.
     public var connectsPods: Bool { provider != .other }

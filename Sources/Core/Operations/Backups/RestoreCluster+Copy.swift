@@ -82,7 +82,7 @@ extension RestoreCluster {
             [
                 ("cloud.provider", spec.cloud.provider.rawValue), ("kubernetesVersion", spec.kubernetesVersion?.description ?? ""),
                 ("network.podCIDR", "\(spec.network.podCIDR)"), ("network.serviceCIDR", "\(spec.network.serviceCIDR)"),
-                ("network.provider", (spec.network.provider ?? .bridge).rawValue),
+                ("network.provider", (spec.network.provider ?? .bridge).rawValue), ("network.kubeProxy", "\(spec.network.runsKubeProxy)"),
             ]
         }
         guard let (old, new) = zip(fixed(original.spec), fixed(copy.spec)).first(where: { $0.value != $1.value }) else { return copy }

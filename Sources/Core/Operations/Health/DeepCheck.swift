@@ -142,7 +142,7 @@ struct DeepCheck: Sendable {
         guard let service, try await reaches(service) else {
             return Problem(
                 Address(.node, client), "it reaches a test pod on \(pod.node) directly, but not through its Service",
-                "restart kube-proxy: slipway ssh \(state.name) \(client) -- systemctl restart kube-proxy")
+                state.serviceAdvice(on: client))
         }
         let health = DNSProbe.health(from: lookup.text, errors: lookup.errorText, expected: service)
         guard dns != nil, health.status != .ready else { return nil }

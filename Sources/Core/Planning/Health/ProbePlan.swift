@@ -40,7 +40,7 @@ public enum ProbePlan {
             defer { probes[machine.name] = probe }
             guard networked.contains(machine.name) else { continue }
             probe.apiService = spec.network.apiServiceAddress
-            probe.proxy = machine.address
+            probe.proxy = spec.network.runsKubeProxy ? machine.address : nil
             probe.dnsService = hasDNS ? spec.dnsAddress : nil
             guard spec.network.connectsPods else { continue }
             probe.source = machine.podCIDR.address(at: 1)
@@ -74,9 +74,10 @@ extension Observation {
     /// Returns the machines with no observed problems. Testing the network of the others would only repeat their problems.
     public func networkedMachines(of state: ClusterState) -> Set<String> {
         guard cluster.api.status == .ready else { return [] }
+        let services = state.desired.spec.network.nodeServices
         let nodes = cluster.nodes.filter { node in
             guard node.isServing, let machine = state.machines[node.name], let facts = hosts[node.name]?.facts else { return false }
-            return cloud.routes["\(machine.podCIDR)"] == node.name && NodeService.node.allSatisfy { facts.services[$0] == "active" }
+            return cloud.routes["\(machine.podCIDR)"] == node.name && services.allSatisfy { facts.services[$0] == "active" }
         }
         return Set(nodes.map(\.name))
     }

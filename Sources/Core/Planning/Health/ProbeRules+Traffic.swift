@@ -69,7 +69,7 @@ extension ProbeRules {
 
         // Restarting a kube-proxy that has lost its permissions doesn't help. The condition `controllers` reports that.
         for (machine, result) in results where probes.api?.missingPermissions[.proxy] == nil {
-            let remedy = "restart kube-proxy: \(ssh(machine, "systemctl restart kube-proxy"))"
+            let remedy = state.serviceAdvice(on: machine)
             let missesAServer = Set(result.apiServers.values).count > 1
             if !result.reachesService, !missesAServer {
                 report(machine, "its pods can't reach Services: the kubernetes Service doesn't answer there", remedy)

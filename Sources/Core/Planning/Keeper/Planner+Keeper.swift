@@ -105,7 +105,8 @@ extension Planner {
         for name in machines where input.seen.nodes[name]?.isReady != true {
             let address = Address(.service, "\(name)/node")
             let stopped = builder.add(address, .machine(.stopServices(services: [.kubelet, .containerd])), reason: reason)
-            builder.add(address, .machine(.startServices(services: NodeService.node)), after: [stopped], reason: reason)
+            builder.add(
+                address, .machine(.startServices(services: input.desired.spec.network.nodeServices)), after: [stopped], reason: reason)
         }
         return Plan(intent: .repair, cluster: input.state.identity, steps: builder.steps)
     }

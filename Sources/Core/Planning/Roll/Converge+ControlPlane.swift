@@ -85,7 +85,8 @@ extension Converge {
             service("controllers"), .machine(.startServices(services: [.controllerManager, .scheduler, .etcdBackup])), after: [api],
             reason: active)
         let started = builder.add(
-            service("node"), .machine(.startServices(services: NodeService.node)), after: [api, route], reason: active)
+            service("node"), .machine(.startServices(services: input.desired.spec.network.nodeServices)), after: [api, route],
+            reason: active)
         let admitted = builder.add(
             node, .cluster(.admitNode(design: input.desiredNode(of: design))), after: [started], reason: Reason("node", new: "admitted"))
         return builder.add(

@@ -74,7 +74,10 @@ extension Converge {
             before = [builder.add(node, .cluster(.drainNode(options: options)), after: before, reason: reason)]
             var services = stoppable(services, on: change.machine)
             // The machine keeps running, so stop the services that a shutdown would have stopped.
-            if change.instanceType == nil { services += [.proxy, .containerd] + (isControlPlane ? [.etcdBackup, .etcd] : []) }
+            if change.instanceType == nil {
+                if input.desired.spec.network.runsKubeProxy { services.append(.proxy) }
+                services += [.containerd] + (isControlPlane ? [.etcdBackup, .etcd] : [])
+            }
             if !services.isEmpty {
                 before = [
                     builder.add(
@@ -101,7 +104,7 @@ extension Converge {
         let delivered =
             try deliver(MachineSituation(design, input: input), after: before)
             ?? [builder.add(Address(.host, name), .machine(.connect), after: before, reason: Reason("login", new: "verified"))]
-        let all = (isControlPlane ? NodeService.controlPlane : []) + NodeService.node
+        let all = (isControlPlane ? NodeService.controlPlane : []) + input.desired.spec.network.nodeServices
         let active = builder.add(
             Address(.service, "\(name)/start"), .machine(.startServices(services: all)), after: delivered,
             reason: Reason("services", old: "inactive", new: "active"))

@@ -228,6 +228,7 @@ extension NetworkSpec {
         SpecField(
             "egress", \.egress, .flag, without: "true if the cloud supports it, resolved at create", isKept: true,
             "Whether machines and pods can reach outside the cluster. Absent: true if the cloud supports it, resolved once at create."),
+        SpecField("kubeProxy", \.kubeProxy, .flag, "Whether nodes run kube-proxy. Only provider none can do without. Default: true."),
     ]
 }
 

@@ -14,6 +14,7 @@ extension SpecRules {
                 FieldPath.network.field("provider"), "no node becomes ready until you install a pod network",
                 "add one to manifests, or leave provider out to use Slipway's")
         }
+        if !network.runsKubeProxy { checkWithoutKubeProxy() }
         if !Self.servicePrefixes.contains(network.serviceCIDR.prefix) {
             let isSmall = network.serviceCIDR.prefix > Self.servicePrefixes.upperBound
             error(
@@ -35,6 +36,23 @@ extension SpecRules {
                     path, "the range for \(one.what), \(one.range), overlaps the one for \(other.what), \(other.range)",
                     "ranges that have no address in common", related: [one.path, other.path])
             }
+        }
+    }
+
+    private mutating func checkWithoutKubeProxy() {
+        let path = FieldPath.network.field("kubeProxy")
+        if spec.network.connectsPods {
+            error(
+                path, "Slipway's pod network needs kube-proxy for Services",
+                "leave kubeProxy out, or set provider: none and install a network that replaces kube-proxy")
+        } else if let name = spec.manifests?.map(\.name).first(where: ["calico", "flannel"].contains) {
+            // The user's own manifests may have these names too.
+            warning(path, "by default, \(name) needs kube-proxy to start", "leave kubeProxy out, unless you have configured a replacement")
+        }
+        if spec.components?.kubeProxy?.flags?.isEmpty == false {
+            error(
+                FieldPath.components.field("kubeProxy").field("flags"), "kube-proxy doesn't run, because network.kubeProxy is false",
+                "leave its flags out", related: [path])
         }
     }
 

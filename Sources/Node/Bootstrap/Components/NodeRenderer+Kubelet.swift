@@ -49,10 +49,12 @@ extension NodeRenderer {
         ]
         if input.network.connectsPods { values += [("BRIDGE", PodBridge.name), ("BRIDGE_IP", input.bridgeAddress.description)] }
         let (host, port) = gateTarget
+        // The replacement for kube-proxy runs in pods, so kubelet can't wait for Services. A file that always exists opens the gate.
+        let passed = input.network.runsKubeProxy ? NodePaths.gatePassed : "/dev/null"
         values += [
             ("API_HOST", host), ("API_PORT", String(port)),
             ("SERVICE_IP", input.network.apiServiceAddress.description), ("GATE_SECONDS", "60"),
-            ("GATE_PASSED", NodePaths.gatePassed), ("GATE_KNOWN", NodePaths.gateKnown),
+            ("GATE_PASSED", passed), ("GATE_KNOWN", NodePaths.gateKnown),
         ]
         if input.network.egress == true {
             values += [("EGRESS_FROM", "\(input.podCIDR)"), ("EGRESS_WITHIN", "\(input.network.podCIDR)")]

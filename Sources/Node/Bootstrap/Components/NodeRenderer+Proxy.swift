@@ -6,9 +6,13 @@ extension NodeRenderer {
         let kubeconfig = "\(NodePaths.kubernetes)/kube-proxy.kubeconfig"
         let configuration = "\(NodePaths.kubernetes)/kube-proxy.yaml"
         let certificate = "\(NodePaths.pki)/kube-proxy"
-        try addCertificate(
-            certificate, CertificateRequest(name: "kube-proxy", authority: .kubernetes, commonName: "system:kube-proxy", usages: [.client]),
-            users: [.proxy])
+        let request = CertificateRequest(name: "kube-proxy", authority: .kubernetes, commonName: "system:kube-proxy", usages: [.client])
+        guard input.network.runsKubeProxy else {
+            // On hosts, a worker's API proxy checks the API servers with this certificate. It reads the files for each connection.
+            if input.provider.traits.usesExistingHosts, !isControlPlane { try addCertificate(certificate, request, users: []) }
+            return
+        }
+        try addCertificate(certificate, request, users: [.proxy])
         try addKubeconfig(
             kubeconfig, server: "https://\(input.apiHost):\(NodePorts.api)", certificate: certificate + ".crt", key: certificate + ".key",
             part: .pool, effect: .restart([.proxy]))

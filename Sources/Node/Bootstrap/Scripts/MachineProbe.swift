@@ -23,10 +23,11 @@ public struct MachineProbe: Sendable {
     public var podPrefix: Int?
     public var mtu: Int?
     public var peers: [Peer] = []
+    /// The address of the `kubernetes` Service. If it is set, kubelet and containerd are tested too.
     public var apiService: IPv4Address?
     /// The addresses of that Service's endpoints, by machine.
     public var apiServers: [String: IPv4Address] = [:]
-    /// The address that kube-proxy listens on. If it is set, kubelet and containerd are tested too.
+    /// The address that kube-proxy listens on.
     public var proxy: IPv4Address?
     public var dnsService: IPv4Address?
     /// The addresses of the machine's own DNS pods.
@@ -51,7 +52,7 @@ public struct MachineProbe: Sendable {
             ("SOURCE", source?.description), ("MTU", mtu?.description),
             ("PEERS", peers.map { ([$0.name] + ([$0.bridge] + $0.pods).map(\.description)).joined(separator: ",") }.joined(separator: " ")),
             ("API_SERVICE", apiService?.description), ("PROXY", proxy.map { "\($0):\(NodePorts.proxyHealth)" }),
-            ("KUBELET", proxy == nil ? nil : "127.0.0.1:\(NodePorts.kubeletHealth)"),
+            ("KUBELET", apiService == nil ? nil : "127.0.0.1:\(NodePorts.kubeletHealth)"),
             ("DNS_PODS", dnsPods.map(\.description).joined(separator: " ")), ("OUTSIDE_DNS", outsideDNS?.description),
             ("DNS_SERVICE", dnsService?.description), ("POD_PREFIX", podPrefix?.description),
             ("API_URL", apiURL), ("FLOATING", floatingAddress?.description), ("WATCHED", Self.watchedUnits),
