@@ -71,7 +71,7 @@ extension DesiredContent {
         return Set(candidates.filter { $0.objects.contains(where: isNetwork) }.map(\.name))
     }
 
-    private static func mountsCNIConfiguration(_ object: JSONValue) -> Bool {
+    public static func mountsCNIConfiguration(_ object: JSONValue) -> Bool {
         guard case .array(let volumes)? = object["spec"]?["template"]?["spec"]?["volumes"] else { return false }
         return volumes.contains { volume in
             if case .string(let path)? = volume["hostPath"]?["path"] { path.hasPrefix("/etc/cni") } else { false }
