@@ -26,7 +26,8 @@ import Testing
 
     private func expectHealthyWithoutKubeProxy(_ harness: Harness) async throws {
         let machines = harness.simulator.with { Array($0.machines.values) }
-        #expect(machines.flatMap { $0.files.keys }.filter { $0.contains("kube-proxy") } == [])
+        let paths: [String] = machines.flatMap { Array($0.files.keys) }
+        #expect(paths.allSatisfy { !$0.contains("kube-proxy") })
         #expect(machines.allSatisfy { $0.services[.proxy] == nil })
         #expect(try await harness.validate() == [:])
         #expect(try await harness.update(yes: false).plan.steps.isEmpty)
@@ -40,6 +41,13 @@ import Testing
             _ = try await StartCluster(harness.context)("demo", yes: true) { _ in }
             _ = try await UpgradeCluster(harness.context)("demo", options: UpgradeCluster.Options(version: Self.new), yes: true) { _ in }
             try await expectHealthyWithoutKubeProxy(harness)
+        }
+    }
+
+    @Test func manifestsAreAppliedBeforeDNS() async throws {
+        try await Harness.with(simulator: Simulator(isIsolated: true, versions: [Self.old])) { harness in
+            let plan = try await harness.create(Self.cluster, yes: false).plan
+            #expect(plan.steps.filter { $0.action.name == .applyAddon }.map(\.address.name) == ["mesh", "dns"])
         }
     }
 

@@ -41,6 +41,7 @@ extension ClusterDriver {
     private func waitForEnd(of hook: JSONValue, state: ClusterState, cluster: any ClusterAccess, context: StepContext) async throws {
         let reference = AddonRecord.Reference(hook)
         let namespace = reference.namespace.isEmpty ? "default" : reference.namespace
+        try await waitForPodNetwork(before: hook, state: state, cluster: cluster, context: context)
         context.progress("waiting for \(reference.title) to finish")
         // A Job with a TTL may be deleted before the next poll sees it finish.
         let hasTTL = hook["spec"]?["ttlSecondsAfterFinished"] != nil

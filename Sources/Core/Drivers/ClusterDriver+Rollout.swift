@@ -16,6 +16,7 @@ extension ClusterDriver {
     func waitUntilServing(_ object: JSONValue, state: ClusterState, cluster: any ClusterAccess, context: StepContext) async throws {
         let reference = AddonRecord.Reference(object)
         guard Rollout.exists(for: reference.kind, isCustom: reference.isCustom) else { return }
+        try await waitForPodNetwork(before: object, state: state, cluster: cluster, context: context)
         let lines = ProgressOnChange(context.progress)
         let name = object["metadata"]?["name"]?.text ?? ""
         let namespace = object["metadata"]?["namespace"]?.text ?? "default"
@@ -46,7 +47,7 @@ extension ClusterDriver {
                 lines.report(rollout.progress)
                 return record.withLock { $0.track(rollout) } ? false : nil
             }
-            if isDone == true { return }
+            if isDone == true { return try await waitForPodNetwork(after: object, state: state, cluster: cluster, context: context) }
             standstill = isDone == nil ? standstill + round : .zero
             guard isDone == nil else { continue }
             pods = try await cluster.explainedPods(namespace: namespace).filter { $0.name.hasPrefix("\(name)-") && !$0.isReady }

@@ -18,16 +18,22 @@ extension Converge {
         let lost = input.observation.cluster.lostObjects ?? [:]
         let resets = input.drain.resetsAddons ?? []
         let edited = (input.observation.cluster.editedObjects ?? [:]).filter { resets.contains($0.key) }
-        let waiting = addons.filter { there[$0.name] != $0.digest || lost[$0.name] != nil || edited[$0.name] != nil }
+        let due = addons.filter { there[$0.name] != $0.digest || lost[$0.name] != nil || edited[$0.name] != nil }
+        // Built-in add-ons wait for a pod network that is among the manifests, so they must not use up the parallelism before it starts.
+        let spec = input.desired.spec
+        func waitsForNetwork(_ addon: DesiredAddon) -> Bool { !spec.network.connectsPods && spec.lists(addon: addon.name) }
+        let waiting = due.filter { !waitsForNetwork($0) } + due.filter(waitsForNetwork)
         var steps: [String: String] = [:]
         for addon in Self.inOrder(waiting, behind: { addon in waiting.filter { addon.needs.contains($0.name) } }) {
             let old =
                 lost[addon.name].map { "without \($0.joined(separator: ", "))" }
                 ?? edited[addon.name].map { "edited " + $0.map { "\($0.title): \($0.summary)" }.joined(separator: "; ") }
+            // The network may be among the loaded images, whose upload can outlast the wait for it.
+            let needs = waitsForNetwork(addon) ? addon.needs.union([Addon.imagesName]) : addon.needs
             steps[addon.name] = builder.add(
                 Address(.addon, addon.name),
                 .cluster(.applyAddon(digest: addon.digest, version: addon.version, resets: resets.contains(addon.name) ? true : nil)),
-                after: after + addon.needs.sorted().compactMap { steps[$0] },
+                after: after + needs.sorted().compactMap { steps[$0] },
                 reason: Reason(
                     "add-on", old: old ?? there[addon.name].map { $0.isEmpty ? "not finished" : short($0) }, new: short(addon.digest)))
         }
