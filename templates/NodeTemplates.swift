@@ -35,6 +35,7 @@ public enum NodeTemplates {
     public static var kubeletUnit: String { Embedded.node_kubelet_service }
     public static var kubeletPrepareScript: String { Embedded.node_kubelet_prepare_sh }
     public static var kubeletSettingsScript: String { Embedded.node_kubelet_settings_sh }
+    public static var localAPINameScript: String { Embedded.node_local_api_name_sh }
     public static var networkGateScript: String { Embedded.node_network_gate_sh }
     public static var observeScript: String { Embedded.node_observe_sh }
     public static var podBridgeUnit: String { Embedded.node_pod_bridge_service }

@@ -23,6 +23,21 @@ import Testing
         #expect(worker.effects(ofChanged: files(worker) + ["/etc/kubernetes/pki/ca.crt"]).restart == [.kubelet])
     }
 
+    /// A load balancer can't route a connection back to its source.
+    @Test func controlPlaneOnAWSResolvesTheAPIToItself() async throws {
+        func unit(_ content: NodeContent) -> String { content.text(at: "\(NodePaths.units)/kubelet.service") }
+        #expect(!unit(try content(.worker, on: .aws)).contains("local-api-name"))
+        #expect(!unit(try content(.controlPlane, on: .aws, kubeProxy: nil)).contains("local-api-name"))
+        let node = try content(.controlPlane, on: .aws)
+        #expect(unit(node).contains(#/ExecStartPre=\S+/slipway-local-api-name[\s\\]+100\.96\.8\.2\n/#))
+        let folder = try TemporaryFolder()
+        defer { folder.remove() }
+        try folder.write("127.0.0.1 localhost", to: "etc/hosts")
+        let script = try #require(node.files.first { $0.path.hasSuffix("/slipway-local-api-name") })
+        for _ in 1...2 { _ = try await Shell.run("SYSTEM_ROOT=\(folder.path)\nset -- api.example\n" + node.text(at: script.path)) }
+        #expect(folder.read("etc/hosts") == "127.0.0.1 localhost\n127.0.0.1 api.example\n")
+    }
+
     @Test func kubeletStartsAfterARebootWithoutServices() async throws {
         let folder = try TemporaryFolder()
         defer { folder.remove() }

@@ -24,6 +24,11 @@ struct NodeRenderer {
 
     var companions: ComponentVersions? { input.companions }
     var isControlPlane: Bool { input.role == .controlPlane }
+    /// Whether the API's name must lead to the machine's own server, for a pod network that can't use the `kubernetes` Service.
+    var resolvesAPILocally: Bool {
+        let hasLoadBalancer = !input.sharesAPIAddress && !input.provider.traits.usesExistingHosts
+        return isControlPlane && hasLoadBalancer && !input.network.runsKubeProxy
+    }
     private var services: [NodeService] {
         let controlPlaneNode = NodeService.controlPlane.filter { $0 != .apiAddress || input.sharesAPIAddress }
         return (isControlPlane ? controlPlaneNode : []) + input.network.nodeServices
@@ -134,7 +139,7 @@ struct NodeRenderer {
             values: values.merging(
                 ["cluster": UnitQuoting.description(input.cluster.name), "hardening": NodeTemplates.hardening.trimmedEnd],
                 uniquingKeysWith: { given, _ in given }),
-            flags: ["controlPlane": isControlPlane, "companions": !gates.isLegacy])
+            flags: ["controlPlane": isControlPlane, "companions": !gates.isLegacy, "resolvesAPILocally": resolvesAPILocally])
     }
 
     /// Returns a unit's `Environment=` lines.

@@ -19,6 +19,7 @@ extension NodeRenderer {
         if !gates.isLegacy { addScript("slipway-kubelet-settings", NodeTemplates.kubeletSettingsScript, effect: .restart([.kubelet])) }
         commands.append(kubeletCommand)
         addScript("slipway-network-gate", NodeTemplates.networkGateScript, effect: .nothing)
+        if resolvesAPILocally { addScript("slipway-local-api-name", NodeTemplates.localAPINameScript, effect: .nothing) }
         addUnit(
             .kubelet, part: .machine,
             try unitText(
@@ -30,6 +31,7 @@ extension NodeRenderer {
                     "environment": environment(kubeletEnvironment),
                     "prepare": UnitQuoting.argument(NodePaths.script("slipway-kubelet-prepare")),
                     "settings": CommandText(NodePaths.script("slipway-kubelet-settings"), NodePaths.kubeletSettings).text,
+                    "localAPIName": CommandText(NodePaths.script("slipway-local-api-name"), input.late.apiAddress).text,
                     "gate": UnitQuoting.argument(NodePaths.script("slipway-network-gate")),
                     "command": kubeletCommand.text,
                 ]))
