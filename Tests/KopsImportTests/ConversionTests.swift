@@ -202,6 +202,13 @@ import Testing
         let network = "{apiVersion: apps/v1, kind: DaemonSet, metadata: {name: net, namespace: kube-system}, spec: {template: \(pod)}}"
         let new = try Sample(cluster: "networking: {cni: {}}", more: [network]).imported()
         #expect(!new.spec.network.connectsPods && new.list("spec.networking.cni") == .carried)
+        #expect(new.spec.network.kubeProxy == nil)
+
+        let off = "kubeProxy: {enabled: false, conntrackMaxPerCore: 1024}"
+        let replacing = try Sample(cluster: "networking: {cni: {}}, \(off)", more: [network]).imported()
+        #expect(replacing.spec.network.kubeProxy == false && replacing.list("spec.kubeProxy.conntrackMaxPerCore") == .lost)
+        let cilium = try Sample(cluster: "networking: {cilium: {}}, \(off)").imported()
+        #expect(cilium.spec.network.runsKubeProxy && cilium.note("spec.networking.cilium").contains("networking.md#cilium"))
     }
 
     @Test func existingSubnetWithoutAZoneGetsTheOneInItsName() throws {

@@ -40,6 +40,7 @@ extension Conversion {
 
     private static let ownNetwork = "Slipway's own network connects the pods, and enforces network policies"
     private static let anotherNetwork = "set network.provider to none before create, and add it to manifests"
+    private static let ciliumGuide = "follow docs/guides/networking.md#cilium before create"
 
     private static let podNetworks: [PodNetwork] = [
         PodNetwork(keys: ["cni", "external"], verdict: .changed("\(ownNetwork). To install your own, \(anotherNetwork)")),
@@ -49,7 +50,7 @@ extension Conversion {
         PodNetwork(keys: ["kubenet", "kopeio", "kindnet", "weave", "kuberouter"], verdict: .changed(ownNetwork)),
         PodNetwork(
             keys: ["cilium"],
-            verdict: .changed("\(ownNetwork), but has no CiliumNetworkPolicy or Hubble. To keep Cilium, \(anotherNetwork)")),
+            verdict: .changed("\(ownNetwork), but has no CiliumNetworkPolicy or Hubble. To keep Cilium, \(ciliumGuide)")),
         PodNetwork(keys: ["amazonvpc"], verdict: .lost("pods get no addresses of the VPC: \(ownNetwork)")),
     ]
 
@@ -59,6 +60,7 @@ extension Conversion {
             if network.keys.contains("cni"), bringsPodNetwork {
                 cluster.spec.network.provider = .other
                 ledger.list(chosen, of: input.cluster, .carried("network.provider is none, with your network in manifests"))
+                convertKubeProxy()
                 return
             }
             if let name = network.manifests {
@@ -71,6 +73,14 @@ extension Conversion {
             return
         }
         choose(Self.ownNetwork, for: "networking")
+    }
+
+    /// Turns kube-proxy off if the old cluster did. Only the user's own network can replace it: Slipway's and the built-in ones need it.
+    private mutating func convertKubeProxy() {
+        let enabled = old["kubeProxy.enabled"]
+        guard enabled.flag == false else { return }
+        cluster.spec.network.kubeProxy = false
+        ledger.record(enabled, .changed("network.kubeProxy is false: give your network the new cluster's API address"))
     }
 
     /// Whether the imported objects install a CNI configuration, as every pod network does.

@@ -74,6 +74,7 @@ struct Conversion {
         Self.validationError { trial in
             trial.spec.kubernetesVersion = cluster.spec.kubernetesVersion ?? SupportedVersions.example
             trial.spec.network.provider = cluster.spec.network.provider
+            trial.spec.network.kubeProxy = cluster.spec.network.kubeProxy
             trial.spec.access.oidc = cluster.spec.access.oidc
             change(&trial)
         }

@@ -128,7 +128,9 @@ enum FieldTable {
         // kops leaves these flags out for 0, which would otherwise mean "no limit".
         Row(empty, when: .int(0), below("spec.kubeAPIServer", "maxRequestsInflight maxMutatingRequestsInflight deleteCollectionWorkers")),
         Row(.carried("kube-proxy runs on every node"), when: .bool(true), ["spec.kubeProxy.enabled"]),
-        Row(.changed("kube-proxy runs on every node, and serves Services and node ports"), when: .bool(false), ["spec.kubeProxy.enabled"]),
+        Row(
+            .changed("kube-proxy runs on every node. For a network that replaces it, follow docs/guides/networking.md before create"),
+            when: .bool(false), ["spec.kubeProxy.enabled"]),
         Row(.changed("the API server can only write its audit log to /var/log/kubernetes/audit.log"), ["spec.kubeAPIServer.auditLogPath"]),
         Row(
             .changed("the components are systemd services, with a share of the machine reserved for them and no limits"),
