@@ -17,7 +17,7 @@ readonly daily_benchmarks=(planning rolls growth validate calls state aws help h
 readonly long_suites=(RollingLongTests RepairTests LegacyKubernetesTests KeeperTests AutoscalerTests OlderVersionTests OrdinaryUserTests HomeLabTests
   SystemdHostTests PackageTests TarballTests CopiedClusterTests AWSMockSelfTests AWSPrivateTests AWSLongTests AWSKeeperTests AWSProofTests
   AWSAddonTests HostsLongTests HostsMaintenanceTests HostsKeeperTests HostsSystemsTests HostsSparesTests FrozenWorkerTests
-  HostsProxyTests NodeSettingsTests ApplicationGuardTests AddonRepairTests VirtualMachineTests SmokeTests)
+  HostsProxyTests NodeSettingsTests ApplicationGuardTests AddonRepairTests ChartTests VirtualMachineTests SmokeTests)
 readonly long_tests='onlyPodOverItsLimitIsKilled|stopAndStartKeepData|deadWorkersPodsAreRescheduled|clusterSurvivesLossOfZone|noRequestFailsDuringUpgrade|validateReportsStoppedEtcd|nodeThatStartsNoPodIsToldFromABrokenPod'
 long_stories="EndToEndTests[.]($(IFS='|' && echo "${long_suites[*]}"))/|$long_tests"
 # The variables that name the images of real programs, which no package provides.
