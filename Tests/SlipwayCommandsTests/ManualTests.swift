@@ -80,9 +80,12 @@ import Testing
                 let run = try await Self.withOfflineShell { shell in
                     try store.write(to: shell.folder)
                     let file = try shell.write("true\n", to: "value")
-                    return await shell.run(["set", "cluster", "demo"] + assignments.map { $0.replacing(/=@.+/, with: "=@\(file)") })
+                    let resolved: [String] = assignments.map { assignment in
+                        Manual.resolvingExample(in: assignment).replacing(/=@[^\/].*/, with: "=@\(file)")
+                    }
+                    return await shell.run(["set", "cluster", "demo"] + resolved)
                 }
-                messages.append(run.code == 0 || run.messages.contains("127.0.0.1:9") ? "" : run.messages)
+                messages.append(run.code == 0 || Manual.reachedDownload(run.messages) ? "" : run.messages)
             }
             #expect(messages.contains(""), "\(change): \(messages)")
         }

@@ -15,8 +15,7 @@ import Testing
         try await Shell.with { shell in
             var shell = shell
             // Block downloads from upstreams.
-            let nowhere = "127.0.0.1:9"
-            shell.environment["HTTPS_PROXY"] = "http://\(nowhere)"
+            shell.environment["HTTPS_PROXY"] = "http://127.0.0.1:9"
             let archive = "\(shell.folder)/image.tar"
             try Data(image.archive()).write(to: URL(filePath: archive))
             let commands = try Manual.commandLines(Manual(page).examples("sh").joined())
@@ -24,8 +23,8 @@ import Testing
             for var words in commands {
                 // Docker isn't available to build the image, so pass an archive.
                 if words.starts(with: ["load", "image"]) { words[3] = archive }
-                let run = await shell.run(words)
-                #expect(run.code == 0 || run.messages.contains(nowhere), "\(words): \(run.messages)")
+                let run = await shell.run(words.map { Manual.resolvingExample(in: $0) })
+                #expect(run.code == 0 || Manual.reachedDownload(run.messages), "\(words): \(run.messages)")
             }
         }
     }

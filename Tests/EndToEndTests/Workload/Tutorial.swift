@@ -56,7 +56,7 @@ struct Tutorial: Sendable {
             openssl req -x509 -newkey rsa:2048 -nodes -days 2 -subj /CN=\(Self.host) -addext subjectAltName=DNS:\(Self.host) \
                 -keyout notes.key -out notes.pem 2>&1
             """)
-        // Only create the Secret. The rest of that example gets the address of a different controller.
+        // Only create the Secret. The rest of that example needs Traefik's chart, which the tests can't download.
         let commands = try Manual.examples("sh", in: TutorialFiles.page, under: "Use it").joined().split(separator: "\n")
         try await run(
             try unwrap(commands.first { $0.contains("create secret tls") }.map(String.init), "no command installs the certificate"))
