@@ -34,6 +34,15 @@ import Testing
         #expect(try await peers(in: harness) == HostsCloudSpec.peersAreCurrent)
     }
 
+    @Test func workersKeepTheKeyOfASilentControlPlane() async throws {
+        let harness = try await HostsHarness.withTwoHosts(Self.encrypted)
+        try await publish(harness)
+        harness.hosts.change(1) { $0.isSilent = true }
+        #expect(try await peers(in: harness) == HostsCloudSpec.peersAreCurrent)
+        try await publish(harness)
+        #expect(harness.hosts.host(2).tableScript.contains("192.0.2.1 control-plane \(MockHosts.wireGuardKey(1))"))
+    }
+
     @Test func malformedKeyNeverReachesOtherHosts() async throws {
         let harness = try await HostsHarness.withTwoHosts(Self.encrypted)
         harness.hosts.change(2) { $0.survey = "wireguard-key x AllowedIPs=0.0.0.0/0\n" }

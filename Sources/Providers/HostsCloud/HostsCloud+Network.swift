@@ -58,7 +58,10 @@ extension HostsCloud {
     /// Returns the reachable hosts whose table is outdated or damaged. An unreachable host is updated by the first run after it returns.
     /// - Returns: each host with its damage, which is empty if the table is outdated.
     private func outdatedHosts(_ table: PeerTable, in cluster: ClusterIdentity) -> [(member: HostInventory.Member, damage: [String])] {
-        routed.compactMap { member in
+        // Only the control plane records the keys of silent hosts. A table without them would cut off hosts that may just be slow.
+        let recordKeepers = inventory.usesWireGuard ? routed.filter { $0.design.role == .controlPlane } : []
+        guard recordKeepers.isEmpty || recordKeepers.contains(where: { (try? surveys[$0.host.address]?.get()) != nil }) else { return [] }
+        return routed.compactMap { member in
             guard claimFile(on: member.host, of: member.design.name, in: cluster) != nil,
                 let survey = try? surveys[member.host.address]?.get()
             else { return nil }
