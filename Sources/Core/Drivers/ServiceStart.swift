@@ -73,13 +73,19 @@ struct ServiceStart {
     /// ready, and waiting for that is cheaper than polling.
     static func joinScript(_ units: String) -> String { "timeout 15 systemctl start \(units) >/dev/null 2>&1\n" }
 
+    /// Gives kubelet up to three seconds' head start, because kube-proxy sleeps for a second or more if its node isn't registered yet.
+    private static let kubeletFirstScript =
+        "systemctl --no-block start \(NodeService.kubelet.unit); "
+        + "for _ in $(seq 30); do \(ServiceHealth.listens(NodePorts.kubeletHealth)) && break; sleep 0.1; done; "
+
     /// Starts the services together, letting systemd order them, and polls until all are healthy.
     private func startTogether(_ services: [NodeService], on machine: String, state: ClusterState, context: StepContext) async throws {
         guard !services.isEmpty else { return }
         let units = services.map(\.unit).joined(separator: " ")
         let names = services.map(\.rawValue).joined(separator: ", ")
         context.progress("starting \(names)")
-        let begin = "systemctl reset-failed \(units) 2>/dev/null; \(Self.startScript(units))"
+        let registersNode = state.machines[machine]?.isNew == true && services.contains(.kubelet) && services.contains(.proxy)
+        let begin = "systemctl reset-failed \(units) 2>/dev/null; \(registersNode ? Self.kubeletFirstScript : "")\(Self.startScript(units))"
         try await login.run(begin, on: machine, state: state, doing: "starting \(names)", timeout: .seconds(60))
         let joining = (services.contains(.kubelet) ? BinaryRecord.firstScript : "") + Self.joinScript(units)
         try await waitUntilHealthy(services, joining: joining, on: machine, state: state, context: context)
@@ -188,7 +194,8 @@ enum ServiceHealth {
             let check = "{ \(script(service)); } >/dev/null 2>&1 || sick=\"$sick \(service.rawValue)\""
             return running ? "systemctl show --property=ActiveState \(service.unit) | grep -q =inactive || \(check)" : check
         }
-        return "for turn in 1 2 3 4 5; do sick=\n\(checks.joined(separator: "\n"))\n[ -n \"$sick\" ] || break\nsleep 0.4\ndone\necho $sick"
+        return
+            "for turn in 1 1 2 2 4 4 6; do sick=\n\(checks.joined(separator: "\n"))\n[ -n \"$sick\" ] || break\nsleep 0.$turn\ndone\necho $sick"
     }
 
     /// Returns the health check for one service. Checks the port first, because frequent systemd queries slow down a starting machine.
@@ -207,7 +214,7 @@ enum ServiceHealth {
         }
     }
 
-    private static func listens(_ port: Int) -> String { "[ -n \"$(ss -Hltn 'sport = :\(port)')\" ]" }
+    fileprivate static func listens(_ port: Int) -> String { "[ -n \"$(ss -Hltn 'sport = :\(port)')\" ]" }
 
     private static func answers(_ port: Int, path: String) -> String {
         "printf 'GET \(path) HTTP/1.0\\r\\n\\r\\n' | socat -T 2 - TCP:127.0.0.1:\(port) 2>/dev/null | head -n 1 | grep -q ' 200 '"
