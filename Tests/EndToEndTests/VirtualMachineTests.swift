@@ -248,9 +248,12 @@ private struct GuestWorker {
         let marker = try await mock.on(.vm, "cat \(Self.stopMarker)")
         #expect(marker == "done")
         try await cluster.expectHealthy(controlPlane: [.cp1], workers: [.vm])
-        // Only kubelet sets this. Without it, systemd would have stopped the container.
-        let message = try await cluster.kubectl("get", "pod", "guest", "-o", "jsonpath={.status.message}")
-        #expect(message.contains("imminent node shutdown"))
+        // Kubelet has to stop the container while it delays the reboot. Under emulation, it may have no time left to tell the API why.
+        let events = try await mock.on(
+            .vm,
+            "journalctl -b -1 -o cat -u containerd -u systemd-logind"
+                + " | grep -oE 'will reboot now|StopContainer for .* returns|System is rebooting' | cut -d ' ' -f 1")
+        #expect(events.contains("will\nStopContainer") && events.hasSuffix("System"))
         try await cluster.kubectl("delete", "pod", "guest", "peer")
     }
 
