@@ -6,12 +6,15 @@ import Testing
 
 /// Keeping what a chart generated, for the shapes that real charts give it.
 @Suite struct GeneratedDataTests {
-    /// Renders a Secret twice. Each `@` in its data becomes a word that is unique to the rendering.
+    /// Renders a Secret twice. Each `@` or `^` in its data becomes a word that is unique to the rendering, and `<TEXT>` becomes Base64.
     private func stored(
         _ data: [String: String], seed: String, values: JSONValue = [:], after previous: StoredObjects? = nil
     ) throws -> StoredObjects {
         func secret(_ word: String) -> JSONValue {
-            let encoded = data.mapValues { JSONValue.string($0.replacing("@", with: word).base64Encoded) }
+            let encoded = data.mapValues { template -> JSONValue in
+                let text = template.replacing("@", with: word).replacing("^", with: String(word.reversed()))
+                return .string(text.replacing(/<(.*)>/) { String($0.1).base64Encoded }.base64Encoded)
+            }
             return ["apiVersion": "v1", "kind": "Secret", "metadata": ["name": "a"], "data": .object(encoded)]
         }
         var rendered = RenderedObjects()
@@ -28,7 +31,7 @@ import Testing
 
     @Test func onlyTheGeneratedPartOfAFieldIsKept() throws {
         let old = try stored(["config": "host=a\npassword=@\n", "given": "chosen"], seed: "old")
-        let new = try stored(["config": "host=b\nport=1\npassword=@\n", "copy": "user-@", "given": "x@"], seed: "new", after: old)
+        let new = try stored(["config": "host=b\nport=1\npassword=@\n", "copy": "user-@", "given": "^"], seed: "new", after: old)
         #expect(data(new) == ["config": "host=b\nport=1\npassword=old0first\n", "copy": "user-old0first", "given": "chosen"])
     }
 
@@ -42,10 +45,37 @@ import Testing
     }
 
     @Test func aHashFollowsItsPassword() throws {
-        let old = try stored(["hash": "me:$2a$10$@"], seed: "old", values: ["password": "one"])
-        let same = try stored(["hash": "me:$2a$10$@"], seed: "new", values: ["password": "one", "replicas": 2], after: old)
-        let changed = try stored(["hash": "me:$2a$10$@"], seed: "new", values: ["password": "two"], after: old)
-        #expect(data(same) == data(old) && data(changed) == ["hash": "me:$2a$10$new0first"])
+        let old = try stored(["hash": "me:$2a$10$@"], seed: "old", values: ["word": "one"])
+        let changed = try stored(["hash": "me:$2a$10$@"], seed: "new", values: ["word": "two"], after: old)
+        #expect(data(changed) == ["hash": "me:$2a$10$new0first"] && changed.warnings.isEmpty)
+    }
+
+    @Test func aHashBesidePasswordsIsKeptWithAWarning() throws {
+        let fields = ["hash": "me:$2a$10$@", "cookie": "^"]
+        let old = try stored(fields, seed: "old", values: ["pass": "one"])
+        let new = try stored(fields, seed: "new", values: ["pass": "one", "replicas": 2], after: old)
+        #expect(data(new) == data(old) && new.warnings.count == 1 && new.warnings.joined().contains("Secret a .data.hash."))
+        #expect(throws: SlipwayError.self) { try stored(fields, seed: "new", values: ["pass": "two"], after: old) }
+    }
+
+    @Test(arguments: ["HOST-^", "^.HOST", "HOST@", "{\"auth\":\"<HOST:@>\"}", "<HOST@>"])
+    func valuesBesideGeneratedDataAreFollowed(_ template: String) throws {
+        func fields(_ host: String) -> [String: String] { ["password": "@", "mixed": template.replacing("HOST", with: host)] }
+        let new = try stored(fields("second"), seed: "new", after: try stored(fields("a"), seed: "old"))
+        let expected = try stored(fields("second"), seed: "old")
+        #expect(data(new) == data(expected) && new.warnings.isEmpty)
+    }
+
+    @Test func aNewFieldGetsTheKeptPasswordOrAWarning() throws {
+        let old = try stored(["password": "@"], seed: "old")
+        let new = try stored(["password": "@", "basic": "<m:@>", "other": "^"], seed: "new", after: old)
+        #expect(data(new)["basic"] == "m:old0first".base64Encoded)
+        #expect(new.warnings.count == 1 && new.warnings.joined().contains(": Secret a .data.other."))
+    }
+
+    @Test func aShortSecretIsGeneratedData() {
+        func secret(_ pin: String) -> JSONValue { ["kind": "Secret", "data": ["pin": .string(pin.base64Encoded)]] }
+        #expect(GeneratedField.all(in: secret("123"), comparedWith: secret("456"))[".data.pin"]?.tokens == ["123"])
     }
 
     /// A second certificate would be signed by a CA that is discarded, and two passwords can't be told apart.

@@ -88,6 +88,7 @@ extension ClusterSession {
             let isNew = isNewCluster || seen.cluster.api.status == .ready && digest == nil
             let changes = wanted.changes(since: installed, isNew: isNew, isUpgrade: isNew ? false : digest == "" ? nil : true)
             plan.steps[index].objects = changes
+            if installed?.inputs != wanted.inputs { plan.warnings += wanted.warnings }
             if changes.contains(where: { $0.title.hasPrefix("CustomResourceDefinition ") }) {
                 notes.append("\(name): its CRDs are applied first, also in upgrades, and stay if the entry is removed.")
             }

@@ -53,7 +53,7 @@ import Testing
 
             let pinned = try shell.chartSpec("{name: shop, \(registry), sha256: \(configSum)}")
             #expect(try await shell.transcript(["validate", "spec"] + pinned, code: 77).contains(sum))
-            try await shell.transcript(["validate", "spec"] + shell.chartSpec("{name: shop, \(repository), version: 9.9.9}"), code: 69)
+            try await shell.transcript(["validate", "spec"] + shell.chartSpec("{name: shop, \(repository), version: 9.9.9}"), code: 65)
             #expect(server.count("/schema.json") == 0)
         }
     }

@@ -129,6 +129,32 @@ import Testing
         }
     }
 
+    @Test func renamedEntryKeepsItsPasswordsAndMistakesAreExplained() async throws {
+        var files = ShopChart.files.filter { $0.key == "Chart.yaml" }
+        files["templates/all.yaml"] = """
+            {{- $password := randAlphaNum 24 }}
+            apiVersion: v1
+            kind: Secret
+            metadata: {name: shop}
+            stringData:
+              password: {{ $password | quote }}
+              digest: {{ print .Values.user $password | sha256sum | quote }}
+              note: {{ .Values.note | default "none" }}
+            """
+        try await Shell.with { shell in
+            let shell = try shell.withChart(files)
+            func spec(_ fields: String) throws -> [String] { try shell.chartSpec("{namespace: store, chart: shop, \(fields)}") }
+            try await shell.transcript(create + spec("name: shop"))
+            let first = shell.secretData()
+            let warned = try await shell.transcript(update + spec("name: shop, values: {user: other}"))
+            #expect(warned.contains("Secret store/shop .data.digest"), "\(warned)")
+            let failed = try await shell.transcript(update + spec("name: shop, values: {note: '*planted'}"), code: 65)
+            #expect(failed.contains("unknown anchor") && !failed.contains("planted"), "\(failed)")
+            try await shell.transcript(update + ["--yes"] + spec("name: renamed, release: shop"))
+            #expect(first["password"] != nil && shell.secretData() == first)
+        }
+    }
+
     @Test func largeChartSurvivesARestore() async throws {
         // Helm accepts no file above 5 MiB.
         var files = ShopChart.files.filter { $0.key == "Chart.yaml" }

@@ -61,6 +61,7 @@ import Testing
         ("chart: shop, repository: 'http://me:PASSWORD@127.0.0.1:9', version: 1.2.3", "stored unencrypted"),
         ("chart: shop, values: {a: $(slipway.nothing)}", "unknown placeholder"), ("content: a, values: {a: PASSWORD}", "with a chart"),
         ("chart: shop, values: {a: PASSWORD}, namespace: A", "not a namespace"), ("chart: shop", "helm.sh/docs/intro/install"),
+        ("chart: shop, values: 'pw: PASSWORD'", "without quotes"), ("chart: bitnami/nginx, version: 1.2.3", "write chart: nginx"),
     ]) func badEntryIsExplained(_ fields: String, _ words: String) async throws {
         try await Shell.with { shell in
             let shell = try shell.withChart().withoutPrograms

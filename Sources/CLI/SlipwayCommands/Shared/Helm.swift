@@ -45,7 +45,7 @@ struct Helm: Sendable {
     }
 
     /// Returns the archive of a chart in a repository or registry.
-    /// - Throws: `.unreachable` if the pull fails.
+    /// - Throws: `.unreachable` if the pull fails, or `.invalidSpec` if the source lacks the chart.
     func pull(_ settings: ManifestSpec.Settings) async throws -> [UInt8] {
         let (chart, destination) = (settings.chart ?? "", "\(home)/pulled")
         try FileManager.default.createDirectory(atPath: destination, withIntermediateDirectories: false)
@@ -54,7 +54,13 @@ struct Helm: Sendable {
         // As with container runtimes, a registry on this computer needs no TLS.
         if chart.firstMatch(of: /^oci:\/\/(localhost|127\.0\.0\.1)[:\/]/) != nil { arguments.append("--plain-http") }
         let doing = "pulling the chart"
-        _ = try await output(of: arguments, doing: doing, failure: .unreachable)
+        do {
+            _ = try await output(of: arguments, doing: doing, failure: .unreachable)
+        } catch let error as SlipwayError where error.cause.contains(" not found in ") || error.cause.hasSuffix(": not found") {
+            throw SlipwayError(
+                .invalidSpec, at: Address(.addon, entry), doing: doing, cause: error.cause,
+                hint: "check the entry's chart and version; the version is the chart's own, not that of its application")
+        }
         do {
             let name = try FileManager.default.contentsOfDirectory(atPath: destination).first ?? Self.archive
             return try UserFile.read("\(destination)/\(name)", limit: .spec)
@@ -77,7 +83,7 @@ struct Helm: Sendable {
             let bytes = try await output(of: arguments, input: Array(yaml.utf8), doing: "rendering the chart", failure: .invalidSpec)
             return String(decoding: bytes, as: UTF8.self)
         } catch var error as SlipwayError {
-            error.cause = error.cause.hiding(request.credentials)
+            error.cause = Self.withoutExcerpts(error.cause.hiding(request.credentials))
             throw error
         }
     }
@@ -105,8 +111,16 @@ struct Helm: Sendable {
         }
     }
 
+    /// Helm's YAML parser quotes pieces of the rendered text, which may be pieces of any value.
+    private static func withoutExcerpts(_ message: String) -> String {
+        guard let start = message.firstRange(of: "yaml: ")?.upperBound else { return message }
+        let rest = String(message[start...]).replacing(/anchor '.*'/, with: "anchor <hidden>").replacing(/`.*`/, with: "<hidden>")
+        return String(message[..<start]) + rest.replacing(/map key: .*/, with: "map key")
+    }
+
     private static func hint(for message: String) -> String? {
         if message.contains("unknown flag") { return installation }
+        if message.contains("unknown anchor") { return "the chart must quote a value that begins with '*'" }
         return message.contains("missing in charts/") ? "fetch its dependencies first: helm dependency build FOLDER" : nil
     }
 }

@@ -52,7 +52,7 @@ private struct ManifestRendering {
         guard !pending.isEmpty else { return entries }
         var previous: [Int: ManifestSpec] = [:]
         for index in pending {
-            guard let old = try previousEntry(named: entries[index].name) else { continue }
+            guard let old = try previousEntry(named: entries[index].name) ?? renamedEntry(entries[index]) else { continue }
             previous[index] = old
             entries[index].objects = old.objects
             let (new, known) = (entries[index].settings, old.settings)
@@ -107,6 +107,19 @@ private struct ManifestRendering {
             return entry
         }
         return nil
+    }
+
+    /// Returns the last rendering of a chart that left the spec, if this entry takes over its objects, and so needs its passwords.
+    private func renamedEntry(_ entry: ManifestSpec) throws -> ManifestSpec? {
+        guard entry.settings.chart != nil else { return nil }
+        let names = Set(entries.map(\.name))
+        func namespace(_ chart: ManifestSpec) -> String { chart.settings.namespace ?? "default" }
+        func release(_ chart: ManifestSpec) -> String { chart.settings.release ?? chart.name }
+        let gone = stored.filter { $0.settings.chart != nil }.filter { !names.contains($0.name) && namespace($0) == namespace(entry) }
+        let sameRelease = gone.first { release($0) == release(entry) }
+        // Objects with fixed names are taken over even by another release.
+        guard let old = sameRelease ?? gone.first(where: { $0.settings.chart == entry.settings.chart }) else { return nil }
+        return try previousEntry(named: old.name)
     }
 
     /// Renders until each entry has seen the kinds that all the others define, so that their order doesn't matter.
@@ -171,7 +184,8 @@ private struct ManifestRendering {
         let first = SHA256.hash(data: Array("manifests \(objects.inputs.name)".utf8)).prefix(8).hexadecimal
         let id = secrets?.keyedDigest(of: content) ?? first
         let isSame = previous?.objects?.outline == objects.outline && previous?.objects?.schemas == objects.schemas
-        let objectsID: String = isSame ? previous?.objectsID ?? id : id
+        // Warnings are shown with the step that applies the objects, so they need one.
+        let objectsID: String = isSame && objects.warnings.isEmpty ? previous?.objectsID ?? id : id
         (entries[index].storedVersion, entries[index].secretContent) = (objectsID + id, content)
     }
 }

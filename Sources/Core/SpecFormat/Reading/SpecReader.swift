@@ -57,6 +57,15 @@ struct SpecReader {
     mutating func record(_ piece: ManifestSourceFile, in path: FieldPath) { pieces[path, default: []].append(piece) }
 
     private mutating func wrongType(_ entry: Entry, expected: String, suggestion: String? = nil) {
+        // A chart's values may hold passwords.
+        if entry.path.lastField == "values", entry.path.components.contains(.field("manifests")), entry.node.scalar != nil,
+            !Self.isNull(entry.node)
+        {
+            report(
+                entry.path, "expected \(expected), found text",
+                suggestion: "write the values as YAML, without quotes or a '|' after 'values:'")
+            return
+        }
         report(entry.path, "expected \(expected), found \(Self.describe(entry.node))", suggestion: suggestion)
     }
 

@@ -26,6 +26,10 @@ enum ChartReference {
         }
         guard settings.isPulled else {
             guard settings.version != nil || settings.sha256 != nil else { return nil }
+            if settings.version != nil, !chart.hasSuffix(".tgz"), let match = chart.wholeMatch(of: /[A-Za-z0-9_-]+\/([A-Za-z0-9._-]+)/) {
+                let suggestion = "write chart: \(match.1), and put the URL in repository; for a folder, leave out version"
+                return ("chart", SpecTextProblem("the names from 'helm repo add' aren't known here", suggestion))
+            }
             let field = settings.version == nil ? "sha256" : "version"
             return (
                 field, SpecTextProblem("'\(field)' is only for a chart from a repository or registry", "add repository, or leave it out")

@@ -4,7 +4,7 @@ public import ClusterModel
 ///
 /// Each token is replaced wherever it occurs, so a CA stays the same in its Secret and in a webhook's `caBundle`.
 public struct GeneratedData {
-    private enum Kind {
+    enum Kind {
         case password, pem
         /// A salted hash, which differs each time even if its password doesn't.
         case hash
@@ -32,10 +32,23 @@ public struct GeneratedData {
         self.previous = previous.flatMap { inputs.settings.secretsRevision ?? 0 > $0.inputs.settings.secretsRevision ?? 0 ? nil : $0 }
         self.certificateNames = certificateNames
         let second = Dictionary(rendered.secondOutline.map { (AddonRecord.Reference($0), $0) }, uniquingKeysWith: { $1 })
-        for object in rendered.outline {
-            if let other = second[AddonRecord.Reference(object)] {
-                for (path, field) in GeneratedField.all(in: object, comparedWith: other) { fields[Self.key(object, path)] = field }
-            } else if ChartHook(object) == nil, object["kind"] != "Job" {
+        func allFields(passwords: [GeneratedField.Token]) -> [String: GeneratedField] {
+            var found: [String: GeneratedField] = [:]
+            for object in rendered.outline {
+                guard let other = second[AddonRecord.Reference(object)] else { continue }
+                for (path, field) in GeneratedField.all(in: object, comparedWith: other, passwords: passwords) {
+                    found[Self.key(object, path)] = field
+                }
+            }
+            return found
+        }
+        // A password that stands alone in one field shows where it begins and ends in the others.
+        let passwords = Set(allFields(passwords: []).values.flatMap(\.pairs)).filter {
+            $0.text.utf8.count >= 8 && Kind($0.text) == .password
+        }
+        fields = allFields(passwords: passwords.sorted { ($0.text.utf8.count, $0.text) < ($1.text.utf8.count, $1.text) })
+        for object in rendered.outline where second[AddonRecord.Reference(object)] == nil {
+            if ChartHook(object) == nil, object["kind"] != "Job" {
                 throw SlipwayError(
                     .invalidSpec, at: Address(.addon, inputs.name), doing: "rendering the chart",
                     cause: "\(object.objectTitle) has another name at each rendering", hint: "give it a fixed name in the chart's values")
@@ -49,6 +62,7 @@ public struct GeneratedData {
         let kept = try keptTokens()
         var result = fresh
         for (key, field) in fields where !Self.isChecksum(key) { result.generated[key] = field.tokens.map { Self.replaced($0, by: kept) } }
+        for (key, doubt) in doubts(kept) { result.note(doubt, about: key) }
         result.outline = replacingFields(in: fresh.outline) { _, field in field.text { Self.replaced($0, by: kept) } }
         // A checksum of random data is random too. It restarts pods, so it has to change if and only if their configuration does.
         guard let previous, Self.configuration(in: previous.outline) == Self.configuration(in: result.outline) else { return result }
@@ -96,13 +110,46 @@ public struct GeneratedData {
 
     private func keptKinds(_ previous: StoredObjects) -> Set<Kind> {
         func passwords(_ objects: StoredObjects) -> [String: JSONValue] {
-            objects.inputs.request.values.leaves.filter { $0.key.lowercased().contains("password") }
+            objects.inputs.request.values.leaves.filter { leaf in
+                let path = leaf.key.lowercased()
+                return path.contains("password") || [".pass", "passwd", ".pw", ".pwd"].contains { path.hasSuffix($0) }
+            }
         }
         var kinds: Set<Kind> = [.password]
         if fresh.inputs.settings.certificatesRevision ?? 0 <= previous.inputs.settings.certificatesRevision ?? 0 { kinds.insert(.pem) }
-        // Nothing shows which password a hash belongs to.
-        if passwords(fresh) == passwords(previous) { kinds.insert(.hash) }
+        // Nothing shows which password a hash belongs to. A new hash is right unless that may be a generated one.
+        let hasPasswords = fields.contains { field in !Self.isChecksum(field.key) && field.value.tokens.contains { Kind($0) == .password } }
+        if hasPasswords ? passwords(fresh) == passwords(previous) : !hasOtherInput(than: previous) { kinds.insert(.hash) }
         return kinds
+    }
+
+    private func hasOtherInput(than previous: StoredObjects) -> Bool {
+        let (new, old) = (fresh.inputs, previous.inputs)
+        return new.request.values != old.request.values || new.source != old.source || new.settings.chart != old.settings.chart
+            || new.settings.version != old.settings.version
+    }
+
+    /// Returns the fields that may be wrong. Refusing them would block ordinary changes, after which they are nearly always right.
+    private func doubts(_ kept: [String: String]) -> [String: StoredObjects.Doubt] {
+        guard let previous else { return [:] }
+        func texts(_ objects: StoredObjects) -> Set<String> { Set(objects.inputs.request.values.leaves.values.compactMap(\.text)) }
+        let changed = texts(fresh).symmetricDifference(texts(previous)).filter { $0.utf8.count >= 4 }
+        let hadPasswords = previous.generated.values.joined().contains { Kind($0) == .password }
+        let isChanged = hasOtherInput(than: previous)
+        var doubts: [String: StoredObjects.Doubt] = [:]
+        for (key, field) in fields where !Self.isChecksum(key) {
+            for token in field.tokens where Kind(token) != .pem {
+                let old = Self.replaced(token, by: kept)
+                if old == token {
+                    if hadPasswords, Kind(token) == .password { doubts[key] = .new }
+                } else if isChanged {
+                    let isDigest = Kind(token) == .hash || token.utf8.count >= 32 && token.allSatisfy(\.isHexDigit)
+                    // A password that was removed from the values is meant to stay.
+                    if isDigest || changed.contains(where: { $0 != old && token.contains($0) != old.contains($0) }) { doubts[key] = .kept }
+                }
+            }
+        }
+        return doubts
     }
 
     private func refusal(_ unfit: [String: Kind]) -> SlipwayError {

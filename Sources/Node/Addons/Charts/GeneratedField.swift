@@ -7,52 +7,134 @@ struct GeneratedField {
     /// A shorter difference is more likely part of a timestamp than a password.
     private static let shortestToken = 4
 
-    private let isBase64: Bool
-    private let parts: [(text: String, isGenerated: Bool)]
+    /// A generated text in the first and the second rendering.
+    struct Token: Hashable {
+        let text: String
+        let other: String
+    }
 
-    var tokens: [String] { parts.filter { $0.isGenerated }.map { $0.text } }
+    private enum Part {
+        case fixed(String)
+        case generated(Token)
+        case base64([Part])
+    }
+
+    private let parts: [Part]
+
+    var pairs: [Token] { Self.tokens(in: parts) }
+    var tokens: [String] { pairs.map(\.text) }
 
     /// Returns the generated fields of an object, by path.
-    static func all(in first: JSONValue, comparedWith second: JSONValue) -> [String: GeneratedField] {
+    /// - Parameter passwords: The chart's passwords, shortest first. They are recognized even in the middle of a word.
+    static func all(in first: JSONValue, comparedWith second: JSONValue, passwords: [Token] = []) -> [String: GeneratedField] {
         guard first != second else { return [:] }
         let others = second.leaves.compactMapValues(\.text)
         let differing = first.leaves.compactMapValues(\.text).filter { others[$0.key] != nil && others[$0.key] != $0.value }
         // Templates list a mapping's keys in random order. That moves words around, but brings no new ones.
         var known: Set<String> = []
         for (path, text) in others { known.formUnion(words(first.isBase64(at: path) ? text.base64Decoded ?? text : text)) }
+        let splitter = Splitter(known: known, passwords: passwords)
         var fields: [String: GeneratedField] = [:]
         for (path, text) in differing {
-            let field = GeneratedField(text, others[path] ?? "", mayBeBase64: first.isBase64(at: path), known: known)
+            let other = others[path] ?? ""
+            let field: GeneratedField
+            if first.isBase64(at: path), let left = text.base64Decoded, let right = other.base64Decoded {
+                let isPIN = (1..<shortestToken).contains(left.utf8.count) && !known.contains(left)
+                field = GeneratedField(parts: [.base64(isPIN ? [.generated(Token(text: left, other: right))] : splitter.parts(left, right))]
+                )
+            } else {
+                field = GeneratedField(parts: splitter.parts(text, other))
+            }
             if !field.tokens.isEmpty { fields[path] = field }
         }
         return fields
     }
 
-    private init(_ first: String, _ second: String, mayBeBase64: Bool, known: Set<String>) {
-        let decoded: [String] = mayBeBase64 ? [first, second].compactMap(\.base64Decoded) : []
-        let texts = decoded.count == 2 ? decoded : [first, second]
-        var pairs = [(texts[0], texts[1])]
-        // A password with punctuation splits into other words each time, and then the whole line counts as generated.
-        let (left, right) = (Self.words(texts[0]), Self.words(texts[1]))
-        let lines = texts.map { $0.split(separator: "\n", omittingEmptySubsequences: false).flatMap { [String($0), "\n"] }.dropLast() }
-        if left.count == right.count, zip(left, right).allSatisfy({ $0 == $1 || Self.isWord($0) && Self.isWord($1) }) {
-            pairs = Array(zip(left, right))
-        } else if lines[0].count == lines[1].count {
-            pairs = Array(zip(lines[0], lines[1]))
-        }
-        isBase64 = decoded.count == 2
-        parts = pairs.map { own, other in
-            (text: own, isGenerated: own != other && own.utf8.count >= Self.shortestToken && !known.isSuperset(of: Self.words(own)))
-        }
-    }
-
     /// Returns the field's text with other tokens.
-    func text(replacing token: (String) -> String) -> String {
-        let text = parts.map { $0.isGenerated ? token($0.text) : $0.text }.joined()
-        return isBase64 ? text.base64Encoded : text
+    func text(replacing token: (String) -> String) -> String { Self.text(of: parts, replacing: token) }
+
+    private static func text(of parts: [Part], replacing token: (String) -> String) -> String {
+        var result = ""
+        for part in parts {
+            switch part {
+            case .fixed(let fixed): result += fixed
+            case .generated(let pair): result += token(pair.text)
+            case .base64(let inner): result += text(of: inner, replacing: token).base64Encoded
+            }
+        }
+        return result
     }
 
-    private static let wordBytes = Set("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789+/_$.-".utf8)
+    private static func tokens(in parts: [Part]) -> [Token] {
+        parts.flatMap { part -> [Token] in
+            switch part {
+            case .fixed: []
+            case .generated(let pair): [pair]
+            case .base64(let inner): tokens(in: inner)
+            }
+        }
+    }
+
+    private struct Splitter {
+        let known: Set<String>
+        let passwords: [Token]
+
+        func parts(_ first: String, _ second: String) -> [Part] {
+            var pairs = [(first, second)]
+            // A password with punctuation splits into other words each time, and then lines are compared instead.
+            let (left, right) = (words(first), words(second))
+            let lines = [first, second].map { text in
+                text.split(separator: "\n", omittingEmptySubsequences: false).flatMap { [String($0), "\n"] }.dropLast()
+            }
+            if left.count == right.count, zip(left, right).allSatisfy({ $0 == $1 || isWord($0) && isWord($1) }) {
+                pairs = Array(zip(left, right))
+            } else if lines[0].count == lines[1].count {
+                pairs = Array(zip(lines[0], lines[1]))
+            }
+            return pairs.flatMap { own, other -> [Part] in
+                let isGenerated = own != other && own.utf8.count >= shortestToken && !known.isSuperset(of: words(own))
+                return isGenerated ? narrowed(own, other) : [.fixed(own)]
+            }
+        }
+
+        /// Separates the generated data in a word or line from the text around it.
+        private func narrowed(_ own: String, _ other: String) -> [Part] {
+            guard own != other, !own.isEmpty else { return [.fixed(own)] }
+            let whole = [Part.generated(Token(text: own, other: other))]
+            guard GeneratedData.Kind(own) == .password else { return whole }
+            for password in passwords where password.text != own {
+                guard let left = own.firstRange(of: password.text), let right = other.firstRange(of: password.other) else { continue }
+                let before = narrowed(String(own[..<left.lowerBound]), String(other[..<right.lowerBound]))
+                return before + [.generated(password)] + narrowed(String(own[left.upperBound...]), String(other[right.upperBound...]))
+            }
+            if let left = printable(own), let right = printable(other) {
+                let inner = parts(left, right)
+                if inner.count > 1, !GeneratedField.tokens(in: inner).isEmpty { return [.base64(inner)] }
+            }
+            let head = sharedLength(Array(own), Array(other))
+            let tail = sharedLength(own.dropFirst(head).reversed(), other.dropFirst(head).reversed())
+            guard head + tail > 0 else { return whole }
+            let middle = narrowed(String(own.dropFirst(head).dropLast(tail)), String(other.dropFirst(head).dropLast(tail)))
+            return [.fixed(String(own.prefix(head)))] + middle + [.fixed(String(own.suffix(tail)))]
+        }
+
+        /// Returns the text that a word is the Base64 of. A random word practically never decodes to printable text.
+        private func printable(_ word: String) -> String? {
+            guard let text = word.base64Decoded, text.base64Encoded == word else { return nil }
+            return text.utf8.allSatisfy { (32..<127).contains($0) || $0 == 9 || $0 == 10 } ? text : nil
+        }
+
+        /// Returns the length of the common beginning, up to the separator after its last word. Random texts often begin with the same
+        /// character, but hardly ever with the same word and separator.
+        private func sharedLength(_ left: [Character], _ right: [Character]) -> Int {
+            func isSeparator(_ character: Character) -> Bool { !character.isLetter && !character.isNumber && !"+/%".contains(character) }
+            let common = zip(left, right).prefix { $0 == $1 }.count
+            let last = (0..<common).last { $0 > 0 && isSeparator(left[$0]) && !isSeparator(left[$0 - 1]) }
+            return last.map { $0 + 1 } ?? 0
+        }
+    }
+
+    private static let wordBytes = Set("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789+/_$.-%~".utf8)
 
     private static func isWord(_ text: String) -> Bool { text.utf8.first.map(wordBytes.contains) == true }
 

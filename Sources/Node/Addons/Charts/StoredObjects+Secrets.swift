@@ -19,7 +19,7 @@ extension RenderRequest {
         for (path, leaf) in values.leaves {
             let key = path.split(separator: ".").last?.lowercased() ?? ""
             guard let text = leaf.text, text.utf8.count >= 8, !key.hasPrefix("existing"), !key.hasSuffix("name") else { continue }
-            if ["pass", "secret", "token", "key"].contains(where: { key.contains($0) }) { found.insert(text) }
+            if ["pass", "pw", "secret", "token", "key"].contains(where: { key.contains($0) }) { found.insert(text) }
         }
         return found
     }
