@@ -61,6 +61,8 @@ enum ShopChart {
             api: {{ .Values.api | quote }}
             release: {{ .Capabilities.KubeVersion.Version | quote }}
             monitors: "{{ .Capabilities.APIVersions.Has "watch.example.com/v1/Monitor" }}"
+            jobs: "{{ .Capabilities.APIVersions.Has "batch/v1/Job" }}"
+            cronJobs: "{{ .Capabilities.APIVersions.Has "batch/v1/CronJob" }}"
         ---
         {apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data}}
         ---

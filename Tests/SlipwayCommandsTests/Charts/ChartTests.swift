@@ -55,6 +55,7 @@ import Testing
             let address = try #require(shell.simulator.with { $0.networks.values.first?.record.apiAddress })
             #expect(fact("greeting", shell) == "from a file" && fact("monitors", shell) == "true")
             #expect(fact("api", shell) == "\(address):6443")
+            #expect(fact("jobs", shell) == "true" && fact("cronJobs", shell) == "false", "1.20 has only a beta version of CronJob")
 
             // An unchanged chart isn't rendered again, and the printed spec is a spec without changes.
             let bare = shell.withoutPrograms

@@ -74,7 +74,7 @@ struct Helm: Sendable {
         // A chart's schema can refer to any URL or file, which Helm would fetch to validate the values.
         var arguments = ["template", request.release, chart, "--include-crds", "--skip-schema-validation", "--values", "-"]
         arguments += ["--namespace", request.namespace ?? "default", "--kube-version", request.kubernetesVersion]
-        arguments += request.apiVersions.map { "--api-versions=\($0)" }
+        arguments += (BuiltInKinds.apiVersions(of: request.kubernetesVersion) + request.apiVersions).map { "--api-versions=\($0)" }
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
         let json = String(decoding: try encoder.encode(request.values), as: UTF8.self)
