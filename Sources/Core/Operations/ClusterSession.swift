@@ -32,7 +32,7 @@ struct ClusterSession: Sendable {
         private(set) var runningApplications: Set<Application>?
         /// The saved plan whose limits apply to this session.
         private(set) var review: PlanReview?
-        /// What earlier runs recorded about the session's saved plan. Nil if this run is its first.
+        /// The record of earlier attempts to apply the session's saved plan, or nil on the first attempt.
         private(set) var startedPlan: StartedPlan?
 
         func track(_ review: PlanReview) { self.review = review }

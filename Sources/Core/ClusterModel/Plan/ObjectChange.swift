@@ -1,4 +1,4 @@
-/// What a step does with one object of a stored entry of `manifests`. It never has a value, because any value may be a secret.
+/// A planned change to one Kubernetes object of a chart or stored manifest. It names fields but omits their values, which may be secret.
 public struct ObjectChange: Codable, Sendable, Equatable {
     public enum Kind: String, Codable, Sendable {
         case create, change, hook

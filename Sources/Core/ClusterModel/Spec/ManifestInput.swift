@@ -1,4 +1,4 @@
-/// What the user gave for a stored entry of `manifests`. It is rendered only if the cluster has nothing stored for the same input.
+/// The source and values of a chart or stored manifest. Rendering is skipped if the cluster already stores the result for this input.
 public struct ManifestInput: Sendable {
     /// The objects as YAML, or the digest of a local chart. Empty for a remote chart, which its address identifies.
     public var source: Secret

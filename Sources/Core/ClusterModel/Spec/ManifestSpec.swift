@@ -20,7 +20,7 @@ public struct ManifestSpec: Sendable {
     /// A chart's values. Nil once they have been read into `input`, like `valuesFiles`.
     public var values: [String: JSONValue]?
     public var valuesFiles: [String]?
-    /// What the user gave for a stored entry, until it has been rendered.
+    /// The source and values of a stored entry. Nil once it has been rendered.
     public var input: ManifestInput?
     /// The encoded objects, on their way to the secrets.
     public var secretContent: Secret?

@@ -2,7 +2,7 @@
 public struct StoredObjects: Codable, Sendable, Equatable {
     public static let currentFormatVersion = 1
 
-    /// What the objects were rendered from.
+    /// The inputs that produced the objects.
     public struct Inputs: Codable, Sendable, Equatable {
         public var name: String
         public var settings: ManifestSpec.Settings

@@ -2,7 +2,7 @@ public import ClusterModel
 
 /// Replaces `$(slipway.NAME)` in a chart's values.
 public enum ChartPlaceholders {
-    /// What Helm sees instead of the API's address, which a cloud assigns only after planning.
+    /// A stand-in for the API's address during rendering, because a cloud assigns the real one only after planning.
     static let apiHost = "slipway-api-host.invalid"
     private static let start = "$(slipway."
 

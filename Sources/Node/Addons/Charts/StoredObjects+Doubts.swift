@@ -1,7 +1,7 @@
 public import ClusterModel
 
 extension StoredObjects {
-    /// Why a field with generated data may be wrong after a rendering. `generated` records it as a key without tokens.
+    /// The reason that a field's generated data may be wrong. It is stored in `generated` as a prefixed key with an empty list.
     enum Doubt: String, CaseIterable {
         case kept = "kept: "
         case new = "new: "
@@ -9,7 +9,7 @@ extension StoredObjects {
 
     mutating func note(_ doubt: Doubt, about field: String) { generated[doubt.rawValue + field] = [] }
 
-    /// What the plan that first applies this rendering has to say about its generated data.
+    /// Warnings about generated data, for the plan that first applies this rendering.
     public var warnings: [String] {
         Doubt.allCases.compactMap { doubt -> String? in
             let fields = generated.keys.filter { $0.hasPrefix(doubt.rawValue) }.map { String($0.dropFirst(doubt.rawValue.count)) }
