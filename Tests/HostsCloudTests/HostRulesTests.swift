@@ -77,6 +77,13 @@ import Testing
         #expect(findings == [])
     }
 
+    @Test(arguments: [false, true]) func kernelWithoutQueuesMattersOnlyForNetworkPolicies(enforces: Bool) throws {
+        var inventory = HostInventory()
+        inventory.enforcesNetworkPolicies = enforces
+        #expect(found(try rules("optional-module nft_queue", inventory: inventory)) == (enforces ? ["warning modules"] : []))
+        #expect(found(try rules(inventory: inventory)) == [])
+    }
+
     @Test func otherPodNetworkSkipsTunnelChecks() throws {
         var inventory = HostInventory()
         inventory.network.provider = .other

@@ -36,6 +36,7 @@ has_module br_netfilter /proc/sys/net/bridge || echo 'module br_netfilter'
 grep -qw overlay /proc/filesystems || has_module overlay '' || echo 'module overlay'
 # A container shows no modules. The link that is tried goes with its namespace.
 has_module vxlan '' || unshare --net ip link add probe type vxlan id 1 dstport 4789 2>/dev/null || echo 'module vxlan'
+has_module nft_queue '' || grep -q nft_queue_eval /proc/kallsyms || echo 'optional-module nft_queue'
 case $MISSING in *:wireguard-tools*)
     has_module wireguard '' || command -v wireguard-go >/dev/null || unshare --net ip link add probe type wireguard 2>/dev/null ||
         echo 'module wireguard'

@@ -24,9 +24,8 @@ struct HostRules {
 
     var findings: [Finding] {
         let all: [[Finding]] = [
-            system, owner, address, ports, ranges, clock, resolver, sharedRules, firewalld, firewall, modules, cgroups, packages, versions,
-            size,
-            disk,
+            system, owner, address, ports, ranges, clock, resolver, sharedRules, firewalld, firewall, modules, packetQueue, cgroups,
+            packages, versions, size, disk,
         ]
         return all.flatMap(\.self)
     }
@@ -209,6 +208,16 @@ struct HostRules {
                 .error, "modules", "its kernel lacks \(lacking.joined(separator: ", "))",
                 remedy: "install kmod and the modules of the running kernel; on Ubuntu: apt-get install linux-modules-extra-$(uname -r)"
                     + (lacking.contains("wireguard") ? "; for a kernel that has no WireGuard: apt-get install wireguard-go" : ""))
+        ]
+    }
+
+    /// The enforcer's pod becomes ready without the module, so nothing else would show that policies have no effect.
+    private var packetQueue: [Finding] {
+        guard inventory.enforcesNetworkPolicies, facts.lines.all("optional-module").contains("nft_queue") else { return [] }
+        return [
+            Finding(
+                .warning, "modules", "its kernel lacks nft_queue, so network policies won't apply to its pods",
+                remedy: "install the modules of the running kernel, or take \(AddonSpec.networkPolicies) out of addons")
         ]
     }
 

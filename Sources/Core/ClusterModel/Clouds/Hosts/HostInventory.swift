@@ -22,6 +22,8 @@ public struct HostInventory: Sendable, Hashable {
     public var network: NetworkSpec
     /// The proxy for installing packages on the hosts.
     public var proxy: ProxyEnvironment?
+    /// Whether the spec has the add-on that enforces network policies.
+    public var enforcesNetworkPolicies = false
     /// The hosts in the spec by address, with login defaults filled in.
     public var listed: [IPv4Address: HostSpec]
     /// The addresses of the hosts that the spec lists for the control plane.
@@ -55,6 +57,7 @@ public struct HostInventory: Sendable, Hashable {
         self.settings = settings
         network = spec.network
         proxy = ProxyEnvironment(spec)
+        enforcesNetworkPolicies = spec.addons?.contains { $0.name == AddonSpec.networkPolicies } ?? false
         listed = spec.listedHosts
         controlPlane = Set((spec.controlPlane.hosts ?? []).map(\.address))
         for pool in spec.poolNames {
