@@ -50,7 +50,7 @@ extension HostsCloud {
         let responses = members.compactMapValues { member -> HostSurvey? in
             claimFile(on: member.host, of: member.design.name, in: cluster).flatMap { _ in try? surveys[member.host.address]?.get() }
         }
-        let keys = PeerKeys(routed, surveys: responses, new: newMembers)
+        let keys = PeerKeys(routed, surveys: responses, new: newMembers, inventory: inventory)
         for refusal in keys.refusals.sorted() { warnOnce(refusal) }
         return keys.byMachine
     }

@@ -8,6 +8,7 @@ struct PeerKeys {
     /// A key's sources, from the most trusted to the least.
     private enum Source: Comparable { case controlPlane, record, worker }
 
+    private let inventory: HostInventory
     private(set) var byMachine: [String: WireGuardKey] = [:]
     /// A message for each key that was refused.
     private(set) var refusals: [String] = []
@@ -15,7 +16,8 @@ struct PeerKeys {
     /// - Parameters:
     ///   - surveys: the admitted surveys of the members that responded, by machine name.
     ///   - new: the machines that this run has claimed. A table may still have the key of an earlier machine with their range and address.
-    init(_ members: [HostInventory.Member], surveys: [String: HostSurvey], new: Set<String>) {
+    init(_ members: [HostInventory.Member], surveys: [String: HostSurvey], new: Set<String>, inventory: HostInventory) {
+        self.inventory = inventory
         let members = members.sorted { $0.design.name < $1.design.name }
         let tables = members.compactMap { surveys[$0.design.name]?.peerKeys }.filter { !$0.isEmpty }
         var holders: [String: [(member: HostInventory.Member, key: WireGuardKey, source: Source)]] = [:]
@@ -49,7 +51,7 @@ struct PeerKeys {
     }
 
     private mutating func refuse(_ member: HostInventory.Member, _ cause: String) {
-        refusals.append(
-            "\(member.design.name) \(cause); for a new key, remove \(member.host.address) from the spec, update, and list it again")
+        let removal = inventory.removalAdvice(forHostAt: member.host.address)
+        refusals.append("\(member.design.name) \(cause); for a new key on \(member.host.address), \(removal), update, and list it again")
     }
 }
