@@ -121,7 +121,7 @@ let package = Package(
             ["ProxiedHTTP", "HostFiles", "ClusterModel", http, nioCore, nioPosix, nioHTTP1, crypto, subprocess, systemPackage]),
         target("UnaryRPC", in: .io, ["ClusterModel", nioCore, nioPosix, nioHTTP2, nioHPACK]),
         target("ProxiedHTTP", in: .io, ["ClusterModel", http, nioCore, nioHTTP1]),
-        target("SSH", in: .io, ["ClusterModel", "CLibSSH2", "CZstd", crypto, cryptoExtras]),
+        target("SSH", in: .io, ["HostFiles", "ClusterModel", "CLibSSH2", "CZstd", crypto, cryptoExtras]),
         .systemLibrary(name: "CLibSSH2", path: "Sources/IO/CLibSSH2", pkgConfig: "libssh2", providers: [.apt(["libssh2-1-dev"])]),
         .systemLibrary(name: "CZlib", path: "Sources/IO/CZlib", providers: [.apt(["zlib1g-dev"])]),
         .systemLibrary(name: "CZstd", path: "Sources/IO/CZstd", providers: [.apt(["libzstd-dev"])]),

@@ -16,6 +16,8 @@ public struct FileStatus: Sendable, Equatable {
     public var size: Int
     /// When the content was last written.
     public var modified: Date
+    /// When the content or the metadata last changed. Unlike `modified`, no program can set this.
+    public var changed: Date
 
     public var isFolder: Bool { kind == .folder }
 
@@ -46,6 +48,8 @@ public struct FileStatus: Sendable, Equatable {
         device = UInt64(found.st_dev)
         inode = UInt64(found.st_ino)
         size = Int(found.st_size)
-        modified = Date(timeIntervalSince1970: Double(found.st_mtim.tv_sec) + Double(found.st_mtim.tv_nsec) / 1e9)
+        func date(_ time: timespec) -> Date { Date(timeIntervalSince1970: Double(time.tv_sec) + Double(time.tv_nsec) / 1e9) }
+        modified = date(found.st_mtim)
+        changed = date(found.st_ctim)
     }
 }

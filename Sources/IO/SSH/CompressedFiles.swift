@@ -1,6 +1,7 @@
 internal import CZstd
 internal import ClusterModel
 internal import Foundation
+internal import HostFiles
 internal import Synchronization
 
 /// Compresses each local file once for all of its uploads.
@@ -8,24 +9,12 @@ internal import Synchronization
 /// Zstandard's fastest regular level shrinks Go binaries to less than a third, and takes less time than SSH needs to send the rest. It
 /// therefore pays off on fast links too, which gzip doesn't.
 final class CompressedFiles: Sendable {
-    /// A temporary file without a name, so that a killed process leaves nothing behind.
-    final class File: Sendable {
-        fileprivate let descriptor: Int32
+    struct File: Sendable {
+        fileprivate let descriptor: Descriptor
         let originalSize: Int
 
-        fileprivate init?(originalSize: Int) {
-            self.originalSize = originalSize
-            var name = Array("\(NSTemporaryDirectory())/slipway-XXXXXX".utf8CString)
-            descriptor = mkstemp(&name)
-            guard descriptor >= 0 else { return nil }
-            unlink(name)
-            _ = fcntl(descriptor, F_SETFD, FD_CLOEXEC)
-        }
-
-        deinit { if descriptor >= 0 { close(descriptor) } }
-
         /// Opening this path gives each reader its own position.
-        var path: String { "/proc/self/fd/\(descriptor)" }
+        var path: String { descriptor.openPath }
     }
 
     /// Smaller files aren't worth another process on the host.
@@ -59,32 +48,29 @@ final class CompressedFiles: Sendable {
 
     /// Writes one frame with a checksum for each chunk. Decoders read consecutive frames as a single stream.
     private static func compress(_ path: String) -> File? {
-        var status = stat()
-        guard stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG, status.st_size >= minimumSize,
-            let file = File(originalSize: Int(status.st_size)), let context = ZSTD_createCCtx()
+        guard let status = try? FileStatus(at: path, followsLinks: true), status.kind == .file, status.size >= minimumSize,
+            let source = try? Descriptor(reading: path), let copy = try? Descriptor.temporary(), let context = ZSTD_createCCtx()
         else { return nil }
         defer { ZSTD_freeCCtx(context) }
         guard ZSTD_isError(ZSTD_CCtx_setParameter(context, ZSTD_c_compressionLevel, level)) == 0,
             ZSTD_isError(ZSTD_CCtx_setParameter(context, ZSTD_c_checksumFlag, 1)) == 0
         else { return nil }
-        let source = open(path, O_RDONLY | O_CLOEXEC)
-        guard source >= 0 else { return nil }
         let input = UnsafeMutableRawBufferPointer.allocate(byteCount: chunkSize, alignment: 16)
         let output = UnsafeMutableRawBufferPointer.allocate(byteCount: ZSTD_compressBound(chunkSize), alignment: 16)
         defer {
-            close(source)
+            withExtendedLifetime(source) {}
             input.deallocate()
             output.deallocate()
         }
         var (original, compressed) = (0, 0)
         while true {
-            let count = read(source, input.baseAddress, input.count)
-            guard count > 0 else { return count == 0 ? file : nil }
+            let count = read(source.number, input.baseAddress, input.count)
+            guard count > 0 else { return count == 0 ? File(descriptor: copy, originalSize: status.size) : nil }
             let size = ZSTD_compress2(context, output.baseAddress, output.count, input.baseAddress, count)
             guard ZSTD_isError(size) == 0 else { return nil }
             original += count
             compressed += size
-            guard compressed < original / 10 * 9, write(file.descriptor, output.baseAddress, size) == size else { return nil }
+            guard compressed < original / 10 * 9, write(copy.number, output.baseAddress, size) == size else { return nil }
         }
     }
 }

@@ -1,5 +1,5 @@
 import ClusterModel
-import Glibc
+import Foundation
 import HostFiles
 
 /// Remembers the SHA-256 digests of large files between runs, because hashing a release's binaries takes seconds.
@@ -15,14 +15,13 @@ struct KnownDigests: Sendable {
 
     /// Returns the file's digest, and hashes the file only if it has no valid record. Blocks.
     func digest(ofFile path: String) throws(SystemError) -> (digest: String, size: Int) {
-        var status = stat()
-        guard stat(path, &status) == 0, status.st_size >= minimumSize, time(nil) - status.st_ctim.tv_sec >= settlingSeconds else {
-            return try SHA256Text.ofFile(path)
-        }
-        let identity = "\(status.st_dev) \(status.st_ino) \(status.st_size) \(status.st_ctim.tv_sec).\(status.st_ctim.tv_nsec) "
+        guard let status = try FileStatus(at: path, followsLinks: true), status.size >= minimumSize,
+            -status.changed.timeIntervalSinceNow >= Double(settlingSeconds)
+        else { return try SHA256Text.ofFile(path) }
+        let identity = "\(status.device) \(status.inode) \(status.size) \(status.changed.timeIntervalSince1970) "
         let record = "\(folder)/\(SHA256Text.of(Array(path.utf8)))"
         if let text = try? read(record), text.hasPrefix(identity), let digest = SHA256Text.parse(String(text.dropFirst(identity.count))) {
-            return (digest, Int(status.st_size))
+            return (digest, status.size)
         }
         let found = try SHA256Text.ofFile(path)
         // The cache may be read-only, and without a record the next run is only slower.
