@@ -43,10 +43,12 @@ public struct GeneratedData {
             return found
         }
         // A password that stands alone in one field shows where it begins and ends in the others.
-        let passwords = Set(allFields(passwords: []).values.flatMap(\.pairs)).filter {
-            $0.text.utf8.count >= 8 && Kind($0.text) == .password
+        var split = allFields(passwords: [])
+        let passwords = Set(split.values.flatMap(\.pairs)).filter { $0.text.utf8.count >= 8 && Kind($0.text) == .password }
+        if !passwords.isEmpty {
+            split = allFields(passwords: passwords.sorted { ($0.text.utf8.count, $0.text) < ($1.text.utf8.count, $1.text) })
         }
-        fields = allFields(passwords: passwords.sorted { ($0.text.utf8.count, $0.text) < ($1.text.utf8.count, $1.text) })
+        fields = split
         for object in rendered.outline where second[AddonRecord.Reference(object)] == nil {
             if ChartHook(object) == nil, object["kind"] != "Job" {
                 throw SlipwayError(
