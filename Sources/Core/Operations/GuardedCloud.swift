@@ -23,63 +23,25 @@ struct GuardedCloud: Cloud {
         return try await fence.acting(for: time, act)
     }
 
+    var provider: CloudProvider { base.provider }
+
+    var services: CloudServices {
+        let own = base.services
+        let reads = GuardedReads(base: own, cloud: self)
+        return CloudServices(
+            checks: reads, advice: reads, facts: reads, lookups: reads,
+            loadBalancers: own.loadBalancers.map { GuardedLoadBalancers(base: $0, cloud: self) },
+            floatingAddress: own.floatingAddress.map { GuardedFloatingAddress(base: $0, cloud: self) },
+            volumes: own.volumes.map { GuardedVolumes(base: $0, cloud: self) },
+            issuers: own.issuers.map { GuardedIssuers(base: $0, cloud: self) })
+    }
+
     // MARK: Reads
 
-    func preflight(_ spec: Cluster) async throws {
-        guard !provider.traits.buildsImageInPreflight else { return try await base.preflight(spec) }
-        try await interruptibleRead { try await base.preflight(spec) }
-    }
-    func preflight(_ machines: [DesiredMachine], of spec: Cluster) async throws {
-        try await interruptibleRead { try await base.preflight(machines, of: spec) }
-    }
-    func checkPermissions(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String] {
-        try await interruptibleRead { try await base.checkPermissions(toCreate: spec, as: cluster) }
-    }
-    func warnings(on spec: Cluster) async throws -> [String] { try await interruptibleRead { try await base.warnings(on: spec) } }
-    func warnings(onCreating spec: Cluster) async throws -> [String] {
-        try await interruptibleRead { try await base.warnings(onCreating: spec) }
-    }
-    func newerImages(_ cluster: ClusterIdentity, spec: ClusterSpec) async throws -> [String: String] {
-        try await interruptibleRead { try await base.newerImages(cluster, spec: spec) }
-    }
-
-    func warnings(onDeleting cluster: ClusterIdentity) async throws -> [String] {
-        try await interruptibleRead { try await base.warnings(onDeleting: cluster) }
-    }
-    func instanceTypes() async throws -> [InstanceOffer] { try await interruptibleRead { try await base.instanceTypes() } }
-    func architecture(of instanceType: String) async throws -> Architecture {
-        try await interruptibleRead { try await base.architecture(of: instanceType) }
-    }
     func observe(_ cluster: ClusterIdentity) async throws -> CloudObservation {
         try await interruptibleRead { try await base.observe(cluster) }
     }
-    func observe(_ cluster: ClusterIdentity, only machines: Set<String>) async throws -> CloudObservation {
-        try await interruptibleRead { try await base.observe(cluster, only: machines) }
-    }
-    func listMachines(_ cluster: ClusterIdentity) async throws -> [MachineRecord] {
-        try await interruptibleRead { try await base.listMachines(cluster) }
-    }
-    func tags(_ cluster: ClusterIdentity, machine: String?) async throws -> [String: String]? {
-        try await interruptibleRead { try await base.tags(cluster, machine: machine) }
-    }
     func clusters() async throws -> [ClusterFootprint] { try await interruptibleRead { try await base.clusters() } }
-
-    // MARK: Pass-through
-
-    var provider: CloudProvider { base.provider }
-    var sharesAPIAddress: Bool { base.sharesAPIAddress }
-    var hostKeysAreSeeds: Bool { base.hostKeysAreSeeds }
-    var calls: [String: Int]? { base.calls }
-    var loadBalancerService: (any LoadBalancerService)? { base.loadBalancerService.map { GuardedLoadBalancers(base: $0, cloud: self) } }
-    var volumeService: (any VolumeService)? { base.volumeService.map { GuardedVolumes(base: $0, cloud: self) } }
-    var issuerService: (any IssuerService)? { base.issuerService.map { GuardedIssuers(base: $0, cloud: self) } }
-    /// Not interruptible, because callers would mistake an interrupt for a different account.
-    func account() async throws -> String? { try await base.account() }
-    func egressBlocker() async -> String? { await base.egressBlocker() }
-    func blocker(to addon: String) async -> String? { await base.blocker(to: addon) }
-    func consoleTail(_ cluster: ClusterIdentity, name: String, lines: Int) async throws -> [String] {
-        try await base.consoleTail(cluster, name: name, lines: lines)
-    }
 
     // MARK: Changes
 
@@ -115,6 +77,74 @@ struct GuardedCloud: Cloud {
     }
     func deleteRoute(_ cluster: ClusterIdentity, podCIDR: IPv4CIDR) async throws {
         try await acting(for: Self.request) { try await base.deleteRoute(cluster, podCIDR: podCIDR) }
+    }
+}
+
+private struct GuardedReads: CloudChecks, CloudAdvice, CloudFacts, CloudLookups {
+    let base: CloudServices
+    let cloud: GuardedCloud
+
+    func preflight(_ spec: Cluster) async throws {
+        guard !cloud.provider.traits.buildsImageInPreflight else { return try await base.checks.preflight(spec) }
+        try await cloud.interruptibleRead { try await base.checks.preflight(spec) }
+    }
+    func preflight(_ machines: [DesiredMachine], of spec: Cluster) async throws {
+        try await cloud.interruptibleRead { try await base.checks.preflight(machines, of: spec) }
+    }
+    func checkPermissions(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String] {
+        try await cloud.interruptibleRead { try await base.checks.checkPermissions(toCreate: spec, as: cluster) }
+    }
+    func warnings(on spec: Cluster) async throws -> [String] {
+        try await cloud.interruptibleRead { try await base.advice.warnings(on: spec) }
+    }
+    func warnings(onCreating spec: Cluster) async throws -> [String] {
+        try await cloud.interruptibleRead { try await base.advice.warnings(onCreating: spec) }
+    }
+    func warnings(onDeleting cluster: ClusterIdentity) async throws -> [String] {
+        try await cloud.interruptibleRead { try await base.advice.warnings(onDeleting: cluster) }
+    }
+    func newerImages(_ cluster: ClusterIdentity, spec: ClusterSpec) async throws -> [String: String] {
+        try await cloud.interruptibleRead { try await base.advice.newerImages(cluster, spec: spec) }
+    }
+    func instanceTypes() async throws -> [InstanceOffer] {
+        try await cloud.interruptibleRead { try await base.facts.instanceTypes() }
+    }
+    func architecture(of instanceType: String) async throws -> Architecture {
+        try await cloud.interruptibleRead { try await base.facts.architecture(of: instanceType) }
+    }
+    func observe(_ cluster: ClusterIdentity, only machines: Set<String>) async throws -> CloudObservation {
+        try await cloud.interruptibleRead { try await base.lookups.observe(cluster, only: machines) }
+    }
+    func listMachines(_ cluster: ClusterIdentity) async throws -> [MachineRecord] {
+        try await cloud.interruptibleRead { try await base.lookups.listMachines(cluster) }
+    }
+    func tags(_ cluster: ClusterIdentity, machine: String?) async throws -> [String: String]? {
+        try await cloud.interruptibleRead { try await base.lookups.tags(cluster, machine: machine) }
+    }
+
+    // MARK: Pass-through
+
+    var sharesAPIAddress: Bool { base.facts.sharesAPIAddress }
+    var hostKeysAreSeeds: Bool { base.facts.hostKeysAreSeeds }
+    var calls: [String: Int]? { base.facts.calls }
+    /// Not interruptible, because callers would mistake an interrupt for a different account.
+    func account() async throws -> String? { try await base.facts.account() }
+    func egressBlocker() async -> String? { await base.facts.egressBlocker() }
+    func blocker(to addon: String) async -> String? { await base.facts.blocker(to: addon) }
+    func consoleTail(_ cluster: ClusterIdentity, name: String, lines: Int) async throws -> [String] {
+        try await base.advice.consoleTail(cluster, name: name, lines: lines)
+    }
+}
+
+private struct GuardedFloatingAddress: FloatingAddressService {
+    let base: any FloatingAddressService
+    let cloud: GuardedCloud
+
+    func addressHolder(_ cluster: ClusterIdentity) async throws -> String? {
+        try await cloud.interruptibleRead { try await base.addressHolder(cluster) }
+    }
+    func moveAddress(_ cluster: ClusterIdentity, to machine: String) async throws {
+        try await cloud.acting(for: GuardedCloud.request) { try await base.moveAddress(cluster, to: machine) }
     }
 }
 

@@ -4,7 +4,7 @@ public import ClusterModel
 extension OperationContext {
     /// Returns the spec with a `hostKey` added to each host entry that can only be matched to its machine by key.
     func identifyingMovedHosts(in cluster: Cluster, state: ClusterState) async throws -> Cluster {
-        guard cluster.spec.cloud.provider == .hosts else { return cluster }
+        guard cluster.spec.cloud.provider.traits.listsHosts else { return cluster }
         return cluster.pinning(try await keysOfMovedHosts(in: cluster.spec.listedHosts, state: state)).keepingHostKeys(of: state)
     }
 
@@ -20,7 +20,7 @@ extension OperationContext {
     /// Returns the keys of moved hosts. Connects only if a machine's entry was removed or changed, and another entry is new or changed.
     private func keysOfMovedHosts(in lines: [IPv4Address: HostSpec], state: ClusterState) async throws -> [IPv4Address: String] {
         var place = state.place
-        guard place.provider == .hosts, var known = place.inventory else { return [:] }
+        guard place.provider.traits.listsHosts, var known = place.inventory else { return [:] }
         // A spec that was stored while its host was down has entries that the machines' records don't reflect yet.
         for name in known.members.keys { if let host = state.machines[name]?.host { known.members[name]?.host = host } }
         func isIntact(_ member: HostInventory.Member) -> Bool {

@@ -14,10 +14,6 @@ public actor HostsCloud: CloudWithDefaults {
     nonisolated let logins: HostLogins
     nonisolated let say: @Sendable (String) -> Void
 
-    public nonisolated var loadBalancerService: (any LoadBalancerService)? { nil }
-    public nonisolated var volumeService: (any VolumeService)? { nil }
-    public nonisolated var issuerService: (any IssuerService)? { nil }
-
     /// The state's machines, updated with later claims and releases.
     var members: [String: HostInventory.Member]
     /// The host keys that the members were claimed with.
@@ -68,9 +64,6 @@ public actor HostsCloud: CloudWithDefaults {
 
     /// Returns a constant, because host keys prove that the hosts are the same wherever Slipway runs.
     public func account() -> String? { "the hosts of its spec" }
-    public func warnings(on spec: Cluster) -> [String] { [] }
-    public func instanceTypes() -> [InstanceOffer] { [InstanceOffer(.host)] }
-    public func consoleTail(_ cluster: ClusterIdentity, name: String, lines: Int) -> [String] { [] }
 
     /// Returns the architecture shared by all of the cluster's hosts. A host with a different one is never claimed.
     public func architecture(of instanceType: String) async throws -> Architecture {

@@ -45,7 +45,7 @@ public struct CloudTraits: Sendable {
     public var reservedAddresses: Int?
     /// Whether the control plane machines share the API address by VRRP. If not, they are registered with an endpoint of the cloud.
     public var sharesAPIAddress: Bool
-    /// Whether others can read a machine's initial host key (see `Cloud.hostKeysAreSeeds`).
+    /// Whether others can read a machine's initial host key (see `CloudFacts.hostKeysAreSeeds`).
     public var hostKeysAreSeeds: Bool
     /// Whether machines run on this host. If so, they must not change kernel settings, and volumes can be local folders.
     public var sharesHost: Bool
@@ -57,9 +57,9 @@ public struct CloudTraits: Sendable {
     public var hasSpotInstances: Bool
     /// Whether machines can be granted access to other services of the cloud.
     public var machinesHaveRoles: Bool
-    /// Whether `Cloud.preflight` needs no more access than a preview does, and therefore runs as part of it.
+    /// Whether `CloudChecks.preflight` needs no more access than a preview does, and therefore runs as part of it.
     public var isCheckedInPreview: Bool
-    /// Whether `Cloud.preflight` also builds the machine image. An interrupt waits for the build, whose processes would keep running.
+    /// Whether `CloudChecks.preflight` also builds the machine image. An interrupt waits for the build, whose processes would keep running.
     public var buildsImageInPreflight: Bool
     /// The cloud controller manager's name for this cloud, or nil if it has none.
     public var cloudController: String?
@@ -67,6 +67,18 @@ public struct CloudTraits: Sendable {
     public var accessWarning: String?
     /// Whether a network part that differs from the spec has to be changed. A nil argument means that the part is absent.
     var changesNetworkPart: @Sendable (_ name: String, _ desired: String?, _ observed: String?) -> Bool
+    /// Where plans take effect, as in `AWS` or `this machine`.
+    public var title: String
+    /// Whether a user can have several accounts, so that a plan names its account and region.
+    public var hasAccounts = false
+    /// Whether `slipway patch` can update a machine. It can't if machines share a kernel and an image.
+    public var canPatchMachines = true
+    /// Whether a pool can choose its image, volume, tags and metadata settings.
+    public var hasPoolLaunchSettings = false
+    /// Whether the network can have private subnets and a bastion.
+    public var hasSubnetTopology = false
+    /// The address of the machines' metadata service, or nil if there is none.
+    public var metadataAddress: String?
 
     /// Whether a new machine can be created beside the running ones. Hosts are upgraded and restarted in place instead.
     public var createsMachines: Bool { !usesExistingHosts }

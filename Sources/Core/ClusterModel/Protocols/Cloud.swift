@@ -1,67 +1,14 @@
 /// A provider of machines and a network. Every call is idempotent: creating a resource that already exists returns it.
+///
+/// These are the only operations that a provider must implement. It conforms to `CloudWithDefaults`, which supplies `services`.
 public protocol Cloud: Sendable {
     var provider: CloudProvider { get }
-    /// Whether the control plane machines share the API address among themselves. Defaults to the trait of `provider`.
-    var sharesAPIAddress: Bool { get }
-    /// Whether others can read a machine's initial host key. If so, that key is only used for the first login, which gives the machine a
-    /// new one. Defaults to the trait of `provider`.
-    var hostKeysAreSeeds: Bool { get }
-    /// The number of API calls made so far, by operation, such as `EC2.RunInstances`. Nil if the cloud has no API.
-    var calls: [String: Int]? { get }
-
-    /// The cloud's load balancers, or nil if the nodes reach the API without one.
-    var loadBalancerService: (any LoadBalancerService)? { get }
-    /// The cloud's volumes, or nil if it has none that outlive machines.
-    var volumeService: (any VolumeService)? { get }
-    /// The cloud's support for token issuers, or nil if pods can't assume its roles.
-    var issuerService: (any IssuerService)? { get }
-
-    /// Returns a stable, readable name of the account or host that machines are created in, or nil if it can't be determined.
-    func account() async throws -> String?
-
-    /// Checks that the cloud is usable from here: permissions, tools, disk space, images and the spec's instance types.
-    /// Throws `.refused` or `.unreachable`, listing everything that is missing.
-    func preflight(_ spec: Cluster) async throws
-    /// Checks the machines that a plan is about to create, on a cloud where each machine can have its own problems.
-    func preflight(_ machines: [DesiredMachine], of spec: Cluster) async throws
-
-    /// Checks that the caller has the permissions to create a new cluster. Changes nothing.
-    /// - Returns: warnings about permissions that couldn't be confirmed.
-    /// - Throws: `.refused`, listing the permissions that are definitely missing.
-    func checkPermissions(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String]
-
-    /// Returns warnings to show before the spec's machines are created. Changes nothing.
-    func warnings(on spec: Cluster) async throws -> [String]
-    /// Returns further warnings for a cluster that has no machines yet. Changes nothing.
-    func warnings(onCreating spec: Cluster) async throws -> [String]
-    /// Returns warnings about other resources that are deleted with the cluster's network, or left behind. Changes nothing.
-    func warnings(onDeleting cluster: ClusterIdentity) async throws -> [String]
-    /// Returns the name of the image that each machine would get today, for the machines that were created from another one.
-    func newerImages(_ cluster: ClusterIdentity, spec: ClusterSpec) async throws -> [String: String]
-
-    /// Returns why machines can't reach addresses outside their cluster, or nil if they can.
-    func egressBlocker() async -> String?
-
-    /// Returns why a built-in add-on can't work on this cloud's machines, or nil if it can.
-    func blocker(to addon: String) async -> String?
-
-    /// Returns the cloud's instance types, smallest first.
-    func instanceTypes() async throws -> [InstanceOffer]
-    /// Returns the processor architecture of an instance type. Defaults to that of this host.
-    func architecture(of instanceType: String) async throws -> Architecture
+    /// The cloud's checks, advice, facts and optional services.
+    var services: CloudServices { get }
 
     /// Returns all resources with the cluster's ownership tag, or an empty observation if there are none. The number of API calls doesn't
     /// grow with the number of machines.
     func observe(_ cluster: ClusterIdentity) async throws -> CloudObservation
-    /// Observes the cluster for a caller that only needs some machines. A cloud that queries each machine may return cached data for the
-    /// rest.
-    func observe(_ cluster: ClusterIdentity, only machines: Set<String>) async throws -> CloudObservation
-    /// Returns the machines that `observe` would, cheaply enough to be polled.
-    func listMachines(_ cluster: ClusterIdentity) async throws -> [MachineRecord]
-
-    /// Returns the current tags of a machine, or of the network if `machine` is nil. Returns nil if the resource doesn't exist.
-    func tags(_ cluster: ClusterIdentity, machine: String?) async throws -> [String: String]?
-
     /// Returns the clusters that own resources here, according to their tags. This allows deleting a cluster whose state was lost.
     func clusters() async throws -> [ClusterFootprint]
 
@@ -77,7 +24,7 @@ public protocol Cloud: Sendable {
     func startMachine(_ cluster: ClusterIdentity, name: String) async throws -> MachineRecord
     /// Stops the machine and keeps its disk. A machine that can't be stopped (`MachineMarket.spot`) is terminated.
     func stopMachine(_ cluster: ClusterIdentity, name: String) async throws
-    /// Changes the instance type of a stopped machine. Throws `.refused` if the machine is running.
+    /// Changes the instance type of a stopped machine, which stays stopped. Throws `.refused` if the machine is running.
     func resizeMachine(_ cluster: ClusterIdentity, name: String, instanceType: String) async throws
     /// Terminates the machine, if it exists, deletes its resources and removes it from the API endpoint.
     func deleteMachine(_ cluster: ClusterIdentity, name: String) async throws
@@ -87,42 +34,6 @@ public protocol Cloud: Sendable {
     /// Routes the pod range to the machine, replacing any route for the same range.
     func setRoute(_ cluster: ClusterIdentity, podCIDR: IPv4CIDR, machine: String) async throws
     func deleteRoute(_ cluster: ClusterIdentity, podCIDR: IPv4CIDR) async throws
-
-    /// Returns the last lines of the machine's console output, oldest first.
-    func consoleTail(_ cluster: ClusterIdentity, name: String, lines: Int) async throws -> [String]
-}
-
-/// A cloud that uses the default for each member that it doesn't implement.
-///
-/// A type that wraps another cloud conforms to `Cloud` alone, so that the compiler reports every member that it fails to forward.
-public protocol CloudWithDefaults: Cloud {}
-
-extension CloudWithDefaults {
-    public var sharesAPIAddress: Bool { provider.traits.sharesAPIAddress }
-    public var hostKeysAreSeeds: Bool { provider.traits.hostKeysAreSeeds }
-    public var calls: [String: Int]? { nil }
-    public func warnings(onCreating spec: Cluster) async throws -> [String] { [] }
-    public func warnings(onDeleting cluster: ClusterIdentity) async throws -> [String] { [] }
-    public func newerImages(_ cluster: ClusterIdentity, spec: ClusterSpec) async throws -> [String: String] { [:] }
-    public func preflight(_ machines: [DesiredMachine], of spec: Cluster) async throws {}
-    public func checkPermissions(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String] { [] }
-    public func account() async throws -> String? { nil }
-    public func egressBlocker() async -> String? { nil }
-    public func blocker(to addon: String) async -> String? { nil }
-    public func architecture(of instanceType: String) async throws -> Architecture { .host }
-
-    public func observe(_ cluster: ClusterIdentity, only machines: Set<String>) async throws -> CloudObservation {
-        try await observe(cluster)
-    }
-
-    public func listMachines(_ cluster: ClusterIdentity) async throws -> [MachineRecord] { try await observe(cluster).machines }
-
-    public func tags(_ cluster: ClusterIdentity, machine: String?) async throws -> [String: String]? {
-        let observed = try await observe(cluster)
-        guard let machine else { return observed.network?.tags }
-        return observed.machines.first { $0.name == machine }?.tags
-    }
-
 }
 
 /// Keys of the tags that Slipway sets on the resources it creates.
@@ -217,7 +128,7 @@ public struct MachineRequest: Sendable {
     /// The idempotency token. It finds the machine again if the response to an earlier request was lost.
     public var token: String
     public var tags: [String: String]
-    /// The OpenSSH private host key that sshd presents, at least until the first login (see `Cloud.hostKeysAreSeeds`).
+    /// The OpenSSH private host key that sshd presents, at least until the first login (see `CloudFacts.hostKeysAreSeeds`).
     public var hostKey: Secret
     /// Lines for root's `authorized_keys`.
     public var authorizedKeys: [String]
@@ -364,6 +275,8 @@ public struct CloudObservation: Codable, Sendable, Equatable {
     public var routes: [String: String]
     /// The control plane machines that the API endpoint sends new connections to, sorted. Nil if the machines share the API address.
     public var endpointMachines: [String]?
+    /// The machine that the cloud's floating address is assigned to. Nil if none is, or if the cloud has no such address.
+    public var addressHolder: String?
 
     public init(
         network: Network? = nil, machines: [MachineRecord] = [], routes: [String: String] = [:], endpointMachines: [String]? = nil

@@ -1,3 +1,43 @@
+/// Everything that a cloud offers beyond its required operations.
+public struct CloudServices: Sendable {
+    public let checks: any CloudChecks
+    public let advice: any CloudAdvice
+    public let facts: any CloudFacts
+    public let lookups: any CloudLookups
+    /// Nil if the nodes reach the API without a load balancer.
+    public let loadBalancers: (any LoadBalancerService)?
+    /// Nil unless users reach the API at an address that the cloud assigns to one machine at a time.
+    public let floatingAddress: (any FloatingAddressService)?
+    /// Nil if the cloud has no volumes that outlive machines.
+    public let volumes: (any VolumeService)?
+    /// Nil if pods can't assume the cloud's roles.
+    public let issuers: (any IssuerService)?
+
+    /// No parameter has a default, so that a wrapper can't leave out a service without a compiler error.
+    public init(
+        checks: any CloudChecks, advice: any CloudAdvice, facts: any CloudFacts, lookups: any CloudLookups,
+        loadBalancers: (any LoadBalancerService)?, floatingAddress: (any FloatingAddressService)?, volumes: (any VolumeService)?,
+        issuers: (any IssuerService)?
+    ) {
+        self.checks = checks
+        self.advice = advice
+        self.facts = facts
+        self.lookups = lookups
+        self.loadBalancers = loadBalancers
+        self.floatingAddress = floatingAddress
+        self.volumes = volumes
+        self.issuers = issuers
+    }
+}
+
+/// The address in `NetworkRecord.accessAddress`, on a cloud that assigns it to one machine at a time and never moves it by itself.
+public protocol FloatingAddressService: Sendable {
+    /// Returns the machine that the address is assigned to, or nil if none is.
+    func addressHolder(_ cluster: ClusterIdentity) async throws -> String?
+    /// Assigns the address to a machine, and returns once the cloud has done so. Safe to repeat.
+    func moveAddress(_ cluster: ClusterIdentity, to machine: String) async throws
+}
+
 /// A cloud's load balancers: the API's endpoint, and those that controllers in the cluster create for Services.
 public protocol LoadBalancerService: Sendable {
     /// Adds a control plane machine to the API's endpoint. Safe to repeat. Returns before the endpoint has found the machine healthy.

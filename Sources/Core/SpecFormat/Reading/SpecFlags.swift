@@ -139,7 +139,7 @@ private struct FlagReader {
             aws.bastionType = SpecDefaults.bastionType
         }
         draft.cluster.spec.cloud.aws = aws
-        guard draft.given.contains(.provider), draft.cluster.spec.cloud.provider != .aws else { return }
+        guard draft.given.contains(.provider), !draft.cluster.spec.cloud.provider.traits.hasSubnetTopology else { return }
         let path = given.topology == nil ? FieldPath.bastionType : .topology
         reportUnreadable(path, SpecTextProblem("public and private subnets are only available on AWS", "--cloud aws, or leave it out"))
     }

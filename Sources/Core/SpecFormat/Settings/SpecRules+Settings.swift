@@ -27,7 +27,7 @@ extension SpecRules {
         for (group, path) in groups {
             checkKubelet(group.kubelet ?? [:], at: path.field("kubelet"))
             checkFiles(of: group, at: path)
-            guard spec.cloud.provider != .aws else { continue }
+            guard !cloud.hasPoolLaunchSettings else { continue }
             let awsFields: [(String, Any?)] = [
                 ("image", group.image), ("volumeSize", group.volumeSize), ("volumeIOPS", group.volumeIOPS),
                 ("volumeThroughput", group.volumeThroughput), ("metadataHopLimit", group.metadataHopLimit), ("tags", group.tags),

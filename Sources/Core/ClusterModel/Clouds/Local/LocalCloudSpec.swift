@@ -41,13 +41,15 @@ extension CloudTraits {
         usesExistingHosts: false, hasSpotInstances: false, machinesHaveRoles: false, isCheckedInPreview: false,
         buildsImageInPreflight: true, cloudController: nil,
         accessWarning: "local machines are only reachable from this host: these ranges have no effect",
-        changesNetworkPart: { _, desired, _ in desired != nil }
+        changesNetworkPart: { _, desired, _ in desired != nil }, title: "this machine", canPatchMachines: false
     )
 
     /// The simulated cloud stands in for the local one.
     static let simulated: CloudTraits = {
         var traits = local
+        traits.title = "the simulator"
         traits.buildsImageInPreflight = false
+        traits.canPatchMachines = true
         traits.accessWarning = "simulated machines are not reachable at all: these ranges have no effect"
         return traits
     }()
@@ -55,6 +57,7 @@ extension CloudTraits {
     /// Behaves like hosts, but has the spec of a simulated cluster, so that a test doesn't have to list addresses.
     static let simulatedHosts: CloudTraits = {
         var traits = hosts
+        traits.title = simulated.title
         traits.settingsField = simulated.settingsField
         traits.instanceTypes = simulated.instanceTypes
         traits.defaultInstanceType = simulated.defaultInstanceType

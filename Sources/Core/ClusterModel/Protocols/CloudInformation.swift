@@ -1,0 +1,59 @@
+/// Checks that refuse a run before it changes anything.
+public protocol CloudChecks: Sendable {
+    /// Checks that the cloud is usable from here: permissions, tools, disk space, images and the spec's instance types.
+    /// Throws `.refused` or `.unreachable`, listing everything that is missing.
+    func preflight(_ spec: Cluster) async throws
+    /// Checks the machines that a plan is about to create, on a cloud where each machine can have its own problems.
+    func preflight(_ machines: [DesiredMachine], of spec: Cluster) async throws
+    /// Checks that the caller has the permissions to create a new cluster.
+    /// - Returns: warnings about permissions that couldn't be confirmed.
+    /// - Throws: `.refused`, listing the permissions that are definitely missing.
+    func checkPermissions(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String]
+}
+
+/// Text that helps a user decide, or understand a failure. No call changes anything.
+public protocol CloudAdvice: Sendable {
+    /// Returns warnings to show before the spec's machines are created.
+    func warnings(on spec: Cluster) async throws -> [String]
+    /// Returns further warnings for a cluster that has no machines yet.
+    func warnings(onCreating spec: Cluster) async throws -> [String]
+    /// Returns warnings about other resources that are deleted with the cluster's network, or left behind.
+    func warnings(onDeleting cluster: ClusterIdentity) async throws -> [String]
+    /// Returns the name of the image that each machine would get today, for the machines that were created from another one.
+    func newerImages(_ cluster: ClusterIdentity, spec: ClusterSpec) async throws -> [String: String]
+    /// Returns the last lines of the machine's console output, oldest first.
+    func consoleTail(_ cluster: ClusterIdentity, name: String, lines: Int) async throws -> [String]
+}
+
+/// Facts about the cloud or the account that `CloudTraits` can't know in advance.
+public protocol CloudFacts: Sendable {
+    /// Whether the control plane machines share the API address among themselves. Defaults to the provider's trait.
+    var sharesAPIAddress: Bool { get }
+    /// Whether others can read a machine's initial host key. If so, that key is only used for the first login, which gives the machine a
+    /// new one. Defaults to the provider's trait.
+    var hostKeysAreSeeds: Bool { get }
+    /// The number of API calls made so far, by operation, such as `EC2.RunInstances`. Nil if the cloud has no API.
+    var calls: [String: Int]? { get }
+
+    /// Returns a stable, readable name of the account or host that machines are created in, or nil if it can't be determined.
+    func account() async throws -> String?
+    /// Returns why machines can't reach addresses outside their cluster, or nil if they can.
+    func egressBlocker() async -> String?
+    /// Returns why a built-in add-on can't work on this cloud's machines, or nil if it can.
+    func blocker(to addon: String) async -> String?
+    /// Returns the cloud's instance types, smallest first.
+    func instanceTypes() async throws -> [InstanceOffer]
+    /// Returns the processor architecture of an instance type. Defaults to that of this host.
+    func architecture(of instanceType: String) async throws -> Architecture
+}
+
+/// Cheaper ways to read a part of what `Cloud.observe` returns.
+public protocol CloudLookups: Sendable {
+    /// Observes the cluster for a caller that only needs some machines. A cloud that queries each machine may return cached data for the
+    /// rest.
+    func observe(_ cluster: ClusterIdentity, only machines: Set<String>) async throws -> CloudObservation
+    /// Returns the machines that `observe` would, cheaply enough to be polled.
+    func listMachines(_ cluster: ClusterIdentity) async throws -> [MachineRecord]
+    /// Returns the current tags of a machine, or of the network if `machine` is nil. Returns nil if the resource doesn't exist.
+    func tags(_ cluster: ClusterIdentity, machine: String?) async throws -> [String: String]?
+}

@@ -1,0 +1,55 @@
+/// The protocol that providers conform to. Everything beyond `Cloud` has a default, and a provider offers an optional service by
+/// conforming to its protocol.
+///
+/// A type that wraps another cloud conforms to `Cloud` alone, so that the compiler reports every member that it fails to forward.
+public protocol CloudWithDefaults: Cloud, CloudChecks, CloudAdvice, CloudFacts, CloudLookups {
+    var loadBalancerService: (any LoadBalancerService)? { get }
+    var floatingAddressService: (any FloatingAddressService)? { get }
+    var volumeService: (any VolumeService)? { get }
+    var issuerService: (any IssuerService)? { get }
+}
+
+// Every inherited requirement needs a default here. Otherwise the shorthand on `Cloud` would satisfy it, and call itself forever.
+extension CloudWithDefaults {
+    public var services: CloudServices {
+        CloudServices(
+            checks: self, advice: self, facts: self, lookups: self, loadBalancers: loadBalancerService,
+            floatingAddress: floatingAddressService, volumes: volumeService, issuers: issuerService)
+    }
+
+    public var loadBalancerService: (any LoadBalancerService)? { self as? any LoadBalancerService }
+    public var floatingAddressService: (any FloatingAddressService)? { self as? any FloatingAddressService }
+    public var volumeService: (any VolumeService)? { self as? any VolumeService }
+    public var issuerService: (any IssuerService)? { self as? any IssuerService }
+
+    public func preflight(_ spec: Cluster) async throws {}
+    public func preflight(_ machines: [DesiredMachine], of spec: Cluster) async throws {}
+    public func checkPermissions(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String] { [] }
+
+    public func warnings(on spec: Cluster) async throws -> [String] { [] }
+    public func warnings(onCreating spec: Cluster) async throws -> [String] { [] }
+    public func warnings(onDeleting cluster: ClusterIdentity) async throws -> [String] { [] }
+    public func newerImages(_ cluster: ClusterIdentity, spec: ClusterSpec) async throws -> [String: String] { [:] }
+    public func consoleTail(_ cluster: ClusterIdentity, name: String, lines: Int) async throws -> [String] { [] }
+
+    public var sharesAPIAddress: Bool { provider.traits.sharesAPIAddress }
+    public var hostKeysAreSeeds: Bool { provider.traits.hostKeysAreSeeds }
+    public var calls: [String: Int]? { nil }
+    public func account() async throws -> String? { nil }
+    public func egressBlocker() async -> String? { nil }
+    public func blocker(to addon: String) async -> String? { nil }
+    public func instanceTypes() async throws -> [InstanceOffer] { provider.traits.instanceTypes.map { InstanceOffer($0) } }
+    public func architecture(of instanceType: String) async throws -> Architecture { .host }
+
+    public func observe(_ cluster: ClusterIdentity, only machines: Set<String>) async throws -> CloudObservation {
+        try await observe(cluster)
+    }
+
+    public func listMachines(_ cluster: ClusterIdentity) async throws -> [MachineRecord] { try await observe(cluster).machines }
+
+    public func tags(_ cluster: ClusterIdentity, machine: String?) async throws -> [String: String]? {
+        let observed = try await observe(cluster)
+        guard let machine else { return observed.network?.tags }
+        return observed.machines.first { $0.name == machine }?.tags
+    }
+}
