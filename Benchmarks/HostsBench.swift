@@ -52,7 +52,7 @@ enum HostsBench {
             try await hosts.upload(content, to: "\(upload.folder)/\(host.machine)", mode: 0o644, on: host, timeout: timeout)
             return "sent\t\(host.machine)"
         }
-        let result = try await hosts.run(job.command, on: host, input: [], timeout: timeout)
+        let result = try await hosts.run(HostScript(.provider, job.command), on: host, input: [], timeout: timeout)
         guard result.exitStatus == 0 else {
             throw BenchmarkError("\(host.machine) exited with status \(result.exitStatus): \(result.errorText)")
         }

@@ -13,7 +13,7 @@ import Testing
             cd \(folder.path) || exit
             mkdir -p bin \(current) runc/1.2.1 runc/1.2.10 etcd/3.5.0
             printf '1.36.2\\netcd 3.6.0\\nrunc 1.3.0\\n' >bin/.version
-            \(NodeBinaries.cleanupScript.replacing("/opt/slipway", with: folder.path))
+            \(NodeBinaries.cleanupScript.text.replacing("/opt/slipway", with: folder.path))
             echo etcd/* runc/1.2.* runc/*/runc
             """
         let result = try await Shell.run(script, arguments: ["\(folder.path)/runc/1.2.10"])

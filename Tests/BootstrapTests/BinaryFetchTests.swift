@@ -18,7 +18,8 @@ import Testing
     private func fetch(_ url: String, _ sha256: String, _ members: [String?] = [nil]) async throws -> ProgramResult {
         try await Shell.run(
             BinaryFetch.script(
-                members.map { (BinaryOrigin(url: url, sha256: sha256, member: $0), "\(folder.path)/bin/\($0?.suffix(4) ?? "kubelet")") }))
+                members.map { (BinaryOrigin(url: url, sha256: sha256, member: $0), "\(folder.path)/bin/\($0?.suffix(4) ?? "kubelet")") }
+            ).text)
     }
 
     @Test func interruptedDownloadResumes() async throws {

@@ -50,7 +50,7 @@ import Testing
             try folder.write(
                 "#!/bin/sh\necho \(binary.name) \"$@\" >>\(folder.path)/calls\n\(failure)\n", to: binary.stagedPath, mode: 0o755)
         }
-        let script = try BinaryCheck.script(for: input, staged: binaries.filter { $0.upstream == .kubernetes })
+        let script = try BinaryCheck.script(for: input, staged: binaries.filter { $0.upstream == .kubernetes }).text
         // The programs are called through sh, because a file that another test's child still holds open can't be executed.
         let result = try await Shell.run(
             script.replacing("/opt/slipway", with: "\(folder.path)/opt/slipway").replacing(#"$("$@""#, with: #"$(sh "$@""#))

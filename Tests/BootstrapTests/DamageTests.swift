@@ -77,16 +77,16 @@ import Testing
         let facts = try await observe()
         #expect(facts.damaged(.binary) == [proxy, kubelet])
         #expect(content.effects(ofChanged: [], repairing: facts).restart == [.proxy, .kubelet])
-        try await run(RepairScript.beforeTransfer(of: [proxy, kubelet]))
+        try await run(RepairScript.beforeTransfer(of: [proxy, kubelet]).text)
         #expect(try await observe().damaged(.binary) == [kubelet])
-        try await run(RepairScript.afterTransfer(of: [proxy, kubelet]))
+        try await run(RepairScript.afterTransfer(of: [proxy, kubelet]).text)
         #expect(try await observe().damagedFiles == [])
     }
 
     /// Runs the part of a delivery's last script that records the binaries.
     private func recordBinaries() async throws {
         let manifest = ContentManifest(content, delivered: [], keeping: [], certificatesUntil: nil, secrets: nil)
-        try await run(manifest.finishScript.split(separator: "\n").filter { $0.contains("/opt/slipway") }.joined(separator: "\n"))
+        try await run(manifest.finishScript.text.split(separator: "\n").filter { $0.contains("/opt/slipway") }.joined(separator: "\n"))
     }
 
     @Test func binaryThatWasReplacedByAnOlderFileIsReported() async throws {
@@ -101,7 +101,7 @@ import Testing
         // A later start of kubelet must not accept them.
         try await run(BinaryRecord.firstScript)
         #expect(try await observe().damaged(.binary) == [proxy, kubelet])
-        try await run(RepairScript.afterTransfer(of: [proxy, kubelet]))
+        try await run(RepairScript.afterTransfer(of: [proxy, kubelet]).text)
         try await recordBinaries()
         #expect(try await observe().damagedFiles == [])
     }
@@ -123,7 +123,7 @@ import Testing
         // A local machine shares its kernel, so its limits aren't raised.
         #expect(facts.damaged(.sysctl) == KernelSetting.all.filter { !$0.isMinimum }.map(\.name))
         #expect(facts.damaged(.strayNetwork) == ["/etc/cni/net.d/05-cilium.conflist"])
-        try await run(try #require(RepairScript.commands(for: facts.damagedItems)))
+        try await run(try #require(RepairScript.commands(for: facts.damagedItems)).text)
         #expect(try await observe().damagedFiles == [])
         #expect(root.read("etc/cni/net.d/05-cilium.conflist.disabled") != nil)
     }
@@ -154,7 +154,7 @@ import Testing
         let items = try await observe().damagedItems
         #expect(items == [DamagedItem(.module, "br_netfilter")])
         try root.write("#!/bin/sh\nmkdir -p \(root.path)/sys/module/$2\n", to: "bin/modprobe", mode: 0o755)
-        try await run(try #require(RepairScript.commands(for: items)))
+        try await run(try #require(RepairScript.commands(for: items)).text)
         #expect(try await observe().damagedFiles == [])
     }
 

@@ -23,7 +23,7 @@ import Testing
     private func deliver(_ files: [DeliveredFile], whole: [String]? = nil) async throws -> [String] {
         let folders = [NodeFolder("\(folder.path)/private", mode: 0o700)]
         let result = try await Shell.run(
-            redirected(NodeDelivery.script()), input: try NodeDelivery.archive(files, folders: folders, whole: whole))
+            redirected(NodeDelivery.script().text), input: try NodeDelivery.archive(files, folders: folders, whole: whole))
         #expect(result.errors == "")
         #expect(result.status == 0)
         return NodeDelivery.changedFiles(in: result.output).map { String($0.dropFirst(folder.path.count + 1)) }
@@ -78,7 +78,7 @@ import Testing
         defer { folder.remove() }
         _ = try await deliver([file("a", "one")])
         #expect(try FileManager.default.contentsOfDirectory(atPath: "\(folder.path)/run") == [])
-        let broken = try await Shell.run(redirected(NodeDelivery.script()), input: Array("no archive".utf8))
+        let broken = try await Shell.run(redirected(NodeDelivery.script().text), input: Array("no archive".utf8))
         #expect(broken.status != 0)
         #expect(try FileManager.default.contentsOfDirectory(atPath: "\(folder.path)/run") == [])
     }
@@ -165,7 +165,7 @@ import Testing
         _ = try await deliver(delivered)
         let mark = SecretsMark(generation: 3, version: "0123456789abcdef")
         let manifest = ContentManifest(content, delivered: delivered, secrets: mark)
-        let finished = try await Shell.run(redirected(manifest.finishScript))
+        let finished = try await Shell.run(redirected(manifest.finishScript.text))
         #expect(finished.status == 0)
         #expect(folder.read("etc/content.json") == manifest.json)
         #expect(folder.read("etc/changed") == nil)
@@ -194,7 +194,7 @@ import Testing
         try folder.write("again", to: "a", mode: 0o600)
         #expect(try await observe().damagedFiles == both)
         _ = try await deliver(delivered)
-        _ = try await Shell.run(redirected(manifest.finishScript))
+        _ = try await Shell.run(redirected(manifest.finishScript.text))
         #expect(try await observe().damagedFiles == [])
     }
 
@@ -244,7 +244,7 @@ import Testing
             let certificate = "-----BEGIN CERTIFICATE-----\n\(name)\n-----END CERTIFICATE-----\n"
             return IssuedCertificate(certificate: certificate, key: Secret("-----BEGIN PRIVATE KEY-----\nhidden\n"))
         }
-        let none = try await Shell.run(PresentCertificates.script(for: content))
+        let none = try await Shell.run(PresentCertificates.script(for: content).text)
         #expect(none.status == 0)
         #expect(PresentCertificates.parse(none.output, for: content) == [])
 
@@ -252,7 +252,7 @@ import Testing
         _ = try await deliver(first)
         try FileManager.default.createSymbolicLink(
             atPath: "\(folder.path)/var/lib/kubelet/pki/kubelet-client-current.pem", withDestinationPath: "kubelet-client-initial.pem")
-        let result = try await Shell.run(PresentCertificates.script(for: content))
+        let result = try await Shell.run(PresentCertificates.script(for: content).text)
         #expect(!result.output.contains("hidden"))
         let present = PresentCertificates.parse(result.output, for: content)
         #expect(present.map(\.name) == ["kube-proxy", "kubelet-client", "kubelet-serving"])
@@ -267,7 +267,7 @@ import Testing
         #expect(ContentManifest(content, delivered: second, keeping: present) == ContentManifest(content, delivered: first))
 
         try FileManager.default.removeItem(atPath: "\(folder.path)/etc/kubernetes/pki/kube-proxy.key")
-        let damaged = try await Shell.run(PresentCertificates.script(for: content))
+        let damaged = try await Shell.run(PresentCertificates.script(for: content).text)
         #expect(PresentCertificates.parse(damaged.output, for: content).map(\.name) == ["kubelet-client", "kubelet-serving"])
     }
 

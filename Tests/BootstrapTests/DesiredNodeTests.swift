@@ -47,6 +47,6 @@ import Testing
     }
 
     @Test func logScriptSelectsUnit() {
-        #expect(UnitLog.script(for: .apiserver, lines: 7).contains("--lines=7 --unit=kube-apiserver.service"))
+        #expect(UnitLog.script(for: .apiserver, lines: 7).text.contains("--lines=7 --unit=kube-apiserver.service"))
     }
 }

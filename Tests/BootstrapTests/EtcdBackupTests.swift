@@ -32,9 +32,11 @@ import Testing
         try folder.write(#"[{"Status":{"header":{"member_id":1,"revision":\#(revision)}}}]"# + "\n", to: "status")
     }
 
-    private func run(_ script: String) async throws -> ProgramResult {
-        let own = script.replacing("/var/lib/etcd", with: "\(folder.path)/data").replacing("/var/lib/slipway", with: "\(folder.path)/lib")
-            .replacing("/etc/slipway", with: "\(folder.path)/etc")
+    private func run(_ script: HostScript) async throws -> ProgramResult {
+        let own = script.text.replacing("/var/lib/etcd", with: "\(folder.path)/data").replacing(
+            "/var/lib/slipway", with: "\(folder.path)/lib"
+        )
+        .replacing("/etc/slipway", with: "\(folder.path)/etc")
         return try await Shell.run("PATH=\(folder.path)/bin:$PATH\nexport PATH\n\(own)")
     }
 

@@ -54,7 +54,7 @@ import Testing
             url: "http://downloads.invalid/kubelet", sha256: "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad", member: nil
         )
         let exports = try environment(ProxySpec(http: proxy.url)).exports
-        _ = try await Shell.run(exports + BinaryFetch.script([(origin, "\(folder.path)/kubelet")]))
+        _ = try await Shell.run(exports + BinaryFetch.script([(origin, "\(folder.path)/kubelet")]).text)
         #expect(folder.read("kubelet") == "abc")
     }
 }

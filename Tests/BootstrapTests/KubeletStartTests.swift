@@ -3,7 +3,7 @@ import ClusterModel
 import Testing
 
 @Suite struct KubeletStartTests {
-    private func script(_ message: String, minor: Int) -> String? {
+    private func script(_ message: String, minor: Int) -> HostScript? {
         let node = NodeObservation(name: "demo-nodes-a-1", conditions: [.init(type: "Ready", status: "False", message: message)])
         return KubeletStart.waitScript(for: node, version: KubernetesVersion(major: 1, minor: minor, patch: 0))
     }

@@ -17,7 +17,7 @@ import Testing
     @Test func retiringOldReleaseLeavesNoFailedUnits() async throws {
         defer { folder.remove() }
         let stubs = "systemctl() { echo $1; [ $1 = disable ]; }\nrm() { echo rm; }\nsync() { :; }\n"
-        let result = try await Shell.run(stubs + NodeBinaries.retirementScript(for: .controlPlane))
+        let result = try await Shell.run(stubs + NodeBinaries.retirementScript(for: .controlPlane).text)
         #expect(result.status == 0 && result.output == "disable\nreset-failed\nrm\n")
     }
 
@@ -25,7 +25,7 @@ import Testing
     func stagingNextReleaseNeedsDiskSpace(free: Int, isWhole: Bool, staged: Int, passes: Bool) async throws {
         defer { folder.remove() }
         let stubs = "df() { printf 'head\\ndisk 1 1 \(free) 1 /\\n'; }\ndu() { echo \(staged) total; }\ntest() { \(isWhole); }\n"
-        let result = try await Shell.run(stubs + NodeBinaries.diskCheckScript)
+        let result = try await Shell.run(stubs + NodeBinaries.diskCheckScript.text)
         #expect((result.status == 0) == passes)
     }
 

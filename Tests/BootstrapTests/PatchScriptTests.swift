@@ -1,4 +1,5 @@
 import Bootstrap
+import ClusterModel
 import Foundation
 import Testing
 
@@ -36,14 +37,14 @@ import Testing
     }
 
     private func upgrade(to versions: [String: String], proxy: String? = nil) async throws -> (end: SystemPatch.UpgradeEnd, log: [String]) {
-        #expect(try await run(SystemPatch.upgradeScript(to: versions, isFirst: true), proxy: proxy) == "running\n")
-        let output = try await run(SystemPatch.upgradeScript(to: versions, isFirst: false))
+        #expect(try await run(SystemPatch.upgradeScript(to: versions, isFirst: true).text, proxy: proxy) == "running\n")
+        let output = try await run(SystemPatch.upgradeScript(to: versions, isFirst: false).text)
         return try #require(SystemPatch.upgradeResult(from: output))
     }
 
     @Test func checkPromisesOnlyInstalledPackagesThatAptWouldUpgrade() async throws {
         defer { folder.remove() }
-        let pending = SystemPatch.Pending(try await run(SystemPatch.checkScript), needsReboot: false)
+        let pending = SystemPatch.Pending(try await run(SystemPatch.checkScript.text), needsReboot: false)
         #expect(pending.packages == ["app", "dependency"] && pending.versions == ["app": "2"])
     }
 

@@ -24,7 +24,7 @@ import Testing
 
     private func store(_ bundle: RecoveryBundle, input: [UInt8]? = nil) async throws -> ProgramResult {
         // The checksum covers only the content, so redirecting the paths doesn't change it.
-        try await Shell.run(local(bundle.storeScript(digest: digest(bundle))), input: input ?? bundle.bytes.reveal())
+        try await Shell.run(local(bundle.storeScript(digest: digest(bundle)).text), input: input ?? bundle.bytes.reveal())
     }
 
     @Test func encodingRoundTrips() throws {
@@ -62,12 +62,12 @@ import Testing
 
     @Test func storedBundleIsRootOnlyAndItsDigestIsObserved() async throws {
         defer { folder.remove() }
-        #expect(try await Shell.run(local(RecoveryBundle.readScript)).status == 3)
-        #expect(try await Shell.run(local(RecoveryBundle.digestScript)).output == "")
+        #expect(try await Shell.run(local(RecoveryBundle.readScript.text)).status == 3)
+        #expect(try await Shell.run(local(RecoveryBundle.digestScript.text)).output == "")
         #expect(try await store(bundle()).status == 0)
         #expect(folder.mode("recovery.json") == 0o600 && folder.mode("recovery.sha256") == 0o600)
-        #expect(try await Shell.run(local(RecoveryBundle.digestScript)).output == digest(bundle()) + "\n")
-        let read = try await Shell.run(local(RecoveryBundle.readScript))
+        #expect(try await Shell.run(local(RecoveryBundle.digestScript.text)).output == digest(bundle()) + "\n")
+        let read = try await Shell.run(local(RecoveryBundle.readScript.text))
         #expect(try RecoveryBundle(Secret(read.output)) == bundle())
         #expect(try FileManager.default.contentsOfDirectory(atPath: folder.path).sorted() == ["recovery.json", "recovery.sha256"])
         let observed = try await Shell.run(local(ObservationScript.text))
@@ -79,18 +79,18 @@ import Testing
         #expect(try await store(bundle()).status == 0)
         let newer = bundle(workers: 3)
         #expect(try await store(newer, input: Array(newer.bytes.reveal().dropLast(9))).status != 0)
-        #expect(try await Shell.run(local(RecoveryBundle.digestScript)).output == digest(bundle()) + "\n", "the old bundle is intact")
+        #expect(try await Shell.run(local(RecoveryBundle.digestScript.text)).output == digest(bundle()) + "\n", "the old bundle is intact")
     }
 
     @Test func damagedBundleIsObservedAsMissing() async throws {
         defer { folder.remove() }
         #expect(try await store(bundle()).status == 0)
         try folder.write("{}", to: "recovery.json")
-        #expect(try await Shell.run(local(RecoveryBundle.readScript)).status == 4)
-        #expect(try await Shell.run(local(RecoveryBundle.digestScript)).output == "")
+        #expect(try await Shell.run(local(RecoveryBundle.readScript.text)).status == 4)
+        #expect(try await Shell.run(local(RecoveryBundle.digestScript.text)).output == "")
         let observed = try await Shell.run(local(ObservationScript.text))
         #expect(try ObservationScript.facts(from: observed.output).recoveryKit == nil)
         #expect(try await store(bundle()).status == 0)
-        #expect(try await Shell.run(local(RecoveryBundle.readScript)).status == 0)
+        #expect(try await Shell.run(local(RecoveryBundle.readScript.text)).status == 0)
     }
 }

@@ -47,7 +47,7 @@ import Testing
             RuntimeSpec(name: "folder", binary: "/usr"), RuntimeSpec(name: "shim", type: "io.containerd.none.v2", configPath: "/no.toml"),
         ]
         let script = try #require(try RuntimeCheck.script(for: input))
-        let lines = try await Shell.run(script).output.split(separator: "\n")
+        let lines = try await Shell.run(script.text).output.split(separator: "\n")
         #expect(
             lines == [
                 "runtime text lacks the program /etc/passwd", "runtime folder lacks the program /usr",

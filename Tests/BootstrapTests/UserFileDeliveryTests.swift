@@ -30,12 +30,12 @@ import Testing
         let own = DeliveredFile(path: "\(folder.path)/own", mode: 0o600, owner: "root", bytes: Secret("own"))
         content.files.append(NodeFile(own.path, mode: own.mode, content: .text("own"), effect: .nothing, part: .pool))
         let archive = try NodeDelivery.archive(files + [own], whole: content.files.map(\.path), userFiles: files.map(\.path))
-        let delivered = try await run(NodeDelivery.script(), input: archive)
+        let delivered = try await run(NodeDelivery.script().text, input: archive)
         #expect(delivered.status == 0, "\(delivered.output)")
         var manifest = ContentManifest(content, delivered: files + [own])
         manifest.settings = input.settings
-        #expect(!isSecret || !files.contains { manifest.finishScript.contains($0.path) }, "its checksum is in a command line")
-        if finishes { #expect(try await run(manifest.finishScript, input: manifest.finishInput) == (0, "")) }
+        #expect(!isSecret || !files.contains { manifest.finishScript.text.contains($0.path) }, "its checksum is in a command line")
+        if finishes { #expect(try await run(manifest.finishScript.text, input: manifest.finishInput) == (0, "")) }
         return input.settings
     }
 
@@ -46,7 +46,7 @@ import Testing
         let settings = try await deliver(["token": ""], isSecret: true)
         let modes = try await run("cd \(folder.path) && stat -c %a token etc/content.sha256 etc/content.settings")
         #expect(modes.output == "600\n600\n600\n")
-        #expect(try ContentManifest.settings(from: try await run(ContentManifest.settingsScript).output) == settings)
+        #expect(try ContentManifest.settings(from: try await run(ContentManifest.settingsScript.text).output) == settings)
         #expect(try await facts().damagedFiles.isEmpty)
         _ = try await run("echo changed >\(folder.path)/token")
         #expect(try await facts().damagedFiles == ["\(folder.path)/token"])
@@ -61,7 +61,7 @@ import Testing
         let settings = try await deliver(["motd": "second", "link": "file", "new/deep/file": text])
         #expect(folder.read("motd") == "second" && folder.read("new/deep/file") == text)
         #expect(try await facts().settings == settings.summary)
-        #expect(try ContentManifest.settings(from: try await run(ContentManifest.settingsScript).output) == settings)
+        #expect(try ContentManifest.settings(from: try await run(ContentManifest.settingsScript.text).output) == settings)
 
         try await deliver([:], finishes: false)
         try await deliver([:])
@@ -89,11 +89,11 @@ import Testing
         let script = "opt/libexec/slipway-setup"
         try folder.write("touch \(folder.path)/started; sleep 300", to: script, mode: 0o755)
         try await withChildTasks { tasks in
-            let hanging = tasks.start { try await run(SetupScript.runner) }
+            let hanging = tasks.start { try await run(SetupScript.runner.text) }
             _ = try await run("timeout 100 sh -c 'until [ -e \(folder.path)/started ]; do sleep 0.1; done'")
             try FileManager.default.removeItem(atPath: "\(folder.path)/\(script)")
             try folder.write("true", to: script, mode: 0o755)
-            #expect(try await run(SetupScript.runner).status == 0)
+            #expect(try await run(SetupScript.runner.text).status == 0)
             #expect(try await hanging.value.status != 0)
         }
     }
@@ -104,6 +104,6 @@ import Testing
     func setupScriptReportsItsFailure(script: String, status: Int32, output: String) async throws {
         defer { folder.remove() }
         try folder.write(script, to: "opt/libexec/slipway-setup", mode: 0o755)
-        for _ in 1...2 { #expect(try await run(SetupScript.runner) == (status, output)) }
+        for _ in 1...2 { #expect(try await run(SetupScript.runner.text) == (status, output)) }
     }
 }

@@ -179,7 +179,7 @@ import Testing
 
     @Test(arguments: [Int32(0), 1]) func upgradeFinishesEvenIfBinaryCleanupFails(status: Int32) async throws {
         let scenario = Scenario([ClusterDriverTests.registered()])
-        scenario.hosts.on(NodeBinaries.cleanupScript, status: status)
+        scenario.hosts.on(NodeBinaries.cleanupScript.text, status: status)
         try await scenario.harness.context.record(.machineUpgrading(name: Sample.worker))
         _ = try await scenario.driver().perform(Sample.step(.node, Sample.worker, .cluster(.validateNode)), in: scenario.harness.context)
         let isReported = scenario.harness.progress.contains { $0.hasPrefix("keeping the old binaries") }

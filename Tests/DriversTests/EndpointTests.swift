@@ -150,7 +150,7 @@ import Testing
         func tunnel(to port: UInt16, on host: HostEndpoint) async throws -> UInt16? {
             port == 6443 && host.machine == "demo-control-plane-a-2" ? 40002 : nil
         }
-        func run(_ script: String, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
+        func run(_ script: HostScript, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
             throw UnexpectedCall("run")
         }
         func upload(_ content: HostFileContent, to path: String, mode: UInt16, on host: HostEndpoint, timeout: Duration) async throws {}

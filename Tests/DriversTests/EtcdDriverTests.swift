@@ -59,7 +59,7 @@ import Testing
         let hosts = FakeHosts(log: harness.log)
         hosts.on("endpoint health")
         hosts.on("member list", says: Self.listing(Self.members))
-        hosts.on(EtcdFormation.finishScript)
+        hosts.on(EtcdFormation.finishScript.text)
         let driver = EtcdDriver(login: MachineLogin(hosts: hosts, secretsCache: try Sample.secretsCache()), cloud: simulator)
         let start = harness.clock.now
         #expect(try await driver.perform(step, in: harness.context) == .changed)
@@ -106,7 +106,7 @@ import Testing
             started.withLock { _ = $0.insert(call.machine) }
             return HostResult(exitStatus: 0, output: [], errorOutput: [])
         }
-        hosts.on(EtcdFormation.finishScript)
+        hosts.on(EtcdFormation.finishScript.text)
         #expect(try await driver(harness, hosts).perform(step, in: harness.context) == .changed)
         #expect(hosts.unused.isEmpty)
 
@@ -132,7 +132,7 @@ import Testing
         let hosts = FakeHosts(log: harness.log)
         hosts.on("endpoint health")
         hosts.on("member list", says: Self.listing(Self.members))
-        hosts.on(EtcdFormation.finishScript)
+        hosts.on(EtcdFormation.finishScript.text)
         #expect(try await driver(harness, hosts).perform(step, in: harness.context) == .changed)
         #expect(harness.progress == ["all members are healthy already"])
         #expect(hosts.calls.count == 7)
@@ -146,7 +146,7 @@ import Testing
         hosts.on("member list", says: Self.listing(Self.members + ["demo-control-plane-a-4", "demo-control-plane-a-5"]))
         hosts.on("rm -rf /var/lib/etcd/member")
         hosts.on(EtcdDriverTests.start)
-        hosts.on(EtcdFormation.finishScript)
+        hosts.on(EtcdFormation.finishScript.text)
         #expect(try await driver(harness, hosts).perform(step, in: harness.context) == .changed)
         #expect(hosts.unused.isEmpty)
     }
@@ -163,7 +163,7 @@ import Testing
         #expect(error.log == ["member has already been bootstrapped"])
         #expect(error.hint?.contains("run the same command again") == true)
         #expect(harness.clock.now.timeIntervalSince(start) >= 180)
-        #expect(!hosts.calls.contains { $0.script == EtcdFormation.finishScript }, "the next run must be able to bootstrap again")
+        #expect(!hosts.calls.contains { $0.script == EtcdFormation.finishScript.text }, "the next run must be able to bootstrap again")
     }
 
     @Test func errorNamesTheFailingMachine() async throws {

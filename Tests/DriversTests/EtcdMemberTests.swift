@@ -65,14 +65,14 @@ import Testing
             scenario.members.withLock { $0.removeAll { $0.ID == 1 } }
             return HostResult(exitStatus: 0, output: [], errorOutput: [])
         }
-        scenario.hosts.on(EtcdFormation.wipeScript)
+        scenario.hosts.on(EtcdFormation.wipeScript.text)
         #expect(try await scenario.perform(.etcd(.leaveEtcd), on: Self.names[0]) == .changed)
         #expect(scenario.hosts.calls.last?.machine == Self.names[0] && scenario.ran("systemctl disable"))
     }
 
     @Test func unlistedMemberIsNotRemovedAgain() async throws {
         let scenario = Scenario(members: Array(try all().dropFirst()), healthy: Self.names)
-        scenario.hosts.on(EtcdFormation.wipeScript)
+        scenario.hosts.on(EtcdFormation.wipeScript.text)
         #expect(try await scenario.perform(.etcd(.leaveEtcd), on: Self.names[0]) == .unchanged)
         #expect(!scenario.ran("member remove"))
     }
@@ -92,7 +92,7 @@ import Testing
         scenario.hosts.on("move-leader 2")
         #expect(try await scenario.perform(.etcd(.handOverEtcd), on: Self.names[0]) == .changed)
         #expect(scenario.hosts.calls.last?.machine == Self.names[0])
-        #expect(!scenario.ran("member remove") && !scenario.ran(EtcdFormation.wipeScript))
+        #expect(!scenario.ran("member remove") && !scenario.ran(EtcdFormation.wipeScript.text))
     }
 
     /// A paused member still counts toward the quorum, so both other members must be healthy.
@@ -111,7 +111,7 @@ import Testing
 
     @Test func votingMemberIsNotAddedAgain() async throws {
         let scenario = Scenario(members: try all(), healthy: Self.names)
-        scenario.hosts.on(EtcdFormation.finishScript)
+        scenario.hosts.on(EtcdFormation.finishScript.text)
         #expect(try await scenario.perform(.etcd(.joinEtcd), on: Self.names[2]) == .unchanged)
         #expect(!scenario.ran("member add"))
     }
@@ -121,7 +121,7 @@ import Testing
         let scenario = Scenario(
             members: try all().prefix(2) + [try Scenario.member(3, isLearner: true)], healthy: Array(Self.names.prefix(2)))
         scenario.hosts.on("endpoint status")
-        scenario.hosts.on(EtcdFormation.finishScript)
+        scenario.hosts.on(EtcdFormation.finishScript.text)
         scenario.hosts.on(
             "member promote 3", times: 2, status: 1, error: "Error: etcdserver: can only promote a learner member which is in sync")
         scenario.hosts.on("member promote 3") { [scenario] _ in
@@ -141,13 +141,13 @@ import Testing
             scenario.members.withLock { $0.removeAll { $0.ID == 3 } }
             return HostResult(exitStatus: 0, output: [], errorOutput: [])
         }
-        scenario.hosts.on(EtcdFormation.wipeScript)
+        scenario.hosts.on(EtcdFormation.wipeScript.text)
         scenario.hosts.on("member add", status: 1, error: "Error: etcdserver: unhealthy cluster")
         scenario.hosts.on("journalctl")
         let error = try await expectError(.failed) { _ = try await scenario.perform(.etcd(.joinEtcd), on: Self.names[1]) }
         #expect(error.cause.hasSuffix("unhealthy cluster"), "etcd's reason is reported")
         #expect(scenario.members.withLock { $0.map(\.ID) } == [1])
-        #expect(scenario.hosts.calls.filter { $0.script.contains(EtcdFormation.wipeScript) }.map(\.machine) == [Self.names[2]])
+        #expect(scenario.hosts.calls.filter { $0.script.contains(EtcdFormation.wipeScript.text) }.map(\.machine) == [Self.names[2]])
     }
 
     @Test func newMemberStartsAsLearnerWithFullMemberList() async throws {
@@ -168,7 +168,7 @@ import Testing
             runs.withLock { $0 = true }
             return HostResult(exitStatus: 0, output: [], errorOutput: [])
         }
-        scenario.hosts.on(EtcdFormation.finishScript)
+        scenario.hosts.on(EtcdFormation.finishScript.text)
         scenario.hosts.on("member promote 3") { [scenario] _ in
             scenario.members.withLock { $0[2].isLearner = false }
             scenario.healthy.withLock { _ = $0.insert(Self.names[2]) }

@@ -37,7 +37,7 @@ import Testing
         shell.executableURL = URL(filePath: "/bin/sh")
         let wanted = ["slipway.dev/pause:1", "docker.io/library/web:12", "docker.io/library/missing:1"]
         let earlier = "mkdir records; echo docker.io/library/missing:1 >records/a; echo docker.io/library/unwanted:1 >records/b\n"
-        shell.arguments = ["-c", "PATH=$PWD:$PATH\n" + earlier + ImageImport.releaseScript(keeping: wanted, records: "records")]
+        shell.arguments = ["-c", "PATH=$PWD:$PATH\n" + earlier + ImageImport.releaseScript(keeping: wanted, records: "records").text]
         shell.currentDirectoryURL = folder
         try shell.run()
         shell.waitUntilExit()

@@ -23,14 +23,14 @@ import Testing
     }
 
     @Test func workingCopyIsKeptWithoutReadingItsDigests() async throws {
-        hosts.on(KeeperProgram.activationScript)
+        hosts.on(KeeperProgram.activationScript.text)
         try await copy()
         #expect(hosts.calls.count == 1 && hosts.uploads.isEmpty)
     }
 
     @Test func copyThatCannotRunIsAWarning() async throws {
-        hosts.on(KeeperProgram.activationScript, status: 126, error: "Exec format error\n")
-        hosts.on(FileDigests.script([KeeperProgram.executable]))
+        hosts.on(KeeperProgram.activationScript.text, status: 126, error: "Exec format error\n")
+        hosts.on(FileDigests.script([KeeperProgram.executable]).text)
         hosts.allowUploads()
         try await copy()
         #expect(hosts.uploads.map(\.path) == [KeeperProgram.executable])

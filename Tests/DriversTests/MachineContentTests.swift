@@ -57,12 +57,12 @@ import Testing
         }
 
         func delivery(changed: [String]) {
-            hosts.on(NodeDelivery.script(), says: changed.map { $0 + "\n" }.joined())
+            hosts.on(NodeDelivery.script().text, says: changed.map { $0 + "\n" }.joined())
         }
 
         func run() async throws -> StepOutcome { try await driver.perform(step, in: harness.context) }
 
-        var archive: String { String(decoding: hosts.calls.first { $0.script == NodeDelivery.script() }?.input ?? [], as: UTF8.self) }
+        var archive: String { String(decoding: hosts.calls.first { $0.script == NodeDelivery.script().text }?.input ?? [], as: UTF8.self) }
         /// Returns true if the file was in the delivered archive.
         func sent(_ path: String) -> Bool { archive.contains(String(path.dropFirst()) + "\0") }
         func call(_ fragment: String) -> FakeHosts.Call? { hosts.calls.first { $0.script.contains(fragment) } }

@@ -36,7 +36,8 @@ import Testing
         hosts.on("false", status: 3, says: "out\n", error: lines)
         let login = MachineLogin(hosts: hosts, secretsCache: try Sample.secretsCache())
         let error = try await expectError(.failed) {
-            try await login.run("false", on: Sample.worker, state: Fixtures.state([Fixtures.machine(.worker)]), doing: "testing")
+            try await login.run(
+                HostScript(.login, "false"), on: Sample.worker, state: Fixtures.state([Fixtures.machine(.worker)]), doing: "testing")
         }
         #expect(error.cause == "the command ended with status 3" && error.address == Address(.host, Sample.worker))
         #expect(error.log.count == 15 && error.log.last == "out" && error.log.first == "line 7")

@@ -26,7 +26,7 @@ import Testing
     }
 
     @Test func bundleIsSentOnlyOnStandardInput() async throws {
-        hosts.on(RecoveryBundle.digestScript, says: "another\n")
+        hosts.on(RecoveryBundle.digestScript.text, says: "another\n")
         hosts.on(RecoveryBundle.checksumPath + ".new")
         #expect(try await run() == .changed)
         let call = try #require(hosts.calls.last)
@@ -35,14 +35,14 @@ import Testing
         #expect(
             bundle.cluster == harness.state.identity && bundle.desired == harness.state.desired && bundle.serial == harness.state.serial)
         #expect(bundle.secrets == secrets.encoded())
-        #expect(call.script == bundle.storeScript(digest: try digest()))
+        #expect(call.script == bundle.storeScript(digest: try digest()).text)
         for secret in bundle.secrets.values where secret.reveal().count > 32 {
             #expect(!call.script.contains(secret.revealText()))
         }
     }
 
     @Test func upToDateBundleIsLeftAlone() async throws {
-        hosts.on(RecoveryBundle.digestScript, says: try digest() + "\n")
+        hosts.on(RecoveryBundle.digestScript.text, says: try digest() + "\n")
         #expect(try await run() == .unchanged)
         #expect(hosts.calls.count == 1)
     }

@@ -175,7 +175,7 @@ import Testing
     @Test(arguments: NodeService.allCases, [true, false]) func healthScriptIsValidShell(_ service: NodeService, running: Bool) throws {
         let shell = Process()
         shell.executableURL = URL(fileURLWithPath: "/bin/sh")
-        shell.arguments = ["-nc", ServiceHealth.unhealthyServicesScript([service, .apiserver], running: running)]
+        shell.arguments = ["-nc", ServiceHealth.unhealthyServicesScript([service, .apiserver], running: running).text]
         try shell.run()
         shell.waitUntilExit()
         #expect(shell.terminationStatus == 0)

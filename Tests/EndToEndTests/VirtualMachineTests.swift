@@ -3,8 +3,6 @@ import ClusterModel
 import Foundation
 import Testing
 
-@testable import AWSCloud
-
 /// Checks what containers can't show, on Debian 13 in QEMU: a node with its own kernel, cgroup v2, AppArmor and cloud-init.
 @Suite("VirtualMachineTests", .serialized, .harness("virtual-machine"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct VirtualMachineTests {
@@ -42,18 +40,18 @@ struct VirtualMachineTests {
                 try await mock.launchGuest(userData: userData.text)
 
                 let initial = try read("\(initialKey).pub")
-                let staged = try await login(expecting: initial, HostKeyRenewal.stageScript()).expect(0).output
+                let staged = try await login(expecting: initial, HostKeyRenewal.stageScript().text).expect(0).output
                 let own = try unwrap(HostKeyRenewal.key(in: staged), "no key is in: \(staged)")
                 // The image lacks socat, so this fails unless the user data has installed it.
                 try await login(expecting: initial, tools).expect(0)
                 try await login(expecting: initial, "cloud-init status --long").expect(0)
-                try await login(expecting: initial, HostKeyRenewal.activateScript(own)).expect(0)
+                try await login(expecting: initial, HostKeyRenewal.activateScript(own).text).expect(0)
                 _ = try await until(within: .seconds(60), "sshd serves the new key") { () async throws -> Bool? in
                     try await login(expecting: own, "true").status == 0 ? true : nil
                 }
 
                 try await mock.rebootGuest()
-                let served = try await login(expecting: own, HostKeyRenewal.verifyScript()).expect(0).output
+                let served = try await login(expecting: own, HostKeyRenewal.verifyScript().text).expect(0).output
                 #expect(HostKeyRenewal.key(in: served) == own)
                 let facts = try await mock.on(.vm, "hostname; grep -rls 'PRIVATE KEY' /var/lib/cloud /var/log/cloud-init* || true")
                 #expect(facts == "demo-nodes-1a-1")

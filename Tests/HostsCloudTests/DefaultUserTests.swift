@@ -11,14 +11,14 @@ private struct PickyHost: HostAccess {
     var allowsSudo = true
     let refusals = CallLog()
 
-    func run(_ script: String, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
+    func run(_ script: HostScript, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
         guard accepted.contains(host.user) else {
             refusals.add(host.user)
             var error = SlipwayError(.failed, doing: "logging in", cause: "\(host.user) is refused")
             error.isLoginRefused = true
             throw error
         }
-        guard script.contains("sudo") else { return Sample.result() }
+        guard script.text.contains("sudo") else { return Sample.result() }
         return allowsSudo
             ? Sample.result(errors: "sudo: unable to resolve host attic: Temporary failure in name resolution\n")
             : Sample.result(status: 1, errors: "ana may not run sudo")

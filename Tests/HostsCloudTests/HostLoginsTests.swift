@@ -24,7 +24,7 @@ private final class MockSudoHosts: HostAccess {
         return HostLogins(ssh: self, localUser: localUser)
     }
 
-    func run(_ script: String, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
+    func run(_ script: HostScript, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
         guard input.isEmpty else {
             sent.withLock { $0.append(host.address) }
             return input == Array("right\n".utf8) ? Sample.result() : Sample.result(status: 1, errors: "sudo: 1 incorrect password attempt")

@@ -222,7 +222,7 @@ extension HostsCloud {
     @Test func scriptsRunOnlyOnIntendedMachine() async throws {
         let harness = try await HostsHarness.withTwoHosts()
         let machine = HostEndpoint(machine: worker, address: Sample.address(2), acceptedFingerprints: [], identity: Secret("unused"))
-        _ = try await harness.cloud().access.run("true", on: machine)
+        _ = try await harness.cloud().access.run(.login, on: machine)
         let precondition = try #require(harness.hosts.lastEndpoint?.precondition)
         // This claim file names a machine whose name starts with the worker's.
         let longer = try Sample.claimFile(worker + "0").line

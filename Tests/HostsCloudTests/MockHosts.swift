@@ -50,7 +50,8 @@ final class MockHosts: HostAccess {
 
     var lastEndpoint: HostEndpoint? { calls.withLock { $0.last?.endpoint } }
 
-    func run(_ script: String, on endpoint: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
+    func run(_ sent: HostScript, on endpoint: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
+        let script = sent.text
         let address = endpoint.address
         let number = Int(address.rawValue & 255)
         let host = self.host(number)

@@ -26,8 +26,8 @@ import Testing
             return login
         }
 
-        func run(_ script: String, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
-            #expect(MachineProbe.isProbe(script) && script.contains("https://\(APIURLTests.name):6443"))
+        func run(_ script: HostScript, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
+            #expect(script.text.hasPrefix("# machine probe\n") && script.text.contains("https://\(APIURLTests.name):6443"))
             asked.withLock { $0.append(host.machine) }
             guard let answer else { throw SlipwayError(.unreachable, doing: "logging in", cause: "connection refused") }
             return HostResult(exitStatus: 0, output: Array("api-url \(answer)\n".utf8), errorOutput: [])

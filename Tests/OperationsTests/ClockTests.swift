@@ -20,9 +20,9 @@ import Testing
         let simulator: Simulator
         let clock: TestClock
 
-        func run(_ script: String, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
+        func run(_ script: HostScript, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
             let result = try await simulator.run(script, on: host, input: input, timeout: timeout)
-            guard script == ObservationScript.text else { return result }
+            guard script.name == .observe else { return result }
             var fields = "{\"time\":\(Int(clock.now.timeIntervalSince1970)),"
             let pem = simulator.with { $0.machines[host.machine]?.files["/etc/kubernetes/pki/apiserver.crt"]?.text }
             if let start = try pem.map({ try CertificateDates.notBefore(pem: $0) }), start > clock.now {

@@ -73,7 +73,7 @@ private final class LeasedSession: StateSession {
             ("deleteMachine", { try await $0.cloud.deleteMachine(cluster, name: "m") }),
             ("setRoute", { try await $0.cloud.setRoute(cluster, podCIDR: cidr, machine: "m") }),
             ("deleteRoute", { try await $0.cloud.deleteRoute(cluster, podCIDR: cidr) }),
-            ("run", { _ = try await $0.hosts.run("true", on: host) }),
+            ("run", { _ = try await $0.hosts.run(.login, on: host) }),
             ("upload", { try await $0.hosts.upload(.bytes([]), to: "/x", mode: 0o600, on: host, timeout: .seconds(600)) }),
             ("evict", { _ = try await $0.connect(endpoint).evict(pod) }),
             ("deletePod", { try await $0.connect(endpoint).deletePod(pod) }),

@@ -128,7 +128,9 @@ import Testing
             while true { try await Task.sleep(for: .seconds(3600)) }
         }
 
-        func run(_ script: String, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult { try await wait() }
+        func run(_ script: HostScript, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
+            try await wait()
+        }
         func upload(_ content: HostFileContent, to path: String, mode: UInt16, on host: HostEndpoint, timeout: Duration) async throws {
             try await wait()
         }

@@ -27,7 +27,7 @@ import Testing
     private func login(_ simulator: Simulator, _ record: MachineRecord, with key: String = key) async throws {
         let host = HostEndpoint(
             machine: record.name, address: record.address, hostKeyFingerprint: "SHA256:pinned", identity: Secret(key))
-        _ = try await simulator.run("journalctl -n 1", on: host)
+        _ = try await simulator.run(UnitLog.script(for: .kubelet), on: host)
     }
 
     @Test func latenciesFollowTheirDistributions() {

@@ -33,26 +33,26 @@ import Testing
         return simulator
     }
 
-    private func run(_ script: String, on name: String, in simulator: Simulator) async throws -> HostResult {
+    private func run(_ script: HostScript, on name: String, in simulator: Simulator) async throws -> HostResult {
         let address = try #require(simulator.with { $0.machines[name]?.record.address })
         return try await simulator.run(
             script, on: HostEndpoint(machine: name, address: address, hostKeyFingerprint: "SHA256:pinned", identity: Secret([])))
     }
 
-    private func works(_ script: String, on name: String, in simulator: Simulator) async throws -> Bool {
+    private func works(_ script: HostScript, on name: String, in simulator: Simulator) async throws -> Bool {
         try await run(script, on: name, in: simulator).exitStatus == 0
     }
 
     private func start(_ name: String, in simulator: Simulator) async throws {
-        _ = try await run("systemctl start --no-block \(NodeService.etcd.unit)", on: name, in: simulator)
+        _ = try await run(HostScript(.startServices([.etcd]), ""), on: name, in: simulator)
     }
 
     private func stop(_ name: String, in simulator: Simulator) async throws {
-        _ = try await run("systemctl stop \(NodeService.etcd.unit)", on: name, in: simulator)
+        _ = try await run(HostScript(.stopServices([.etcd]), ""), on: name, in: simulator)
     }
 
     private func facts(_ name: String, in simulator: Simulator) async throws -> HostFacts {
-        try ObservationScript.facts(from: try await run(ObservationScript.text, on: name, in: simulator).text)
+        try ObservationScript.facts(from: try await run(ObservationScript.script, on: name, in: simulator).text)
     }
 
     @Test func memberThatLosesQuorumRespondsButListsNoMembers() async throws {
@@ -61,7 +61,7 @@ import Testing
         #expect(try await works(Etcdctl.isRunningScript, on: "a", in: simulator))
         #expect(try await works(EtcdBackup.snapshotScript(keep: 2), on: "a", in: simulator), "a snapshot can still be taken")
         for script in [Etcdctl.healthScript, Etcdctl.membersScript, Etcdctl.addLearner("d", peerURL: "https://10.0.0.9:2380")] {
-            #expect(try await !works(script, on: "a", in: simulator), "\(script)")
+            #expect(try await !works(script, on: "a", in: simulator), "\(script.name)")
         }
         let facts = try await facts("a", in: simulator)
         #expect(facts.services[.etcd] == "active" && facts.etcd?.leader == nil && facts.etcd?.members == [])
@@ -72,7 +72,7 @@ import Testing
         for name in Self.names { try await stop(name, in: simulator) }
         try await start("a", in: simulator)
         for script in [Etcdctl.isRunningScript, Etcdctl.healthScript, EtcdBackup.snapshotScript(keep: 2)] {
-            #expect(try await !works(script, on: "a", in: simulator), "\(script)")
+            #expect(try await !works(script, on: "a", in: simulator), "\(script.name)")
         }
         #expect(try await works(EtcdBackup.snapshotScript(keep: 2, atRest: true), on: "a", in: simulator))
         let alone = try await facts("a", in: simulator)

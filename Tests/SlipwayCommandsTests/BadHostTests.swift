@@ -15,13 +15,12 @@ import Testing
         let machine: String
         let log: String
 
-        func run(_ script: String, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
+        func run(_ script: HostScript, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
             if host.machine == machine {
-                // Services that are already running are checked with a different script.
-                if script.contains("for turn in"), script.contains(service.unit), !script.contains("ActiveState") {
+                if case .listUnhealthyServices(let services, skipsStopped: false) = script.name, services.contains(service) {
                     return HostResult(exitStatus: 0, output: Array("\(service.rawValue)\n".utf8), errorOutput: [])
                 }
-                if script.contains("journalctl ") { return HostResult(exitStatus: 0, output: Array(log.utf8), errorOutput: []) }
+                if script.name == .readUnitLog { return HostResult(exitStatus: 0, output: Array(log.utf8), errorOutput: []) }
             }
             return try await simulator.run(script, on: host, input: input, timeout: timeout)
         }

@@ -11,7 +11,7 @@ private final class CompetingHosts: HostAccess {
 
     init(_ shell: Shell) { self.shell = shell }
 
-    func run(_ script: String, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
+    func run(_ script: HostScript, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
         if script == SystemPatch.checkScript {
             let code = await shell.run(Shell.arguments("set deletionProtection=true")).code
             exitCodes.withLock { $0.append(code) }

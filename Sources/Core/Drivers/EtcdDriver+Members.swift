@@ -157,7 +157,9 @@ extension EtcdDriver {
     /// Stops etcd and deletes its data. Failures are ignored, because a dead machine's data is deleted with it.
     private func wipe(_ name: String, state: ClusterState) async {
         guard let endpoint = try? await login.endpoint(name, state: state) else { return }
-        let script = "systemctl disable --quiet --now \(NodeService.etcd.unit) 2>/dev/null; \(EtcdFormation.wipeScript)"
+        let script = HostScript(
+            .wipeEtcd(disables: true),
+            "systemctl disable --quiet --now \(NodeService.etcd.unit) 2>/dev/null; \(EtcdFormation.wipeScript.text)")
         _ = try? await login.hosts.run(script, on: endpoint, timeout: .seconds(30))
     }
 
@@ -197,7 +199,7 @@ extension EtcdDriver {
 
     /// Applies a membership change with retries. etcd rejects changes in its first seconds and until a learner has caught up.
     private func changing(
-        _ doing: String, on voter: String, _ script: String, state: ClusterState, context: StepContext,
+        _ doing: String, on voter: String, _ script: HostScript, state: ClusterState, context: StepContext,
         isDone: @Sendable () async throws -> Bool
     ) async throws {
         let lines = ProgressOnChange(context.progress)
@@ -241,7 +243,7 @@ extension EtcdDriver {
             log: await login.unitLog(.etcd, on: name, state: state))
     }
 
-    func succeeds(_ script: String, on machine: String, state: ClusterState) async throws -> Bool {
+    func succeeds(_ script: HostScript, on machine: String, state: ClusterState) async throws -> Bool {
         try await login.hosts.run(script, on: login.endpoint(machine, state: state), timeout: .seconds(30)).exitStatus == 0
     }
 }

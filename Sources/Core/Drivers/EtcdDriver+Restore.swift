@@ -86,7 +86,7 @@ extension EtcdDriver {
         return max(Int(now.timeIntervalSince1970 * 1000), seen + EtcdBackup.margin)
     }
 
-    private func unpack(_ snapshot: String, _ script: String, on target: String, state: ClusterState) async throws {
+    private func unpack(_ snapshot: String, _ script: HostScript, on target: String, state: ClusterState) async throws {
         let result = try await login.hosts.run(script, on: login.endpoint(target, state: state), timeout: Self.unpacking)
         guard result.exitStatus != 0 else { return }
         let output = result.errorText.split(separator: "\n").suffix(15).map(String.init)
@@ -105,7 +105,7 @@ extension EtcdDriver {
 
     private func start(on target: String, state: ClusterState, context: StepContext) async throws {
         context.progress("starting etcd on \(target)")
-        try await login.run(ServiceStart.startScript(NodeService.etcd.unit), on: target, state: state, doing: "starting etcd")
+        try await login.run(ServiceStart.startScript([.etcd]), on: target, state: state, doing: "starting etcd")
         let lines = ProgressOnChange(context.progress)
         let healthy = try await context.run.poll(
             every: .milliseconds(200), for: ServiceStart.timeout, onTransientError: { lines.report($0.cause) }

@@ -105,8 +105,8 @@ public struct EtcdDriver: Driver {
     }
 
     /// A script that installs the archive on standard input and starts etcd.
-    static let startScript =
-        "\(NodeDelivery.script()) >/dev/null; \(ServiceStart.startScript(NodeService.etcd.unit))"
+    static let startScript = HostScript(
+        .deliverAndStartEtcd, "\(NodeDelivery.script().text) >/dev/null; \(ServiceStart.startScript([.etcd]).text)")
 
     func archive(of file: NodeFile) throws -> [UInt8] {
         try NodeDelivery.archive([
@@ -122,7 +122,7 @@ public struct EtcdDriver: Driver {
             for name in names {
                 group.addTask {
                     try await login.hosts.run(
-                        joining + ServiceHealth.script(.etcd), on: login.endpoint(name, state: state), timeout: .seconds(30)
+                        ServiceHealth.etcdScript.prefixed(with: joining), on: login.endpoint(name, state: state), timeout: .seconds(30)
                     ).exitStatus == 0
                 }
             }
@@ -130,7 +130,7 @@ public struct EtcdDriver: Driver {
         }
     }
 
-    func onAll(_ names: [String], _ script: String, input: [UInt8] = [], state: ClusterState, doing: String) async throws {
+    func onAll(_ names: [String], _ script: HostScript, input: [UInt8] = [], state: ClusterState, doing: String) async throws {
         try await withThrowingTaskGroup(of: Void.self) { group in
             for name in names {
                 group.addTask { try await login.run(script, on: name, state: state, doing: doing, input: input) }

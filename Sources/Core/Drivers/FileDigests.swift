@@ -1,12 +1,16 @@
+import ClusterModel
+
 /// Reads the SHA-256 digests of files on a machine.
 enum FileDigests {
     /// Returns a script that prints one line per existing file. Prefers OpenSSL, which uses hardware instructions and takes a quarter of
     /// the time of sha256sum(1).
-    static func script(_ paths: [String]) -> String {
-        let paths = paths.joined(separator: " ")
-        return """
-            if command -v openssl >/dev/null; then openssl dgst -r -sha256 \(paths); else sha256sum \(paths); fi 2>/dev/null || true
+    static func script(_ paths: [String]) -> HostScript {
+        let words = paths.joined(separator: " ")
+        return HostScript(
+            .readDigests(paths: paths),
             """
+            if command -v openssl >/dev/null; then openssl dgst -r -sha256 \(words); else sha256sum \(words); fi 2>/dev/null || true
+            """)
     }
 
     /// Returns lower-case hexadecimal digests by path.

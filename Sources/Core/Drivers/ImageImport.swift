@@ -80,35 +80,39 @@ public struct ImageImport: Sendable {
 
     /// Each image has a record of its own, because several add-ons may run this script at once. The pause image has none, since
     /// containerd's configuration names it.
-    static func releaseScript(keeping wanted: [String], records: String = NodePaths.imageRecords) -> String {
-        """
-        is_wanted() {
-            case \(" \(wanted.joined(separator: " ")) ".shellWord) in *" $1 "*) return 0 ;; esac
-            return 1
-        }
-        mkdir -p \(records)
-        for record in \(records)/*; do
-            if [ -f "$record" ] && read -r name <"$record" && ! is_wanted "$name"; then rm -f "$record"; fi
-        done
-        for name in $(ctr --namespace k8s.io images ls -q 'labels."\(archiveLabel)"' 'labels."\(broughtLabel)"'); do
-            if ! is_wanted "$name"; then
-                ctr --namespace k8s.io images label "$name" \(pinLabel)= \(archiveLabel)= \(broughtLabel)=
-            elif [ "$name" != \(NodeImages.pause) ] && [ "$name" != \(NodeImages.formerPause) ]; then
-                echo "$name" >"\(records)/$(echo "$name" | tr / %)"
-            fi
-        done
-        """
+    static func releaseScript(keeping wanted: [String], records: String = NodePaths.imageRecords) -> HostScript {
+        HostScript(
+            .releaseImages,
+            """
+            is_wanted() {
+                case \(" \(wanted.joined(separator: " ")) ".shellWord) in *" $1 "*) return 0 ;; esac
+                return 1
+            }
+            mkdir -p \(records)
+            for record in \(records)/*; do
+                if [ -f "$record" ] && read -r name <"$record" && ! is_wanted "$name"; then rm -f "$record"; fi
+            done
+            for name in $(ctr --namespace k8s.io images ls -q 'labels."\(archiveLabel)"' 'labels."\(broughtLabel)"'); do
+                if ! is_wanted "$name"; then
+                    ctr --namespace k8s.io images label "$name" \(pinLabel)= \(archiveLabel)= \(broughtLabel)=
+                elif [ "$name" != \(NodeImages.pause) ] && [ "$name" != \(NodeImages.formerPause) ]; then
+                    echo "$name" >"\(records)/$(echo "$name" | tr / %)"
+                fi
+            done
+            """)
     }
 
     /// Pulls an image on the machine from its registry or a configured mirror. Returns false on failure, so that the caller uploads it.
     private func pull(_ name: String, on endpoint: HostEndpoint) async throws -> Bool {
         // Before containerd 2, ctr downloads the image itself.
-        let script = """
+        let script = HostScript(
+            .pullImage,
+            """
             \(ProxyFile.load)
             hosts=\(NodePaths.registries)
             [ -d $hosts ] && set -- --hosts-dir $hosts
             ctr --namespace k8s.io images pull "$@" \(name) >/dev/null && \(Self.pin(name))
-            """
+            """)
         return try await RunContext.waiting { try await login.hosts.run(script, on: endpoint, timeout: .seconds(300)).exitStatus == 0 }
     }
 
@@ -143,7 +147,7 @@ public struct ImageImport: Sendable {
         }
         // Also remove the file of an interrupted upload, in case the image has arrived by other means since.
         let there = try await login.hosts.run(
-            "\(isPresent) && rm -f \(path) && \(Self.pin(name)) >/dev/null",
+            HostScript(.findImage(name, archivePath: path), "\(isPresent) && rm -f \(path) && \(Self.pin(name)) >/dev/null"),
             on: endpoint, timeout: .seconds(60))
         guard there.exitStatus != 0 else { return }
         if isPublished, try await pull(name, on: endpoint) { return }
@@ -156,7 +160,9 @@ public struct ImageImport: Sendable {
         // Containerd 2 would otherwise stream the archive through its transfer service, which takes twice as long.
         let isLegacy = state.machines[machine].flatMap(state.version(of:))?.usesSystemPackages ?? true
         try await login.run(
-            "ctr --namespace k8s.io images import \(isLegacy ? "" : "--local ")\(path) && rm -f \(path) && \(pinImported)",
+            HostScript(
+                .importImage(name, archivePath: path),
+                "ctr --namespace k8s.io images import \(isLegacy ? "" : "--local ")\(path) && rm -f \(path) && \(pinImported)"),
             on: machine, state: state,
             doing: "importing the image \(name)",
             // A user's image can be gigabytes in size. Allow one second per mebibyte, which any disk manages.

@@ -60,7 +60,8 @@ extension MachineDriver {
     /// checks, but the machine may have been stopped or unreachable then.
     private func checkedVersionFile(before binaries: NodeBinaries, on machine: String, state: ClusterState) async throws -> [Substring] {
         let lines = try await login.run(
-            "cat \(NodePaths.binariesVersion) 2>/dev/null || true", on: machine, state: state, doing: "reading the versions of the binaries"
+            HostScript(.readBinariesVersion, "cat \(NodePaths.binariesVersion) 2>/dev/null || true"), on: machine, state: state,
+            doing: "reading the versions of the binaries"
         ).text.split(separator: "\n")
         try RollbackGuard.checkUpgrade(of: machine, to: lines.first.flatMap { KubernetesVersion($0) }, state: state)
         if let running = NodeBinaries.etcdVersion(in: lines), let wanted = NodeBinaries.etcdVersion(in: binaries.companions) {

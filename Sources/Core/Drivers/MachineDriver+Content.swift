@@ -35,7 +35,7 @@ extension MachineDriver {
     private func controlPlaneConfirms(_ mark: SecretsMark, state: ClusterState) async throws -> Bool {
         let names = state.machines.controlPlane.map(\.name)
         let reports = try await names.concurrentMap { name -> HostFacts? in
-            let answer = try? await login.run(ObservationScript.text, on: name, state: state, doing: "reading its facts")
+            let answer = try? await login.run(ObservationScript.script, on: name, state: state, doing: "reading its facts")
             return answer.flatMap { try? ObservationScript.facts(from: $0.text) }
         }
         for case (let name, let facts?) in zip(names, reports) { try RollbackGuard.check(mark, on: name, facts, cluster: state.name) }
@@ -47,7 +47,7 @@ extension MachineDriver {
         let input = try NodeContents.input(machine, state: state, secretsVersion: secrets.versionID)
         let content = try NodeContent.render(input, digests: digests)
         let asked = context.run.now()
-        let observed = try await login.run(ObservationScript.text, on: machine, state: state, doing: "reading its facts")
+        let observed = try await login.run(ObservationScript.script, on: machine, state: state, doing: "reading its facts")
         let facts = try ObservationScript.facts(from: observed.text, role: input.role)
         let isDue = CertificateRenewal.isDue(
             facts.certificatesUntil, authorityUntil: secrets.caExpiry, now: context.run.now())
@@ -138,7 +138,10 @@ extension MachineDriver {
         if facts.specDigest == nil, facts.services.values.allSatisfy({ $0 == "inactive" }) { (effects.restart, effects.reload) = ([], []) }
         if change?.runsSetupScript == true || input.settings.rerunsSetupScript(after: changed) {
             // The script may start units that are among the files.
-            if effects.reloadsUnits { try await login.run("systemctl daemon-reload", on: machine, state: state, doing: "reloading units") }
+            if effects.reloadsUnits {
+                try await login.run(
+                    HostScript(.reloadUnits, "systemctl daemon-reload"), on: machine, state: state, doing: "reloading units")
+            }
             try await runSetupScript(on: machine, state: state, context: context)
         }
         try await requireRuntimes(of: input, state: state)
@@ -182,7 +185,8 @@ extension MachineDriver {
         if !effects.restart.isEmpty { context.progress("applying: " + effects.restart.map(\.rawValue).joined(separator: ", ")) }
         do {
             try await login.run(
-                lines.joined(separator: "\n"), on: machine, state: state, doing: "applying what changed", timeout: .seconds(300))
+                HostScript(.applyChanges(restarting: effects.restart), lines.joined(separator: "\n")), on: machine, state: state,
+                doing: "applying what changed", timeout: .seconds(300))
         } catch let error as SlipwayError where isRisky && error.code == .failed && error.retry == .permanent {
             // The failure of `systemctl restart` itself names neither the service nor the reason.
             let script = ServiceHealth.unhealthyServicesScript(effects.restart, running: true)

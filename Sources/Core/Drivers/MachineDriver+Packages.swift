@@ -8,7 +8,7 @@ extension MachineDriver {
     /// Installs the packages that the check found missing, if the machine has an installer. The package repository may have been
     /// unreachable during the first boot.
     /// - Throws: `.failed` with the programs that are still missing.
-    func installMissing(_ checked: HostResult, check: String, on machine: String, context: StepContext) async throws {
+    func installMissing(_ checked: HostResult, check: HostScript, on machine: String, context: StepContext) async throws {
         var checked = checked
         var log: [String] = []
         let packages = Set(RequiredTools.missing(in: checked.text).map(\.package)).sorted()
@@ -18,8 +18,8 @@ extension MachineDriver {
             let endpoint = try await login.endpoint(machine, state: state)
             let installer = MachineRequest.packageInstaller
             let installed = try await login.hosts.run(
-                "[ ! -x \(installer) ] || \(installer) \(packages.shellWords)", behind: state.proxy, on: endpoint,
-                timeout: Self.installTimeout)
+                HostScript(.installPackages, "[ ! -x \(installer) ] || \(installer) \(packages.shellWords)"), behind: state.proxy,
+                on: endpoint, timeout: Self.installTimeout)
             log = (installed.text + installed.errorText).split(separator: "\n").suffix(15).map(String.init)
             checked = try await login.hosts.run(check, on: endpoint, timeout: .seconds(20))
         }

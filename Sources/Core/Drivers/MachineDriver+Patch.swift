@@ -38,7 +38,8 @@ extension MachineDriver {
 
     func rebootIfNeeded(_ machine: String, state: ClusterState, context: StepContext) async throws -> StepOutcome {
         let facts = try ObservationScript.facts(
-            from: try await login.run(ObservationScript.text, on: machine, state: state, doing: "checking whether it needs a reboot").text,
+            from: try await login.run(ObservationScript.script, on: machine, state: state, doing: "checking whether it needs a reboot")
+                .text,
             role: state.machines[machine]?.role)
         guard facts.needsReboot == true else { return .unchanged }
         if let endpoint = try await endpointToLeave(restarting: [.apiserver], on: machine, facts: facts, state: state) {
@@ -60,7 +61,7 @@ extension MachineDriver {
         var isRequested = false
         var last = "it is still running the old boot"
         while context.run.now() < deadline {
-            let script = (isRequested ? "" : SystemPatch.rebootScript(from: bootID) + " || exit\n") + SystemPatch.bootIDScript
+            let script = isRequested ? SystemPatch.bootIDScript : SystemPatch.rebootScript(from: bootID)
             var answer: HostResult?
             do {
                 answer = try await login.hosts.run(script, on: endpoint, timeout: .seconds(20))

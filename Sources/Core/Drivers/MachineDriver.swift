@@ -94,8 +94,8 @@ public struct MachineDriver: Driver {
         let units = services.map(\.unit).joined(separator: " ")
         // Without the reset, a unit that failed earlier would count as unhealthy instead of stopped.
         try await login.run(
-            "systemctl stop \(units) && { systemctl reset-failed \(units) 2>/dev/null || true; }", on: machine, state: state,
-            doing: "stopping \(units)", timeout: .seconds(120))
+            HostScript(.stopServices(services), "systemctl stop \(units) && { systemctl reset-failed \(units) 2>/dev/null || true; }"),
+            on: machine, state: state, doing: "stopping \(units)", timeout: .seconds(120))
         return .changed
     }
 
@@ -105,11 +105,14 @@ public struct MachineDriver: Driver {
         let role = state.machines[machine]?.role ?? .worker
         // A bastion needs no programs beyond the base system.
         let version = state.machines[machine]?.version ?? state.desired.spec.kubernetesVersion
-        let check = role.isNodeRole ? RequiredTools.check(for: role, version: version, sharesAPIAddress: sharesAPIAddress) : "true"
+        let check =
+            role.isNodeRole
+            ? HostScript(.checkTools, RequiredTools.check(for: role, version: version, sharesAPIAddress: sharesAPIAddress))
+            : HostScript.login
         let result: HostResult
         if try await needsOwnHostKey(machine, state: state) {
             // Check for programs afterwards: the first boot may still install some, and the new key waits for it to finish.
-            _ = try await firstLogin("true", on: machine, state: state, context: context)
+            _ = try await firstLogin(.login, on: machine, state: state, context: context)
             try await replaceInitialHostKey(machine, context: context)
             let endpoint = try await login.endpoint(machine, state: await context.state())
             result = try await login.hosts.run(check, on: endpoint, timeout: .seconds(20))
@@ -125,7 +128,7 @@ public struct MachineDriver: Driver {
     private func requireResponse(of machine: String, state: ClusterState) async throws {
         let endpoint = try await login.endpoint(machine, state: state)
         do {
-            _ = try await RunContext.waiting { try await login.hosts.run("true", on: endpoint, timeout: .seconds(20)) }
+            _ = try await RunContext.waiting { try await login.hosts.run(.login, on: endpoint, timeout: .seconds(20)) }
         } catch let error as SlipwayError where error.retry == .transient {
             let advice = state.machines[machine].flatMap(state.adviceForSilentHost).map { "; \($0)" } ?? ""
             throw SlipwayError(
@@ -136,7 +139,7 @@ public struct MachineDriver: Driver {
 
     /// Runs the script as soon as the machine accepts a login.
     private func firstLogin(
-        _ script: String, on machine: String, state: ClusterState, context: StepContext
+        _ script: HostScript, on machine: String, state: ClusterState, context: StepContext
     ) async throws -> HostResult {
         let endpoint = try await login.endpoint(machine, state: state)
         let lines = ProgressOnChange(context.progress)

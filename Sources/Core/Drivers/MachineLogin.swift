@@ -42,7 +42,7 @@ public struct MachineLogin: Sendable {
     /// Runs a script and throws on a nonzero exit status.
     @discardableResult
     func run(
-        _ script: String, on machine: String, state: ClusterState, doing: String, input: [UInt8] = [],
+        _ script: HostScript, on machine: String, state: ClusterState, doing: String, input: [UInt8] = [],
         timeout: Duration = .seconds(60)
     ) async throws -> HostResult {
         let result = try await hosts.run(script, on: endpoint(machine, state: state), input: input, timeout: timeout)
@@ -88,7 +88,7 @@ public struct MachineLogin: Sendable {
             var failure: (any Error)?
             for observer in observers {
                 do {
-                    let ping = "ping -c 1 -W 2 \(bridge) >/dev/null 2>&1"
+                    let ping = HostScript(.pingBridge(bridge), "ping -c 1 -W 2 \(bridge) >/dev/null 2>&1")
                     if try await hosts.run(ping, on: endpoint(observer, state: state), timeout: .seconds(20)).exitStatus == 0 {
                         return true
                     }

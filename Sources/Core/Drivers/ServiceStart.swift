@@ -65,18 +65,14 @@ struct ServiceStart {
     ///
     /// `--no-reload` skips rereading all units, which systemd did when they were delivered. `--no-block` keeps a unit that waits for the
     /// network from holding the connection.
-    static func startScript(_ units: String) -> String {
-        "systemctl enable --no-reload --quiet \(units) && systemctl start --no-block \(units)"
+    static func startScript(_ services: [NodeService]) -> HostScript {
+        let units = services.map(\.unit).joined(separator: " ")
+        return HostScript(.startServices(services), "systemctl enable --no-reload --quiet \(units) && systemctl start --no-block \(units)")
     }
 
     /// Returns a script that waits briefly for the start to finish before the first health check. Some units notify systemd when they are
     /// ready, and waiting for that is cheaper than polling.
     static func joinScript(_ units: String) -> String { "timeout 15 systemctl start \(units) >/dev/null 2>&1\n" }
-
-    /// Gives kubelet up to three seconds' head start, because kube-proxy sleeps for a second or more if its node isn't registered yet.
-    private static let kubeletFirstScript =
-        "systemctl --no-block start \(NodeService.kubelet.unit); "
-        + "for _ in $(seq 30); do \(ServiceHealth.listens(NodePorts.kubeletHealth)) && break; sleep 0.1; done; "
 
     /// Starts the services together, letting systemd order them, and polls until all are healthy.
     private func startTogether(_ services: [NodeService], on machine: String, state: ClusterState, context: StepContext) async throws {
@@ -84,8 +80,7 @@ struct ServiceStart {
         let units = services.map(\.unit).joined(separator: " ")
         let names = services.map(\.rawValue).joined(separator: ", ")
         context.progress("starting \(names)")
-        let registersNode = state.machines[machine]?.isNew == true && services.contains(.kubelet) && services.contains(.proxy)
-        let begin = "systemctl reset-failed \(units) 2>/dev/null; \(registersNode ? Self.kubeletFirstScript : "")\(Self.startScript(units))"
+        let begin = Self.startScript(services).prefixed(with: "systemctl reset-failed \(units) 2>/dev/null; ")
         try await login.run(begin, on: machine, state: state, doing: "starting \(names)", timeout: .seconds(60))
         let joining = (services.contains(.kubelet) ? BinaryRecord.firstScript : "") + Self.joinScript(units)
         try await waitUntilHealthy(services, joining: joining, on: machine, state: state, context: context)
@@ -105,7 +100,7 @@ struct ServiceStart {
         let healthy = try await context.run.poll(
             every: .milliseconds(50), for: ServiceStart.timeout, onTransientError: { lines.report($0.cause) }
         ) { () async throws -> Bool? in
-            let unhealthy = try await login.hosts.run(first.take() + script, on: endpoint, timeout: .seconds(60)).text.split(
+            let unhealthy = try await login.hosts.run(script.prefixed(with: first.take()), on: endpoint, timeout: .seconds(60)).text.split(
                 whereSeparator: \.isWhitespace)
             if unhealthy.isEmpty { return true }
             lines.report("waiting for \(unhealthy.joined(separator: ", "))")
@@ -130,7 +125,8 @@ struct ServiceStart {
         let unit = NodeService.etcd.unit
         context.progress("starting etcd")
         try await login.run(
-            "systemctl reset-failed \(unit) 2>/dev/null; \(Self.startScript(unit))", on: machine, state: state, doing: "starting etcd")
+            Self.startScript([.etcd]).prefixed(with: "systemctl reset-failed \(unit) 2>/dev/null; "), on: machine, state: state,
+            doing: "starting etcd")
         let controlPlane = state.machines.controlPlane.filter { $0.address != nil }.map(\.name)
         let lines = ProgressOnChange(context.progress)
         let hasQuorum = try await context.run.poll(every: .seconds(1), for: Self.timeout, onTransientError: { lines.report($0.cause) }) {
@@ -138,7 +134,7 @@ struct ServiceStart {
             var without: [String] = []
             for name in controlPlane {
                 let answer = try? await login.hosts.run(
-                    ServiceHealth.script(.etcd), on: login.endpoint(name, state: state), timeout: .seconds(30))
+                    ServiceHealth.etcdScript, on: login.endpoint(name, state: state), timeout: .seconds(30))
                 if answer?.exitStatus == 0 { return true }
                 if answer == nil { without.append(name) }
             }
@@ -156,7 +152,8 @@ struct ServiceStart {
 
     private func hasEtcdData(_ machine: String, state: ClusterState) async throws -> Bool {
         try await login.hosts.run(
-            "test -d \(NodePaths.etcdData)/member", on: login.endpoint(machine, state: state), timeout: .seconds(30)
+            HostScript(.checkEtcdData, "test -d \(NodePaths.etcdData)/member"), on: login.endpoint(machine, state: state),
+            timeout: .seconds(30)
         ).exitStatus == 0
     }
 
@@ -187,15 +184,19 @@ final class OneShotScript: Sendable {
 
 /// Health check scripts for services. A check exits with 0 if the service is healthy.
 enum ServiceHealth {
+    static let etcdScript = HostScript(.checkEtcdHealth, script(.etcd))
+
     /// Returns a script that prints the unhealthy services. It retries briefly on the machine to save network round trips.
     /// - Parameter running: Whether to skip services that were stopped or never started.
-    static func unhealthyServicesScript(_ services: [NodeService], running: Bool = false) -> String {
+    static func unhealthyServicesScript(_ services: [NodeService], running: Bool = false) -> HostScript {
         let checks = services.map { service in
             let check = "{ \(script(service)); } >/dev/null 2>&1 || sick=\"$sick \(service.rawValue)\""
             return running ? "systemctl show --property=ActiveState \(service.unit) | grep -q =inactive || \(check)" : check
         }
-        return
+        return HostScript(
+            .listUnhealthyServices(services, skipsStopped: running),
             "for turn in 1 1 2 2 4 4 6; do sick=\n\(checks.joined(separator: "\n"))\n[ -n \"$sick\" ] || break\nsleep 0.$turn\ndone\necho $sick"
+        )
     }
 
     /// Returns the health check for one service. Checks the port first, because frequent systemd queries slow down a starting machine.
@@ -203,7 +204,7 @@ enum ServiceHealth {
         let active = "systemctl is-active --quiet \(service.unit)"
         return switch service {
         // Drop the trailing newline, which would end the enclosing command.
-        case .etcd: "\(active) && \(Etcdctl.healthScript.dropLast())"
+        case .etcd: "\(active) && \(Etcdctl.healthScript.text.dropLast())"
         case .containerd: "\(active) && ctr version >/dev/null 2>&1"
         case .kubelet: "\(listens(NodePorts.kubeletHealth)) && \(active) && \(answers(NodePorts.kubeletHealth, path: "/healthz"))"
         case .apiserver: "\(listens(NodePorts.api)) && \(active)"
@@ -214,7 +215,7 @@ enum ServiceHealth {
         }
     }
 
-    fileprivate static func listens(_ port: Int) -> String { "[ -n \"$(ss -Hltn 'sport = :\(port)')\" ]" }
+    private static func listens(_ port: Int) -> String { "[ -n \"$(ss -Hltn 'sport = :\(port)')\" ]" }
 
     private static func answers(_ port: Int, path: String) -> String {
         "printf 'GET \(path) HTTP/1.0\\r\\n\\r\\n' | socat -T 2 - TCP:127.0.0.1:\(port) 2>/dev/null | head -n 1 | grep -q ' 200 '"

@@ -5,7 +5,7 @@ struct FencedHosts: HostAccess {
     let base: any HostAccess
     let fence: Fence
 
-    func run(_ script: String, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
+    func run(_ script: HostScript, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
         try await fence.acting(for: timeout) { try await base.run(script, on: host, input: input, timeout: timeout) }
     }
 
@@ -13,7 +13,7 @@ struct FencedHosts: HostAccess {
         try await fence.acting(for: timeout) { try await base.upload(content, to: path, mode: mode, on: host, timeout: timeout) }
     }
 
-    func relay(_ socket: Int32, to script: String, on host: HostEndpoint, timeout: Duration) async throws -> HostResult {
+    func relay(_ socket: Int32, to script: HostScript, on host: HostEndpoint, timeout: Duration) async throws -> HostResult {
         try await fence.acting(for: timeout) { try await base.relay(socket, to: script, on: host, timeout: timeout) }
     }
 

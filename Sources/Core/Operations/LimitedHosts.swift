@@ -9,11 +9,11 @@ struct LimitedHosts: HostAccess {
 
     let base: any HostAccess
 
-    func run(_ script: String, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
+    func run(_ script: HostScript, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
         try await Self.limited(base.run(script, on: host, input: input, timeout: timeout), from: host)
     }
 
-    func relay(_ socket: Int32, to script: String, on host: HostEndpoint, timeout: Duration) async throws -> HostResult {
+    func relay(_ socket: Int32, to script: HostScript, on host: HostEndpoint, timeout: Duration) async throws -> HostResult {
         try await Self.limited(base.relay(socket, to: script, on: host, timeout: timeout), from: host)
     }
 

@@ -92,7 +92,7 @@ public struct PatchCluster: Sendable {
     }
 
     private static func select(pool: String?, machine: String?, in state: ClusterState) throws -> [String] {
-        guard state.desired.spec.cloud.provider != .local else {
+        guard state.desired.spec.cloud.provider.traits.canPatchMachines else {
             throw SlipwayError(
                 .refused, at: Address(.cluster, state.name), doing: "planning the patch",
                 cause: "local machines run on this host's kernel and a shared image, so they aren't patched one by one",
@@ -119,7 +119,7 @@ public struct PatchCluster: Sendable {
             var facts = facts
             if facts == nil {
                 facts = try ObservationScript.facts(
-                    from: try await hosts.run(ObservationScript.text, on: endpoint, timeout: .seconds(15)).text,
+                    from: try await hosts.run(ObservationScript.script, on: endpoint, timeout: .seconds(15)).text,
                     role: state.machines[machine]?.role)
             }
             let result = try await hosts.run(SystemPatch.checkScript, on: endpoint, timeout: checkTimeout)

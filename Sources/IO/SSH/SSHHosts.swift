@@ -41,9 +41,9 @@ public final class SSHHosts: HostAccess {
         for gateway in jumps.takeGateways() { gateway.requestStop() }
     }
 
-    public func run(_ script: String, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
+    public func run(_ script: HostScript, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
         let command = RemoteCommand(
-            doing: "running a script on \(host.address)", script: script, input: .bytes(input), host: host, timeout: timeout)
+            doing: "running a script on \(host.address)", script: script.text, input: .bytes(input), host: host, timeout: timeout)
         return try await perform(command)
     }
 
@@ -62,10 +62,10 @@ public final class SSHHosts: HostAccess {
         try upload.check(result)
     }
 
-    public func relay(_ socket: Int32, to script: String, on host: HostEndpoint, timeout: Duration) async throws -> HostResult {
+    public func relay(_ socket: Int32, to script: HostScript, on host: HostEndpoint, timeout: Duration) async throws -> HostResult {
         try await perform(
             RemoteCommand(
-                doing: "relaying a socket to \(host.address)", script: script, input: .socket(socket), host: host, timeout: timeout))
+                doing: "relaying a socket to \(host.address)", script: script.text, input: .socket(socket), host: host, timeout: timeout))
     }
 
     public func tunnel(to port: UInt16, on host: HostEndpoint) async throws -> UInt16? {

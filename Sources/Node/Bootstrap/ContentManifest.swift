@@ -55,29 +55,35 @@ public struct ContentManifest: Codable, Sendable, Equatable {
         var fields = ["contentDigest": contentDigest, "specDigest": specDigest, "release": SlipwayVersion.text]
         if let secrets { fields["secrets"] = "\(secrets)" }
         if let certificatesUntil { fields["certificatesUntil"] = "\(certificatesUntil)" }
-        if !settings.isEmpty { fields["settings"] = NodeSettings.encoded(summary: settings.summary) }
+        fields["settings"] = settingsSummary
         return CanonicalJSON.text(fields) + "\n"
     }
 
+    private var settingsSummary: String? { settings.isEmpty ? nil : NodeSettings.encoded(summary: settings.summary) }
+
     /// A script that writes both files and clears the list of pending changes. It ends a delivery, after every effect has been applied.
     /// Run it with `finishInput`.
-    public var finishScript: String {
-        """
-        set -eu
-        umask 077
-        printf '%s' \(checksums.shellWord) >\(Self.checksumsPath).new
-        printf '%s' \(json.shellWord) >\(Self.path).new
-        \(storeSettings)
-        mv -f \(Self.checksumsPath).new \(Self.checksumsPath)
-        for record in /etc/slipway/originals/*/path; do
-            [ ! -e "$record" ] || cut -c 67- \(Self.checksumsPath) | grep -qxFf "$record" || mv -T "${record%/*}" "$(mktemp -d /etc/slipway/originals/.old.XXXXXX)"
-        done
-        rm -rf /etc/slipway/originals/.old.*
-        \(BinaryRecord.script)
-        mv -f \(Self.path).new \(Self.path)
-        rm -f \(Self.pendingPath)
+    public var finishScript: HostScript {
+        HostScript(
+            .recordDelivery(
+                specDigest: specDigest, certificatesUntil: certificatesUntil, secrets: secrets, release: SlipwayVersion.text,
+                settings: settingsSummary),
+            """
+            set -eu
+            umask 077
+            printf '%s' \(checksums.shellWord) >\(Self.checksumsPath).new
+            printf '%s' \(json.shellWord) >\(Self.path).new
+            \(storeSettings)
+            mv -f \(Self.checksumsPath).new \(Self.checksumsPath)
+            for record in /etc/slipway/originals/*/path; do
+                [ ! -e "$record" ] || cut -c 67- \(Self.checksumsPath) | grep -qxFf "$record" || mv -T "${record%/*}" "$(mktemp -d /etc/slipway/originals/.old.XXXXXX)"
+            done
+            rm -rf /etc/slipway/originals/.old.*
+            \(BinaryRecord.script)
+            mv -f \(Self.path).new \(Self.path)
+            rm -f \(Self.pendingPath)
 
-        """
+            """)
     }
 
     private var storeSettings: String {
@@ -93,7 +99,7 @@ public struct ContentManifest: Codable, Sendable, Equatable {
     }
 
     /// A script that prints the settings of the last complete delivery.
-    public static let settingsScript = "[ ! -e \(settingsPath) ] || cat \(settingsPath)"
+    public static let settingsScript = HostScript(.readSettings, "[ ! -e \(settingsPath) ] || cat \(settingsPath)")
 
     /// Parses the output of `settingsScript`.
     public static func settings(from output: String) throws -> NodeSettings {

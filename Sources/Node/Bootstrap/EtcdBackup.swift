@@ -13,8 +13,8 @@ public enum EtcdBackup {
 
     /// Returns a script that creates a backup and prints its name. It works whichever Slipway release set up the machine.
     /// - Parameter atRest: Whether to copy the database file if the member doesn't respond, as when it started without a quorum.
-    public static func snapshotScript(keep: Int, atRest: Bool = false) -> String {
-        "set -- \(keep)\nAT_REST=\(atRest ? "yes" : "")\n\(script)"
+    public static func snapshotScript(keep: Int, atRest: Bool = false) -> HostScript {
+        HostScript(.createBackup(atRest: atRest), "set -- \(keep)\nAT_REST=\(atRest ? "yes" : "")\n\(script)")
     }
 
     static let scriptName = "slipway-etcd-backup"
@@ -26,7 +26,7 @@ public enum EtcdBackup {
     // MARK: Reading
 
     /// A script that prints each backup's name and size.
-    public static let listScript = "find \(folder) -name '*\(suffix)' -printf '%f %s\\n' 2>/dev/null || true\n"
+    public static let listScript = HostScript(.listBackups, "find \(folder) -name '*\(suffix)' -printf '%f %s\\n' 2>/dev/null || true\n")
 
     /// Parses the output of `listScript`, sorted by name.
     public static func list(from output: String) -> [(name: String, size: Int)] {
@@ -37,11 +37,13 @@ public enum EtcdBackup {
         }.sorted { $0.name < $1.name }
     }
 
-    public static func digestScript(_ name: String) -> String { "sha256sum \(path(name).shellWord)\n" }
+    public static func digestScript(_ name: String) -> HostScript {
+        HostScript(.readBackupDigest(name), "sha256sum \(path(name).shellWord)\n")
+    }
 
     /// Returns a script that prints one part of a backup. Parts are numbered from 0.
-    public static func readScript(_ name: String, part: Int, size: Int) -> String {
-        "dd if=\(path(name).shellWord) bs=\(size) skip=\(part) count=1 status=none\n"
+    public static func readScript(_ name: String, part: Int, size: Int) -> HostScript {
+        HostScript(.readBackup(name), "dd if=\(path(name).shellWord) bs=\(size) skip=\(part) count=1 status=none\n")
     }
 
     // MARK: Restoring
@@ -50,7 +52,7 @@ public enum EtcdBackup {
     private static func mark(_ restore: String) -> String { "\(NodePaths.etcdData)/member/restored-\(restore.shellWord)" }
 
     /// Returns a script that exits with 0 if this restore's data is in place.
-    public static func isInPlaceScript(_ restore: String) -> String { "test -e \(mark(restore))\n" }
+    public static func isInPlaceScript(_ restore: String) -> HostScript { HostScript(.checkRestore(restore), "test -e \(mark(restore))\n") }
 
     /// Returns a command that prints a database file's status, including its revision, as JSON.
     private static func status(of file: String, _ version: KubernetesVersion) -> String {
@@ -62,17 +64,19 @@ public enum EtcdBackup {
     /// Returns a script that prints the highest revision among the running member, the data that was last set aside and the backups.
     ///
     /// The script skips a file that etcd has locked, because reading its status would block.
-    public static func highestRevisionScript(_ version: KubernetesVersion) -> String {
-        """
-        cd \(NodePaths.etcdData) 2>/dev/null && {
-            \(Etcdctl.observing) endpoint status | \(revision)
-            for db in member/snap/db $(ls -dt before-*/member/snap/db before-*/snap/db | head -n 1); do
-                if [ -s "$db" ] && flock --nonblock --shared "$db" true; then \(status(of: "$db", version)) | \(revision); fi
-            done
-            ls \(folder) | sed -n 's/^[1-9].*-\\([0-9]*\\)\(suffix)$/\\1/p'
-        } 2>/dev/null | sort -n | tail -n 1
+    public static func highestRevisionScript(_ version: KubernetesVersion) -> HostScript {
+        HostScript(
+            .readHighestRevision,
+            """
+            cd \(NodePaths.etcdData) 2>/dev/null && {
+                \(Etcdctl.observing) endpoint status | \(revision)
+                for db in member/snap/db $(ls -dt before-*/member/snap/db before-*/snap/db | head -n 1); do
+                    if [ -s "$db" ] && flock --nonblock --shared "$db" true; then \(status(of: "$db", version)) | \(revision); fi
+                done
+                ls \(folder) | sed -n 's/^[1-9].*-\\([0-9]*\\)\(suffix)$/\\1/p'
+            } 2>/dev/null | sort -n | tail -n 1
 
-        """
+            """)
     }
 
     /// The exit status of `unpackScript` when the disk has too little space.
@@ -88,12 +92,14 @@ public enum EtcdBackup {
     ///   - floor: A revision higher than any that a client can have seen.
     public static func unpackScript(
         _ name: String, for restore: String, member: EtcdFormation.Member, token: String, version: KubernetesVersion, above floor: Int
-    ) -> String {
+    ) -> HostScript {
         let url = EtcdFormation.peerURL("\(member.address)")
         let command =
             raisesRevisions(version)
             ? "etcdutl snapshot restore --bump-revision $raise --mark-compacted" : "ETCDCTL_API=3 etcdctl snapshot restore"
-        return """
+        return HostScript(
+            .unpackBackup(name, floor: floor, raisesRevisions: raisesRevisions(version)),
+            """
             set -eu
             umask 077
             cd \(NodePaths.etcdData)
@@ -119,7 +125,7 @@ public enum EtcdBackup {
             chown -R etcd:etcd restored
             unpacked=yes
 
-            """
+            """)
     }
 
     /// A revision margin that exceeds the number of writes between the last check of a member and its shutdown.
@@ -129,18 +135,23 @@ public enum EtcdBackup {
     public static func raisesRevisions(_ version: KubernetesVersion) -> Bool { !version.usesSystemPackages }
 
     /// A script that kills a machine's control plane. A graceful stop would wait for a quorum, and the data is being replaced anyway.
-    public static let stopScript = {
-        let units = [NodeService.apiserver, .controllerManager, .scheduler, .etcd].map(\.unit).joined(separator: " ")
-        return "systemctl stop --no-block \(units)\nsystemctl kill --signal=KILL \(units) 2>/dev/null\nsystemctl stop \(units)\n"
+    public static let stopScript: HostScript = {
+        let services: [NodeService] = [.apiserver, .controllerManager, .scheduler, .etcd]
+        let units = services.map(\.unit).joined(separator: " ")
+        return HostScript(
+            .stopServices(services),
+            "systemctl stop --no-block \(units)\nsystemctl kill --signal=KILL \(units) 2>/dev/null\nsystemctl stop \(units)\n")
     }()
 
     /// Returns a script that moves a member's data into a folder named after this restore. The folder is never removed, because it may be
     /// the only copy of the latest writes.
-    public static func setAsideScript(_ restore: String) -> String { inData(restore, "") }
+    public static func setAsideScript(_ restore: String) -> HostScript {
+        HostScript(.setEtcdDataAside(restore: restore), inData(restore, ""))
+    }
 
     /// Returns a script that moves the unpacked data into place, at most once per restore.
-    public static func activateRestoreScript(_ restore: String) -> String {
-        inData(restore, "mv restored/member member\nsync .\n") + "rm -rf restored\n"
+    public static func activateRestoreScript(_ restore: String) -> HostScript {
+        HostScript(.activateRestore(restore), inData(restore, "mv restored/member member\nsync .\n") + "rm -rf restored\n")
     }
 
     /// Returns a script that moves the data aside and then runs `next`, unless this restore's data is already in place.
@@ -164,8 +175,10 @@ public enum EtcdBackup {
 
     /// Returns a script to run once etcd serves the restored data. It deletes the API server leases, whose servers may no longer exist. If
     /// revisions can't be raised, it also stores the offset for backup names in etcd.
-    public static func finishRestoreScript(_ restore: String, _ version: KubernetesVersion) -> String {
+    public static func finishRestoreScript(_ restore: String, _ version: KubernetesVersion) -> HostScript {
         let forget = "\(Etcdctl.command) del --prefix /registry/masterleases/"
-        return raisesRevisions(version) ? "\(forget)\n" : "\(forget) && \(Etcdctl.command) put slipway/raised \"$(cat \(mark(restore)))\"\n"
+        return HostScript(
+            .finishRestore,
+            raisesRevisions(version) ? "\(forget)\n" : "\(forget) && \(Etcdctl.command) put slipway/raised \"$(cat \(mark(restore)))\"\n")
     }
 }

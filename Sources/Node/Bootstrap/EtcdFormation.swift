@@ -42,24 +42,27 @@ public enum EtcdFormation {
     }
 
     /// A script that stops etcd and removes its data, such as that of an interrupted formation. Never run it on an active member.
-    public static let wipeScript = """
+    public static let wipeScript = HostScript(
+        .wipeEtcd(disables: false),
+        """
         set -eu
         systemctl stop \(NodeService.etcd.unit) 2>/dev/null || true
         rm -rf \(NodePaths.etcdData)/member \(path)
 
-        """
+        """)
 
     /// A script that ends a member's formation. Afterwards its etcd starts only with existing data.
-    public static let finishScript = "rm -f \(path)\n"
+    public static let finishScript = HostScript(.finishEtcdFormation, "rm -f \(path)\n")
 
     public static func peerURL(_ address: String) -> String { "https://\(address):\(NodePorts.etcdPeer)" }
 }
 
 /// The user that etcd runs as. The distribution's package creates it, but etcd's own release doesn't.
 public enum EtcdUser {
-    public static let script =
+    public static let script = HostScript(
+        .createEtcdUser,
         "getent passwd etcd >/dev/null || useradd --system --user-group --home-dir \(NodePaths.etcdData) --no-create-home "
-        + "--shell /usr/sbin/nologin etcd\n"
+            + "--shell /usr/sbin/nologin etcd\n")
 }
 
 /// The etcdctl commands that root runs on a control plane node.
@@ -78,18 +81,26 @@ public enum Etcdctl {
     public static let defragmentScript = NodePaths.script(defragmentScriptName)
 
     /// A script that exits with 0 if this member is healthy, meaning that it serves quorum reads.
-    public static let healthScript = "\(command) --command-timeout=5s endpoint health\n"
-    public static let membersScript = "\(command) --command-timeout=5s --write-out=json member list\n"
+    public static let healthScript = HostScript(.checkEtcdHealth, "\(command) --command-timeout=5s endpoint health\n")
+    public static let membersScript = HostScript(.listEtcdMembers, "\(command) --command-timeout=5s --write-out=json member list\n")
     /// Returns a script that adds a non-voting member.
-    public static func addLearner(_ name: String, peerURL: String) -> String {
-        "\(command) --command-timeout=10s member add \(name.shellWord) --learner --peer-urls=\(peerURL)\n"
+    public static func addLearner(_ name: String, peerURL: String) -> HostScript {
+        HostScript(
+            .addEtcdLearner(peerURL: peerURL),
+            "\(command) --command-timeout=10s member add \(name.shellWord) --learner --peer-urls=\(peerURL)\n")
     }
-    public static func promote(_ id: UInt64) -> String { "\(command) --command-timeout=10s member promote \(hex(id))\n" }
-    public static func remove(_ id: UInt64) -> String { "\(command) --command-timeout=10s member remove \(hex(id))\n" }
+    public static func promote(_ id: UInt64) -> HostScript {
+        HostScript(.promoteEtcdMember(id), "\(command) --command-timeout=10s member promote \(hex(id))\n")
+    }
+    public static func remove(_ id: UInt64) -> HostScript {
+        HostScript(.removeEtcdMember(id), "\(command) --command-timeout=10s member remove \(hex(id))\n")
+    }
     /// Returns a script that transfers leadership. It must run on the current leader.
-    public static func moveLeader(to id: UInt64) -> String { "\(command) --command-timeout=10s move-leader \(hex(id))\n" }
+    public static func moveLeader(to id: UInt64) -> HostScript {
+        HostScript(.moveEtcdLeader, "\(command) --command-timeout=10s move-leader \(hex(id))\n")
+    }
     /// A script that exits with 0 if the local member responds, whether or not it is a voter.
-    public static let isRunningScript = "\(command) --command-timeout=5s endpoint status >/dev/null\n"
+    public static let isRunningScript = HostScript(.checkEtcdResponds, "\(command) --command-timeout=5s endpoint status >/dev/null\n")
 
     private static func hex(_ id: UInt64) -> String { String(id, radix: 16) }
 

@@ -69,31 +69,35 @@ public struct NodeBinaries: Sendable {
     }
 
     /// A script that fails if the next release wouldn't fit beside the running one. It passes once the upload has begun.
-    public static let diskCheckScript = """
+    public static let diskCheckScript = HostScript(
+        .checkDiskSpace,
+        """
         free=$(df -Pm \(NodePaths.binaries) | awk 'NR == 2 { print $4 }')
         staged=$(du -cm \(NodePaths.binaries)/*\(NodeBinary.stagedSuffix) 2>/dev/null | awk 'END { print $1 + 0 }')
         if test -e \(NodePaths.binariesVersion) && [ "$staged" -eq 0 ] && [ "$free" -lt \(megabytesForUpgrade) ]; then
             echo "\(NodePaths.binaries) has $free MB free, and the new release needs \(megabytesForUpgrade): nothing was stopped" >&2
             exit 1
         fi
-        """
+        """)
 
     /// Returns a script that moves staged binaries into place.
-    public static func activationScript(for staged: [NodeBinary]) -> String {
-        staged.map { "mv -fT \($0.stagedPath) \($0.path)" }.joined(separator: " && ")
+    public static func activationScript(for staged: [NodeBinary]) -> HostScript {
+        HostScript(.activateBinaries(staged), staged.map { "mv -fT \($0.stagedPath) \($0.path)" }.joined(separator: " && "))
     }
 
     /// Returns a script to run before the Kubernetes binaries are replaced. It disables their units and removes the version file, so that
     /// not even a reboot runs a mix of two releases and neither appears fully installed.
-    public static func retirementScript(for role: MachineRole, kubeProxy: Bool = true) -> String {
+    public static func retirementScript(for role: MachineRole, kubeProxy: Bool = true) -> HostScript {
         var services: [NodeService] = role == .controlPlane ? [.apiserver, .controllerManager, .scheduler] : []
         services += kubeProxy ? [.proxy, .kubelet] : [.kubelet]
         let units = services.map(\.unit).joined(separator: " ")
         // A failed unit would count as unhealthy rather than stopped, and the delivery of its new files would wait for it.
-        return """
+        return HostScript(
+            .retireBinaries(stopping: services),
+            """
             systemctl disable --now --quiet \(units) && { systemctl reset-failed \(units) 2>/dev/null || true; } &&
                 rm -f \(NodePaths.binariesVersion) && sync
-            """
+            """)
     }
 
     /// The space needed for a second copy of all binaries.

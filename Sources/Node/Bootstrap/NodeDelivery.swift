@@ -22,7 +22,7 @@ public struct DeliveredFile: Sendable, Equatable {
 /// The script prints one line for each file changed since the last finished delivery, including changes by interrupted ones. The caller
 /// applies `NodeContent.effects(ofChanged:)` and then runs `ContentManifest.finishScript`.
 public enum NodeDelivery {
-    public static func script() -> String { NodeTemplates.installScript }
+    public static func script() -> HostScript { HostScript(.deliver, NodeTemplates.installScript) }
 
     /// Returns the standard input for `script`.
     /// - Parameter whole: All paths of the machine's content, so that obsolete files are removed. Nil when delivering individual files.

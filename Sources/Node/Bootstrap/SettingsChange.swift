@@ -42,7 +42,8 @@ public struct SettingsChange: Sendable {
     public var checkpointedPolicies: [String] { names.filter { Self.checkpointedNames.contains($0) } }
 
     /// A script that removes kubelet's checkpoints. Run it only while kubelet is stopped.
-    public static let checkpointRemoval = "rm -f /var/lib/kubelet/cpu_manager_state /var/lib/kubelet/memory_manager_state"
+    public static let checkpointRemoval = HostScript(
+        .removeCheckpoints, "rm -f /var/lib/kubelet/cpu_manager_state /var/lib/kubelet/memory_manager_state")
 
     /// The services that restart, in start order.
     public var restarts: [NodeService] {

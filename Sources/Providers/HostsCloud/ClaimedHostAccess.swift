@@ -6,7 +6,7 @@ struct ClaimedHostAccess: HostAccess {
 
     private static let otherMachine = "this host is no longer that machine: its claim file is missing or belongs to another machine"
 
-    func run(_ script: String, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
+    func run(_ script: HostScript, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
         let result = try await cloud.logins.ssh.run(script, on: root(host, timeout), input: input, timeout: timeout)
         guard result.exitStatus != 77 || !result.errorText.contains(Self.otherMachine) else {
             throw SlipwayError(
@@ -20,7 +20,7 @@ struct ClaimedHostAccess: HostAccess {
         try await cloud.logins.ssh.upload(content, to: path, mode: mode, on: root(host, timeout), timeout: timeout)
     }
 
-    func relay(_ socket: Int32, to script: String, on host: HostEndpoint, timeout: Duration) async throws -> HostResult {
+    func relay(_ socket: Int32, to script: HostScript, on host: HostEndpoint, timeout: Duration) async throws -> HostResult {
         try await cloud.logins.ssh.relay(socket, to: script, on: root(host, .seconds(60)), timeout: timeout)
     }
 

@@ -75,13 +75,13 @@ public actor HostLogins {
         -> (endpoint: HostEndpoint, result: HostResult)
     {
         do {
-            return (endpoint, try await ssh.run(script, on: endpoint, timeout: timeout))
+            return (endpoint, try await ssh.run(HostScript(.provider, script), on: endpoint, timeout: timeout))
         } catch let refusal as SlipwayError where refusal.isLoginRefused {
             guard let fallbackUser else { throw refusal }
             var fallback = endpoint
             fallback.user = fallbackUser
             do {
-                return (fallback, try await ssh.run(script, on: fallback, timeout: timeout))
+                return (fallback, try await ssh.run(HostScript(.provider, script), on: fallback, timeout: timeout))
             } catch let second as SlipwayError where second.isLoginRefused {
                 var both = refusal
                 if second.cause != refusal.cause { both.cause += "; the login as \(fallbackUser) fails too" }
@@ -113,7 +113,7 @@ public actor HostLogins {
             var root = host
             root.user = user
             do {
-                _ = try await ssh.run(":", on: root, timeout: timeout)
+                _ = try await ssh.run(HostScript(.login, ":"), on: root, timeout: timeout)
                 (endpoints[loginKey], found) = (EndpointResolver.Resolved(endpoint: root), .success(nil))
             } catch let refusal as SlipwayError where refusal.isLoginRefused {
                 // sudo's refusal says more.
@@ -154,7 +154,7 @@ public actor HostLogins {
     private func tryAgain(_ loginKey: LoginKey, timeout: Duration) async {
         do {
             let host = try await endpoint(of: loginKey.host, claimedKey: loginKey.claimedKey)
-            _ = try await ssh.run(":", on: host, timeout: timeout)
+            _ = try await ssh.run(HostScript(.login, ":"), on: host, timeout: timeout)
         } catch {
             if (error as? SlipwayError)?.code == .unreachable { return }
         }
@@ -174,7 +174,8 @@ public actor HostLogins {
         let file = "/etc/sudoers.d/\(host.user.replacing(".", with: "_"))"
         let rule = "put this line into \(file): \(host.user) ALL=(ALL) NOPASSWD: ALL"
         let tried = try await ssh.run(
-            "[ \"$(id -u)\" != 0 ] || exit 3; command -v sudo >/dev/null || exit 4; sudo -k -n /bin/sh -c :", on: host, timeout: timeout)
+            HostScript(.provider, "[ \"$(id -u)\" != 0 ] || exit 3; command -v sudo >/dev/null || exit 4; sudo -k -n /bin/sh -c :"),
+            on: host, timeout: timeout)
         let warning = tried.errorText.split(separator: "\n").first { $0.contains("unable to resolve host") }
         sudoWarnings[address] = warning.map { TerminalText.clean(String($0)) }
         switch tried.exitStatus {
@@ -197,7 +198,8 @@ public actor HostLogins {
                 "name a file with it in $\(Operator.sudoPasswordVariable), or \(rule)")
         }
         let proof = try await ssh.run(
-            "sudo -k -S -p '' /bin/sh -c :", on: host, input: password.reveal() + [UInt8(ascii: "\n")], timeout: .seconds(30))
+            HostScript(.provider, "sudo -k -S -p '' /bin/sh -c :"), on: host, input: password.reveal() + [UInt8(ascii: "\n")],
+            timeout: .seconds(30))
         guard proof.exitStatus != 0 else { return .success(.password(password)) }
         let isWrong = ["incorrect password", "try again", "Authentication failed"].contains { proof.errorText.contains($0) }
         return isWrong

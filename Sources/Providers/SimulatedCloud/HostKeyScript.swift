@@ -3,24 +3,6 @@ import ClusterModel
 import Crypto
 import Foundation
 
-/// The script that activates a host key.
-enum HostKeyScript {
-    private static let ending = String(HostKeyRenewal.activateScript("").suffix(80))
-
-    /// Returns the key that the script activates, or nil for any other script.
-    static func key(_ script: String) -> String? {
-        // Check the suffix first, because nearly all scripts are something else.
-        guard script.hasSuffix(ending), let key = quoted("KEY=", script), script == HostKeyRenewal.activateScript(key) else { return nil }
-        return key
-    }
-
-    private static func quoted(_ name: String, _ script: String) -> String? {
-        script.split(separator: "\n").first { $0.hasPrefix(name) }.map {
-            $0.dropFirst(name.count).trimmingCharacters(in: ["'"])
-        }
-    }
-}
-
 extension Simulator.Machine {
     /// Returns the staged key, generating a deterministic one if there is none.
     mutating func stageHostKey() -> String {

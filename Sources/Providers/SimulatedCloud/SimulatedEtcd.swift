@@ -60,45 +60,35 @@ public struct SimulatedEtcd: Codable, Sendable, Equatable {
         return member
     }
 
-    // MARK: etcdctl
+    // MARK: Membership changes on a cluster with a quorum
 
-    /// Simulates `etcdctl member ...` on a cluster with a quorum. Like etcd by default, it rejects changes that could lose the quorum.
+    /// Like etcd by default, this and `remove` reject changes that could lose the quorum.
     /// - Parameter running: The IDs of the running members.
-    mutating func answer(_ words: [String], running: Set<UInt64>) -> HostResult {
-        switch words.prefix(1) {
-        case ["list"]: return SimulatedEtcd.success(listing)
-        case ["add"]:
-            let url = words.first { $0.hasPrefix("--peer-urls=") }.map { String($0.dropFirst(12)) } ?? ""
-            guard !members.contains(where: { $0.url == url }) else { return SimulatedEtcd.refused("Peer URLs already exists") }
-            guard voters.allSatisfy({ running.contains($0.id) }) else { return SimulatedEtcd.refused("unhealthy cluster") }
-            guard !members.contains(where: \.isLearner) else { return SimulatedEtcd.refused("too many learner members in cluster") }
-            _ = add(name: "", url: url, isLearner: true)
-            return SimulatedEtcd.success("")
-        case ["promote"]:
-            guard let index = index(words), members[index].isLearner else {
-                return SimulatedEtcd.refused("can only promote a learner member")
-            }
-            guard !members[index].name.isEmpty else {
-                return SimulatedEtcd.refused("can only promote a learner member which is in sync with leader")
-            }
-            members[index].isLearner = false
-            return SimulatedEtcd.success("")
-        case ["remove"]:
-            guard let index = index(words) else { return SimulatedEtcd.refused("member not found") }
-            let left = voters.filter { $0.id != members[index].id }
-            // Removing a dead member can't lose the quorum.
-            let isNeeded = !members[index].isLearner && running.contains(members[index].id)
-            guard !isNeeded || left.count(where: { running.contains($0.id) }) * 2 > left.count else {
-                return SimulatedEtcd.refused("unhealthy cluster")
-            }
-            members.remove(at: index)
-            return SimulatedEtcd.success("")
-        default: return SimulatedEtcd.refused("unknown command")
-        }
+    mutating func addLearner(at url: String, running: Set<UInt64>) -> HostResult {
+        guard !members.contains(where: { $0.url == url }) else { return Self.refused("Peer URLs already exists") }
+        guard voters.allSatisfy({ running.contains($0.id) }) else { return Self.refused("unhealthy cluster") }
+        guard !members.contains(where: \.isLearner) else { return Self.refused("too many learner members in cluster") }
+        _ = add(name: "", url: url, isLearner: true)
+        return .success("")
     }
 
-    private func index(_ words: [String]) -> Int? {
-        words.dropFirst().first.flatMap { UInt64($0, radix: 16) }.flatMap { id in members.firstIndex { $0.id == id } }
+    mutating func promote(_ id: UInt64) -> HostResult {
+        guard let index = members.firstIndex(where: { $0.id == id }), members[index].isLearner else {
+            return Self.refused("can only promote a learner member")
+        }
+        guard !members[index].name.isEmpty else { return Self.refused("can only promote a learner member which is in sync with leader") }
+        members[index].isLearner = false
+        return .success("")
+    }
+
+    mutating func remove(_ id: UInt64, running: Set<UInt64>) -> HostResult {
+        guard let index = members.firstIndex(where: { $0.id == id }) else { return Self.refused("member not found") }
+        let left = voters.filter { $0.id != id }
+        // Removing a dead member can't lose the quorum.
+        let isNeeded = !members[index].isLearner && running.contains(id)
+        guard !isNeeded || left.count(where: { running.contains($0.id) }) * 2 > left.count else { return Self.refused("unhealthy cluster") }
+        members.remove(at: index)
+        return .success("")
     }
 
     /// The members in the JSON format of `member list`.
@@ -117,7 +107,6 @@ public struct SimulatedEtcd: Codable, Sendable, Equatable {
         return String(decoding: json, as: UTF8.self)
     }
 
-    private static func success(_ text: String) -> HostResult { HostResult(exitStatus: 0, output: Array(text.utf8), errorOutput: []) }
     private static func refused(_ why: String) -> HostResult {
         HostResult(exitStatus: 1, output: [], errorOutput: Array("Error: etcdserver: \(why)\n".utf8))
     }

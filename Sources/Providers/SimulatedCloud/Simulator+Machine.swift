@@ -112,8 +112,8 @@ extension Simulator.Machine {
         return changed.sorted()
     }
 
-    mutating func start(_ units: [String], _ etcd: inout SimulatedEtcd, _ moment: Moment) {
-        for service in NodeService.allCases where units.contains(service.unit) {
+    mutating func start(_ wanted: [NodeService], _ etcd: inout SimulatedEtcd, _ moment: Moment) {
+        for service in NodeService.allCases where wanted.contains(service) {
             // Without data, etcd's unit starts only with a formation file.
             if service == .etcd, !hasEtcdData {
                 guard files[EtcdFormation.path] != nil, let id = etcd.start(record.name, formation: text(EtcdFormation.path)) else {
@@ -127,27 +127,44 @@ extension Simulator.Machine {
         }
     }
 
-    mutating func stop(_ unit: String) {
-        guard let service = NodeService.allCases.first(where: { $0.unit == unit }) else { return }
-        services[service] = "inactive"
+    mutating func stop(_ stopped: [NodeService]) {
+        for service in stopped { services[service] = "inactive" }
     }
 
-    /// Returns the output of the script that reads the machine's certificates.
-    func certificates(_ script: String) -> String {
-        var answer = ""
-        for block in script.pieces(between: "if [ -s ").dropFirst() {
-            let lines = block.words(between: "\n")
-            let quote = CharacterSet(charactersIn: "'")
-            guard let inUse = lines.first?.words(between: " ").first.map({ $0.trimmingCharacters(in: quote) }),
-                let name = lines.first(where: { $0.hasPrefix("echo ") }).map({ $0.dropFirst(5).trimmingCharacters(in: ["\""]) }),
-                let sums = lines.first(where: { $0.hasPrefix("sha256sum ") }), files[inUse] != nil
-            else { continue }
-            let paths = sums.words(between: " ").map { $0.trimmingCharacters(in: quote) }.filter { $0.hasPrefix("/") }
-            answer += name + "\n"
-            for path in paths where path != "/dev/null" { answer += files[path].map { "\($0.sha256)  \(path)\n" } ?? "" }
-            answer += text(inUse)
+    /// Returns the output of `ServiceStability.script`. A crashing machine's services have restarted once more each time.
+    mutating func watch(_ watched: [NodeService]) -> String {
+        crashes = crashes.map { $0 + 1 }
+        return NodeService.allCases.filter(watched.contains)
+            .map { "Id=\($0.unit)\nActiveState=\(services[$0] ?? "inactive")\nNRestarts=\(crashes ?? 0)\n" }.joined(separator: "\n")
+    }
+
+    /// Returns the names of the unhealthy services, separated by spaces.
+    func unhealthy(_ checked: [NodeService], skipsStopped: Bool, hasQuorum: Bool, _ moment: Moment) -> String {
+        let sick = checked.filter { service in
+            if skipsStopped, [nil, "inactive"].contains(services[service]) { return false }
+            // Without a quorum, neither etcd nor the API server becomes healthy after a start.
+            if [.etcd, .apiserver].contains(service), !hasQuorum { return true }
+            return !isHealthy(service, moment)
         }
-        return answer
+        return sick.map(\.rawValue).joined(separator: " ")
+    }
+
+    /// Returns the output of sha256sum(1).
+    func digests(of paths: [String]) -> String { paths.compactMap { path in files[path].map { "\($0.sha256)  \(path)\n" } }.joined() }
+
+    /// Returns the output of the script that reads the machine's certificates.
+    func read(_ certificates: [HostScript.Certificate]) -> String {
+        certificates.filter { files[$0.inUse] != nil }.map { "= \($0.name)\n\(digests(of: $0.paths))\(text($0.inUse))" }.joined()
+    }
+
+    func checkBinaries(at paths: [String], incompatible: [String]) -> HostResult {
+        for binary in incompatible {
+            let digest = SimulatedFile(binary).sha256
+            guard paths.contains(where: { files[$0]?.sha256 == digest }) else { continue }
+            let output = "\(binary.text(after: "/") ?? binary)\nunknown flag: --simulated\n"
+            return HostResult(exitStatus: BinaryCheck.rejected, output: Array(output.utf8), errorOutput: [])
+        }
+        return .success("")
     }
 }
 

@@ -1,4 +1,3 @@
-import Bootstrap
 import ClusterModel
 import Foundation
 
@@ -12,53 +11,29 @@ extension Simulator {
 
 extension Simulator.Machine {
     func has(_ fault: Simulator.HiddenFault) -> Bool { faults?.contains(fault) == true }
-}
 
-/// Simulates the scripts of `MachineProbe` and `PodProbe`.
-enum ProbeScripts {
-    static func isProbe(_ script: String) -> Bool {
-        MachineProbe.isProbe(script) || script.hasPrefix(PodProbe.listenerMarker) || script.hasPrefix(PodProbe.clientMarker)
-    }
-
-    static func answer(_ script: String, on machine: Simulator.Machine, _ contents: Simulator.Contents, _ moment: Moment)
-        -> HostResult
-    {
-        var lines: [String] = []
-        if MachineProbe.isProbe(script) {
-            lines = results(script, on: machine, contents, moment)
-        } else if script.hasPrefix(PodProbe.listenerMarker) {
-            lines = [DNSProbe.answer(machine.has(.staleDNS) ? machine.record.address : Simulator.Network.testServiceAddress)]
-        } else if machine.has(.noServiceRules), script.has("TCP4:\(Simulator.Network.testServiceAddress):") {
-            return HostResult(exitStatus: 1, output: [], errorOutput: [])
-        }
-        return HostResult(exitStatus: 0, output: Array(lines.map { $0 + "\n" }.joined().utf8), errorOutput: [])
-    }
-
-    private static func results(
-        _ script: String, on machine: Simulator.Machine, _ contents: Simulator.Contents, _ moment: Moment
-    ) -> [String] {
-        func list(_ variable: String) -> [String] {
-            (script.text(after: "\n\(variable)=")?.text(beforeAnyOf: "\n") ?? "").filter { $0 != "'" }.words(between: " ")
-                .map { $0.text(beforeAnyOf: ",") }
-        }
+    /// Returns the output of `MachineProbe.script`.
+    func probe(
+        peers: [String], components: [NodeService], testsService: Bool, testsBridge: Bool, testsFloatingAddress: Bool,
+        _ contents: Simulator.Contents, _ moment: Moment
+    ) -> String {
         var lines = ["time \(Int(moment.now.timeIntervalSince1970))"]
-        for peer in list("PEERS") {
-            let isCut = machine.has(.unreachablePods) || contents.machines[peer]?.has(.unreachablePods) == true
+        for peer in peers {
+            let isCut = has(.unreachablePods) || contents.machines[peer]?.has(.unreachablePods) == true
             lines.append("peer \(peer) \(isCut ? "unreachable" : "ok")")
         }
-        for unit in list("UNITS").compactMap(NodeService.init) {
-            let health =
-                !machine.isHealthy(unit, moment) ? "refused" : unit == .scheduler && machine.has(.frozenScheduler) ? "failed" : "ok"
+        for unit in components {
+            let health = !isHealthy(unit, moment) ? "refused" : unit == .scheduler && has(.frozenScheduler) ? "failed" : "ok"
             lines.append("unit \(unit.rawValue) \(health) 0 \(health == "refused" ? 0 : 3600)")
         }
-        if machine.has(.noServiceRules), !list("API_SERVICE").isEmpty { lines.append("service failed") }
-        if machine.has(.unfilteredBridge), !list("SOURCE").isEmpty { lines.append("bridge-filter off") }
-        if machine.has(.restartingKubelet) { lines.append("restarting kubelet 40") }
-        if !list("FLOATING").isEmpty {
-            let holder = contents.controlPlane(machine.cluster).filter { $0.isHealthy(.apiAddress, moment) }.map(\.record.name).min()
-            if machine.record.name == holder || machine.has(.secondAPIAddress) { lines.append("floating held") }
+        if has(.noServiceRules), testsService { lines.append("service failed") }
+        if has(.unfilteredBridge), testsBridge { lines.append("bridge-filter off") }
+        if has(.restartingKubelet) { lines.append("restarting kubelet 40") }
+        if testsFloatingAddress {
+            let holder = contents.controlPlane(cluster).filter { $0.isHealthy(.apiAddress, moment) }.map(\.record.name).min()
+            if record.name == holder || has(.secondAPIAddress) { lines.append("floating held") }
         }
-        return lines
+        return lines.map { $0 + "\n" }.joined()
     }
 }
 

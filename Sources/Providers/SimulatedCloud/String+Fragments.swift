@@ -1,7 +1,7 @@
 import Glibc
 
-/// Byte-wise string searches. A simulated machine searches each script for dozens of fragments, and the C library does that forty times
-/// faster than Swift or Foundation, which compare characters. A NUL ends the string.
+/// Byte-wise string searches. The C library does them forty times faster than Swift or Foundation, which compare characters. A NUL ends
+/// the string.
 extension String {
     /// Returns whether the string contains the fragment's bytes.
     func has(_ fragment: String) -> Bool { strstr(self, fragment) != nil }

@@ -57,9 +57,9 @@ private struct JournalHosts: HostAccess {
     let simulator: Simulator
     let answer: @Sendable (String, String) async throws -> HostResult
 
-    func run(_ script: String, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
-        guard script.contains("section()") else { return try await simulator.run(script, on: host, input: input, timeout: timeout) }
-        return try await answer(host.machine, script)
+    func run(_ script: HostScript, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
+        guard script.name == .readJournal else { return try await simulator.run(script, on: host, input: input, timeout: timeout) }
+        return try await answer(host.machine, script.text)
     }
 
     func upload(_ content: HostFileContent, to path: String, mode: UInt16, on host: HostEndpoint, timeout: Duration) async throws {

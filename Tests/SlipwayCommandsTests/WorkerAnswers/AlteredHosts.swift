@@ -5,18 +5,22 @@ import SimulatedCloud
 struct AlteredHosts: HostAccess {
     struct Request: Sendable {
         var machine: String
+        /// The script's name, or nil for an upload.
+        var name: HostScript.Name?
         /// The script, or the path of an upload.
         var script: String
         /// The script's input, or the content of an upload.
         var input: [UInt8]
+
+        var isProbe: Bool { if case .probe? = name { true } else { false } }
     }
 
     let simulator: Simulator
     let alter: @Sendable (Request, HostResult) -> HostResult
 
-    func run(_ script: String, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
+    func run(_ script: HostScript, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
         let result = try await simulator.run(script, on: host, input: input, timeout: timeout)
-        return alter(Request(machine: host.machine, script: script, input: input), result)
+        return alter(Request(machine: host.machine, name: script.name, script: script.text, input: input), result)
     }
 
     func upload(_ content: HostFileContent, to path: String, mode: UInt16, on host: HostEndpoint, timeout: Duration) async throws {

@@ -69,7 +69,7 @@ struct ForgedRun: Sendable {
                 let (name, sent) = (request.machine, Data(request.script.utf8) + Data(request.input))
                 guard name != worker.name else {
                     recorder.sentToWorker.withLock { $0.append(sent) }
-                    return forger?.response(to: request.script, truth: truth) ?? truth
+                    return forger?.response(to: request, truth: truth) ?? truth
                 }
                 if forger != nil, sent.range(of: Data(Forger.marker.utf8)) != nil {
                     recorder.leaks.withLock { $0.append("the worker's text reached \(name) in: \(request.script.prefix(300))") }

@@ -43,7 +43,8 @@ final class Forger: Sendable {
         return letters.reduce(0xCBF2_9CE4_8422_2325) { ($0 ^ UInt64($1)) &* 0x100_0000_01B3 }
     }
 
-    func response(to script: String, truth: HostResult) -> HostResult {
+    func response(to request: AlteredHosts.Request, truth: HostResult) -> HostResult {
+        let script = request.script
         // Each script has its own sequence, because concurrent steps reach the worker in any order.
         let kind = Self.hash(script)
         let count: UInt64 = counts.withLock { counts in
@@ -51,9 +52,9 @@ final class Forger: Sendable {
             return counts[kind, default: 0]
         }
         var random = SeededGenerator(seed: seed &+ kind &+ count &* 0x1_0001)
-        let isObservation = script == ObservationScript.text
+        let isObservation = request.name == .observe
         var result = isObservation ? truth.setting(story) : truth
-        if random.chance(MachineProbe.isProbe(script) ? 80 : 25) {
+        if random.chance(request.isProbe ? 80 : 25) {
             result = forge(result, isObservation: isObservation, &random)
             let (output, errors) = (Self.excerpt(result.output), Self.excerpt(result.errorOutput))
             let entry = "to \(Self.excerpt(Array(script.utf8), 60)): status \(result.exitStatus), output \(output), errors \(errors)"

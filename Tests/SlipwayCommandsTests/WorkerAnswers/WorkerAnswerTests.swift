@@ -6,9 +6,9 @@ import Testing
 /// What a worker prints is about that worker alone, has a limited size, and never becomes part of a suggested command.
 @Suite struct WorkerAnswerTests {
     /// Returns a shell in which `alter` replaces the workers' responses.
-    private func altering(_ shell: Shell, _ alter: @escaping @Sendable (_ script: String, HostResult) -> HostResult) -> Shell {
+    private func altering(_ shell: Shell, _ alter: @escaping @Sendable (AlteredHosts.Request, HostResult) -> HostResult) -> Shell {
         var altered = shell
-        altered.hosts = AlteredHosts(simulator: shell.simulator) { $0.machine.hasPrefix("demo-apps-") ? alter($0.script, $1) : $1 }
+        altered.hosts = AlteredHosts(simulator: shell.simulator) { $0.machine.hasPrefix("demo-apps-") ? alter($0, $1) : $1 }
         return altered
     }
 
@@ -18,7 +18,7 @@ import Testing
     ])
     func probeResultThatWasNotRequestedIsIgnored(line: String) async throws {
         try await WorkerCluster.withCopy { shell in
-            let altered = altering(shell) { MachineProbe.isProbe($0) ? HostResult(printing: $1.text + line + "\n") : $1 }
+            let altered = altering(shell) { $0.isProbe ? HostResult(printing: $1.text + line + "\n") : $1 }
             let run = await altered.run(Shell.arguments("validate"))
             #expect(run.code == 0 && !run.output.contains("forged"), "\(run.output)")
         }
@@ -27,7 +27,10 @@ import Testing
     @Test func nameOfARejectedBinaryStaysOutOfTheAdvice() async throws {
         try await WorkerCluster.withCopy { shell in
             let rejection = HostResult(exitStatus: BinaryCheck.rejected, output: Array("x;forged\nunknown flag\n".utf8), errorOutput: [])
-            let altered = altering(shell) { BinaryCheck.isCheck($0) ? rejection : $1 }
+            let altered = altering(shell) { request, result in
+                guard case .checkBinaries? = request.name else { return result }
+                return rejection
+            }
             let run = await altered.run(Shell.arguments("rolling-update --machine \(WorkerCluster.worker) --yes"))
             #expect(run.code != 0 && !run.messages.contains("components.x;forged"), "\(run.messages)")
         }
@@ -36,8 +39,8 @@ import Testing
     @Test(arguments: [true, false]) func hugeResponseIsNotRepeated(isError: Bool) async throws {
         try await WorkerCluster.withCopy { shell in
             let text = String(repeating: "x", count: 3 << 20)
-            let altered = altering(shell) { script, result in
-                guard script == ObservationScript.text else { return result }
+            let altered = altering(shell) { request, result in
+                guard request.name == .observe else { return result }
                 return isError
                     ? HostResult(exitStatus: 1, output: [], errorOutput: Array(text.utf8))
                     : result.setting(["damagedFiles": [.string("/" + text)]])
@@ -57,7 +60,7 @@ import Testing
             try await WorkerCluster.withCopy { shell in
                 let files = { shell.simulator.with { $0.machines[WorkerCluster.controlPlaneNode]?.files } }
                 let before = files()
-                let altered = altering(shell) { $0 == ObservationScript.text ? $1.setting(claim) : $1 }
+                let altered = altering(shell) { $0.name == .observe ? $1.setting(claim) : $1 }
                 let run = await altered.run(Shell.arguments(line))
                 let isUnchanged = files() == before
                 #expect(run.code == 0 && isUnchanged, "\(claim.keys): \(run.messages)")

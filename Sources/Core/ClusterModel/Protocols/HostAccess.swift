@@ -3,7 +3,7 @@ public protocol HostAccess: Sendable {
     /// Runs a POSIX shell script as root and waits for it to exit. A non-zero exit status is a result, not an error.
     /// - Parameter input: the script's standard input. Pass secrets here, never in the script.
     /// - Throws: if the host is unreachable, its key isn't the pinned one, the timeout expires or the connection breaks.
-    func run(_ script: String, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult
+    func run(_ script: HostScript, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult
 
     /// Writes a file atomically: streams it to a temporary file next to `path`, verifies its SHA-256, sets its mode and owner (root), and
     /// renames it. Missing parent folders are created with mode 755.
@@ -11,7 +11,7 @@ public protocol HostAccess: Sendable {
 
     /// Runs a script like `run`, with its standard input and output connected to a local stream socket, which the caller closes. Other
     /// calls to the same host wait until it exits.
-    func relay(_ socket: Int32, to script: String, on host: HostEndpoint, timeout: Duration) async throws -> HostResult
+    func relay(_ socket: Int32, to script: HostScript, on host: HostEndpoint, timeout: Duration) async throws -> HostResult
 
     /// Forwards a local port on 127.0.0.1 over SSH to a port on the host's 127.0.0.1. Connects on first use. The same arguments return the
     /// same port until `close`.
@@ -31,7 +31,7 @@ public protocol HostAccess: Sendable {
 }
 
 extension HostAccess {
-    public func relay(_ socket: Int32, to script: String, on host: HostEndpoint, timeout: Duration) async throws -> HostResult {
+    public func relay(_ socket: Int32, to script: HostScript, on host: HostEndpoint, timeout: Duration) async throws -> HostResult {
         throw SlipwayError(.failed, at: Address(.host, host.machine), doing: "relaying a socket", cause: "the machine has no SSH server")
     }
 
@@ -39,7 +39,7 @@ extension HostAccess {
     public func checkRoute(to port: UInt16, on host: HostEndpoint, isListening: Bool) async throws {}
     public func login(to host: HostEndpoint) async throws -> HostEndpoint { host }
 
-    public func run(_ script: String, on host: HostEndpoint, timeout: Duration = .seconds(60)) async throws -> HostResult {
+    public func run(_ script: HostScript, on host: HostEndpoint, timeout: Duration = .seconds(60)) async throws -> HostResult {
         try await run(script, on: host, input: [], timeout: timeout)
     }
 }

@@ -13,7 +13,7 @@ public struct ProxyEnvironment: Sendable, Hashable {
         exceptions = ["localhost", "127.0.0.1", ".svc", ".cluster.local", "\(spec.network.apiServiceAddress)"]
         exceptions += [spec.network.podCIDR, spec.network.serviceCIDR, spec.cloud.hosts?.network].compactMap { $0?.description }
         if let name = spec.cloud.settings.dnsName { exceptions.append(name) }
-        if spec.cloud.provider == .aws { exceptions.append("169.254.169.254") }
+        if let address = spec.cloud.provider.traits.metadataAddress { exceptions.append(address) }
         // Only Go understands `*.example.com`.
         exceptions += (proxy.noProxy ?? []).map { String($0.lowercased().trimmingPrefix("*")) }
     }
@@ -41,9 +41,10 @@ public struct ProxyEnvironment: Sendable, Hashable {
 
 extension HostAccess {
     /// Runs a script that may reach servers outside the cluster, and can't rely on the machine to have its files yet.
-    public func run(_ script: String, behind proxy: ProxyEnvironment?, on host: HostEndpoint, timeout: Duration) async throws -> HostResult
+    public func run(_ script: HostScript, behind proxy: ProxyEnvironment?, on host: HostEndpoint, timeout: Duration) async throws
+        -> HostResult
     {
-        try await run((proxy?.exports ?? "") + script, on: host, timeout: timeout)
+        try await run(script.prefixed(with: proxy?.exports ?? ""), on: host, timeout: timeout)
     }
 }
 

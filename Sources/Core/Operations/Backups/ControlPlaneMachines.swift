@@ -39,7 +39,7 @@ struct ControlPlaneMachines: Sendable {
 
     /// Runs `script` on all machines concurrently, and returns the output of those that respond, by name.
     /// - Throws: only after an interrupt.
-    func answers(to script: String) async throws -> [String: String] {
+    func answers(to script: HostScript) async throws -> [String: String] {
         let names = state.machines.values.filter { $0.role == .controlPlane && $0.address != nil }.map(\.name)
         let texts: [String?] = try await RunContext.waiting {
             try await names.concurrentMap { try? await run(script, on: $0, timeout: .seconds(20)).text }
@@ -48,7 +48,7 @@ struct ControlPlaneMachines: Sendable {
     }
 
     /// - Throws: `Failure` for a nonzero exit status, as well as connection errors.
-    func run(_ script: String, on machine: String, timeout: Duration = .seconds(60)) async throws -> HostResult {
+    func run(_ script: HostScript, on machine: String, timeout: Duration = .seconds(60)) async throws -> HostResult {
         let result = try await hosts.run(script, on: clients.login.endpoint(machine, state: state), timeout: timeout)
         guard result.exitStatus == 0 else { throw Failure(result: result) }
         return result
@@ -62,7 +62,7 @@ struct ControlPlaneMachines: Sendable {
 
     /// Returns the facts of each machine that responds.
     func facts() async throws -> [String: HostFacts] {
-        try await answers(to: ObservationScript.text).compactMapValues { try? ObservationScript.facts(from: $0) }
+        try await answers(to: ObservationScript.script).compactMapValues { try? ObservationScript.facts(from: $0) }
     }
 
     /// Returns the etcd leader, or else one of its followers. A lagging follower's snapshot may lack the latest changes.

@@ -127,7 +127,8 @@ struct DeepCheck: Sendable {
         let name = "\(objects.name(at: index)).\(options.namespace)"
         let dns = state.desired.spec.dnsAddress
         let lookup = try await execute(
-            PodProbe.listen(in: pod.address, reply: name, then: dns.map { DNSProbe.script($0, service: name) } ?? "true"), on: pod.node)
+            PodProbe.listen(in: pod.address, reply: name, then: dns.map { DNSProbe.script($0, service: name).text } ?? "true"), on: pod.node
+        )
         guard lookup.exitStatus == 0 else {
             throw SlipwayError(.failed, doing: "starting a listener on \(pod.node)", cause: lookup.errorText)
         }
@@ -188,7 +189,7 @@ struct DeepCheck: Sendable {
             "see its events: \(state.kubectl) get events --namespace \(options.namespace)")
     }
 
-    private func execute(_ script: String, on machine: String) async throws -> HostResult {
+    private func execute(_ script: HostScript, on machine: String) async throws -> HostResult {
         try await clients.infrastructure.hosts.run(script, on: clients.login.endpoint(machine, state: state), timeout: .seconds(30))
     }
 

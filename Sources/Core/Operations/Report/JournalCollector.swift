@@ -38,7 +38,7 @@ struct JournalCollector: Sendable {
     private func journal(of machine: String, state: ClusterState) async throws -> String {
         let doing = "reading the journal"
         let result = try await withTimeLimit(timeLimit, doing: doing) {
-            try await hosts.run(JournalScript.text, on: login.endpoint(machine, state: state), timeout: timeLimit)
+            try await hosts.run(HostScript(.readJournal, JournalScript.text), on: login.endpoint(machine, state: state), timeout: timeLimit)
         }
         guard result.exitStatus == 0 else {
             let detail = result.errorText.split(separator: "\n").last.map { ": \($0)" } ?? ""

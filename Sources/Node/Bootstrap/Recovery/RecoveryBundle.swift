@@ -90,9 +90,11 @@ public struct RecoveryBundle: Sendable, Equatable {
 
     /// Returns a script that reads the bundle from standard input, verifies it and moves it into place, with the checksum file last.
     /// - Parameter digest: The bundle's `digest`.
-    public func storeScript(digest: String) -> String {
+    public func storeScript(digest: String) -> HostScript {
         let sum = SHA256.hash(data: bytes.reveal()).hexadecimal
-        return """
+        return HostScript(
+            .storeRecoveryBundle(digest: digest),
+            """
             set -eu
             umask 077
             mkdir -p \(NodePaths.slipway)
@@ -103,20 +105,24 @@ public struct RecoveryBundle: Sendable, Equatable {
             mv -f \(Self.path).new \(Self.path)
             mv -f \(Self.checksumPath).new \(Self.checksumPath)
 
-            """
+            """)
     }
 
     /// A script that prints the bundle. It exits with 3 if there is none and with 4 if it is corrupt.
-    public static let readScript = """
+    public static let readScript = HostScript(
+        .readRecoveryBundle,
+        """
         [ -e \(path) ] || exit 3
         sha256sum --check --status \(checksumPath) 2>/dev/null || exit 4
         cat \(path)
 
-        """
+        """)
 
     /// A script that prints the stored bundle's digest, or nothing if the bundle is missing or corrupt.
-    public static let digestScript = """
+    public static let digestScript = HostScript(
+        .readRecoveryDigest,
+        """
         if sha256sum --check --status \(checksumPath) 2>/dev/null; then sed -n 's/^# \\([0-9a-f]*\\)$/\\1/p' \(checksumPath) | head -n 1; fi
 
-        """
+        """)
 }

@@ -4,11 +4,13 @@ import Templates
 /// Checks a control plane machine's API server from the machine itself, for when it isn't reachable from outside.
 public enum APIReadiness {
     /// A script that prints the `/readyz?verbose` response, followed by the HTTP status on its own line.
-    public static let script: String = {
+    public static let script: HostScript = {
         let client = "\(NodePaths.pki)/apiserver-kubelet-client"
         let files = ["--cacert", NodePaths.authority(.kubernetes), "--cert", client + ".crt", "--key", client + ".key"]
-        return "curl --silent --show-error --max-time 10 \(files.shellWords) --write-out '\\n%{http_code}\\n' "
-            + "'https://127.0.0.1:\(NodePorts.api)/readyz?verbose'"
+        return HostScript(
+            .checkAPI,
+            "curl --silent --show-error --max-time 10 \(files.shellWords) --write-out '\\n%{http_code}\\n' "
+                + "'https://127.0.0.1:\(NodePorts.api)/readyz?verbose'")
     }()
 
     /// Parses the script's standard output and standard error.

@@ -8,7 +8,7 @@ public enum BinaryCheck {
     public static let rejected: Int32 = 65
 
     /// - Parameter staged: the binaries that are at their `stagedPath`. They are removed if the check fails.
-    public static func script(for input: NodeContentInput, staged: [NodeBinary]) throws -> String {
+    public static func script(for input: NodeContentInput, staged: [NodeBinary]) throws -> HostScript {
         var renderer = try NodeRenderer(input)
         try renderer.addComponents()
         let binaries = NodeBinaries(for: input.role, input.version, companions: input.companions, ecr: false).all
@@ -18,9 +18,9 @@ public enum BinaryCheck {
             guard command != nil || ["containerd", "runc"].contains(binary.name) else { return nil }
             return [staged.contains(binary) ? binary.stagedPath : binary.path] + (command?.dropFirst() ?? [])
         }
-        return NodeTemplates.binaryCheckScript + "staged=\(staged.map(\.stagedPath).joined(separator: " ").shellQuoted)\n"
+        let text =
+            NodeTemplates.binaryCheckScript + "staged=\(staged.map(\.stagedPath).joined(separator: " ").shellQuoted)\n"
             + checks.map { "check \($0.shellWords)\n" }.joined()
+        return HostScript(.checkBinaries(paths: checks.compactMap(\.first)), text)
     }
-
-    public static func isCheck(_ script: String) -> Bool { script.hasPrefix(NodeTemplates.binaryCheckScript) }
 }

@@ -6,10 +6,12 @@ public enum DNSProbe {
 
     /// Returns a script that prints the response's bytes as decimal numbers. It uses TCP, which signals the end of the response.
     /// - Parameter service: The Service as `NAME.NAMESPACE`.
-    public static func script(_ server: IPv4Address, service: String? = nil) -> String {
+    public static func script(_ server: IPv4Address, service: String? = nil) -> HostScript {
         let message = query(service: service ?? apiService)
-        return "printf '\(escaped([0, UInt8(message.count)] + message))' "
-            + "| socat -t 5 -T 5 - TCP4:\(server):53,connect-timeout=5 | od -An -v -tu1"
+        return HostScript(
+            .queryDNS(server: server),
+            "printf '\(escaped([0, UInt8(message.count)] + message))' "
+                + "| socat -t 5 -T 5 - TCP4:\(server):53,connect-timeout=5 | od -An -v -tu1")
     }
 
     /// Returns a recursive query for the address of a Service, or for the root's name servers if `service` is nil.

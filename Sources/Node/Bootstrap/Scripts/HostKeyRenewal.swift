@@ -9,26 +9,31 @@ import Templates
 /// old one, so an interrupted run knows both keys.
 public enum HostKeyRenewal {
     /// Returns a script that waits for the first boot to finish, stages a key unless one exists, and prints its public key.
-    public static func stageScript(root: String = "") -> String { environment(root: root) + NodeTemplates.hostKeyStageScript }
+    public static func stageScript(root: String = "") -> HostScript {
+        HostScript(.stageHostKey, environment(root: root) + NodeTemplates.hostKeyStageScript)
+    }
 
     /// Returns a script that makes the staged key the only one and erases the old one. It exits with `isMissing` if the key isn't staged.
     /// - Parameters:
     ///   - key: The public key that `stageScript` printed.
     ///   - root: A folder to use instead of the machine's root.
     ///   - reload: The command that reloads sshd, or an empty string to use systemd.
-    public static func activateScript(_ key: String, root: String = "", reload: String = "") -> String {
-        environment(root: root) + "KEY=\(key.shellWord)\nRELOAD=\(reload.shellWord)\n"
-            + NodeTemplates.hostKeyActivateScript
+    public static func activateScript(_ key: String, root: String = "", reload: String = "") -> HostScript {
+        HostScript(
+            .activateHostKey(key),
+            environment(root: root) + "KEY=\(key.shellWord)\nRELOAD=\(reload.shellWord)\n" + NodeTemplates.hostKeyActivateScript)
     }
 
     /// The exit status of `activateScript` if the key isn't staged. Nothing was changed.
     public static let isMissing: Int32 = 3
 
     /// Returns a script that prints sshd's only public host key, and fails if there are others.
-    public static func verifyScript(root: String = "") -> String { environment(root: root) + NodeTemplates.hostKeyProofScript }
+    public static func verifyScript(root: String = "") -> HostScript {
+        HostScript(.verifyHostKey, environment(root: root) + NodeTemplates.hostKeyProofScript)
+    }
 
     /// A script that prints the public host key in use.
-    public static let readScript = "ssh-keygen -y -f /etc/ssh/ssh_host_ed25519_key | cut -d ' ' -f 1,2"
+    public static let readScript = HostScript(.readHostKey, "ssh-keygen -y -f /etc/ssh/ssh_host_ed25519_key | cut -d ' ' -f 1,2")
 
     /// Returns the `ssh-ed25519 BASE64` key from a script's output, or nil if the output is anything else.
     public static func key(in output: String) -> String? {

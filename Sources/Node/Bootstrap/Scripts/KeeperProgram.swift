@@ -1,4 +1,4 @@
-import ClusterModel
+public import ClusterModel
 
 /// The copy of Slipway that a control plane machine runs as its keeper if the spec names no package.
 public enum KeeperProgram {
@@ -9,10 +9,12 @@ public enum KeeperProgram {
     public static let libraries = "\(parent)/\(name)/lib"
 
     /// A script that links the libraries by their sonames, checks that the copy runs, and then removes other releases.
-    public static let activationScript = """
+    public static let activationScript = HostScript(
+        .activateKeeper,
+        """
         set -eu
         [ ! -d \(libraries) ] || ldconfig -n \(libraries)
         LD_LIBRARY_PATH=\(libraries) \(executable) --version
         find \(parent) -mindepth 1 -maxdepth 1 ! -name \(name) -exec rm -rf {} +
-        """
+        """)
 }

@@ -42,10 +42,7 @@ public struct MachineProbe: Sendable {
 
     public init(role: MachineRole) { self.role = role }
 
-    public static func isProbe(_ script: String) -> Bool { script.utf8.starts(with: marker.utf8) }
-    private static let marker = "# machine probe\n"
-
-    public var script: String {
+    public var script: HostScript {
         let ports: [NodeService: Int] = [.scheduler: NodePorts.scheduler, .controllerManager: NodePorts.controllerManager]
         let servers: [String] = apiServers.map { "\($0.key),\($0.value),\(NodePorts.api)" }.sorted()
         let variables: [(String, String?)] = [
@@ -60,7 +57,11 @@ public struct MachineProbe: Sendable {
             ("UNITS", components.compactMap { unit in ports[unit].map { "\(unit.rawValue),\($0)" } }.joined(separator: " ")),
             ("DISKS", disks.joined(separator: " ")), ("API_SERVERS", servers.joined(separator: " ")),
         ]
-        return Self.marker + variables.map { "\($0)=\(($1 ?? "").shellQuoted)\n" }.joined() + Self.template
+        let name = HostScript.Name.probe(
+            peers: peers.map(\.name), components: components.filter { ports[$0] != nil }, testsService: apiService != nil,
+            testsBridge: source != nil, testsFloatingAddress: floatingAddress != nil)
+        let assignments: String = variables.map { "\($0)=\(($1 ?? "").shellQuoted)\n" }.joined()
+        return HostScript(name, "# machine probe\n" + assignments + Self.template)
     }
 
     /// Parses the script's output, and keeps only the results of tests that this probe asked for. The machine can print anything, but

@@ -5,6 +5,7 @@ import Templates
 /// Collects a machine's facts in one quick round trip.
 public enum ObservationScript {
     /// A script that prints one JSON document. It exits with 0 even if nothing is installed.
+    public static let script = HostScript(.observe, text)
     public static let text =
         "set -- \(NodeService.allCases.map(\.unit).shellWords)\nETCDCTL=\(Etcdctl.observing.shellWord)\n"
         + installed + NodeTemplates.observeScript

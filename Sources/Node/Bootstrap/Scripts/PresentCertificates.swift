@@ -1,4 +1,4 @@
-import ClusterModel
+public import ClusterModel
 
 /// A certificate that exists on a machine with all of its files.
 public struct PresentCertificate: Sendable, Equatable {
@@ -20,8 +20,8 @@ public struct PresentCertificate: Sendable, Equatable {
 /// certificate.
 public enum PresentCertificates {
     /// Returns a script that prints the certificates and their files' checksums, but no keys.
-    public static func script(for content: NodeContent) -> String {
-        content.certificates.map { certificate in
+    public static func script(for content: NodeContent) -> HostScript {
+        let blocks: [String] = content.certificates.map { certificate in
             """
             if [ -s \(certificate.inUse.shellWord) ]; then
             echo "= \(certificate.name)"
@@ -30,7 +30,9 @@ public enum PresentCertificates {
             fi
 
             """
-        }.joined()
+        }
+        let certificates = content.certificates.map { HostScript.Certificate(name: $0.name, inUse: $0.inUse, paths: $0.paths) }
+        return HostScript(.readCertificates(certificates), blocks.joined())
     }
 
     /// Parses the script's output, skipping certificates with a missing file.

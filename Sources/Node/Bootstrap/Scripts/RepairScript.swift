@@ -3,7 +3,7 @@ public import ClusterModel
 /// Scripts for the damage that delivering a machine's files doesn't repair.
 public enum RepairScript {
     /// The first lines of each script.
-    public static let prefix = "# Puts back what Slipway installed.\nset -eu\n"
+    private static let prefix = "# Puts back what Slipway installed.\nset -eu\n"
     /// The ending that makes containerd ignore a network's configuration. The file isn't Slipway's, so it is never deleted.
     public static let disabledSuffix = ".disabled"
 
@@ -12,7 +12,7 @@ public enum RepairScript {
         #"ids=$(ctr -n k8s.io containers ls -q) && grep -LF "${ids:-none}" /var/lib/cni/networks/slipway/[0-9]* | xargs -r rm"#
 
     /// Returns a script for the items that a single command repairs, or nil if there are none.
-    public static func commands(for items: [DamagedItem]) -> String? {
+    public static func commands(for items: [DamagedItem]) -> HostScript? {
         let lines = items.compactMap { item -> String? in
             let name = item.name.shellWord
             return switch item.kind {
@@ -24,7 +24,7 @@ public enum RepairScript {
             case .file, .binary, .image, .addonImage, .certificate, .stoppedUnit, .generatedFile, .egressRule: nil
             }
         }
-        return lines.isEmpty ? nil : prefix + lines.joined(separator: "\n")
+        return lines.isEmpty ? nil : HostScript(.repair, prefix + lines.joined(separator: "\n"))
     }
 
     /// Sets the bridge up again, and reconnects the running pods as the CNI plugin did, so that they needn't restart. The kernel adds a
@@ -42,18 +42,20 @@ public enum RepairScript {
 
     /// Returns a script to run before binaries are transferred again. A transfer skips a file with the right digest whatever its mode, and
     /// a download skips a folder that is marked as unpacked.
-    public static func beforeTransfer(of binaries: [String]) -> String {
-        prefix + """
-            for path in \(binaries.shellWords); do
-                rm -f "${path%/*}/.archive"
-                [ ! -f "$path" ] || chmod 755 "$path"
-            done
-            """
+    public static func beforeTransfer(of binaries: [String]) -> HostScript {
+        HostScript(
+            .repair,
+            prefix + """
+                for path in \(binaries.shellWords); do
+                    rm -f "${path%/*}/.archive"
+                    [ ! -f "$path" ] || chmod 755 "$path"
+                done
+                """)
     }
 
     /// Returns a script that marks binaries as intact, by making the version file newer than they are.
-    public static func afterTransfer(of binaries: [String]) -> String {
-        prefix + "touch -c \(binaries.shellWords)\ntouch -c \(NodePaths.binariesVersion)"
+    public static func afterTransfer(of binaries: [String]) -> HostScript {
+        HostScript(.repair, prefix + "touch -c \(binaries.shellWords)\ntouch -c \(NodePaths.binariesVersion)")
     }
 }
 

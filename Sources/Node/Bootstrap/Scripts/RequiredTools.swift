@@ -28,9 +28,6 @@ public enum RequiredTools {
         "set -- \(tools.map { "\($0.program):\($0.package)" }.shellWords)\n" + NodeTemplates.requiredToolsScript
     }
 
-    /// Returns whether `check` produced the script.
-    public static func isCheck(_ script: String) -> Bool { script.hasSuffix(NodeTemplates.requiredToolsScript) }
-
     /// Parses the script's output. Skips anything but plain names, because they become the arguments of apt-get.
     public static func missing(in output: String) -> [Missing] {
         output.split(separator: "\n").compactMap { line in

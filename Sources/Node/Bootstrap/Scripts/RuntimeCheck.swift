@@ -1,11 +1,9 @@
-import ClusterModel
+public import ClusterModel
 
 /// Checks that a machine has the files of its extra runtimes. containerd starts without them, and only the pods would fail.
 public enum RuntimeCheck {
-    public static let prefix = "# Checks the container runtimes.\n"
-
     /// Returns a script that prints a line for each missing file, or nil if the machine has only runc.
-    public static func script(for input: NodeContentInput) throws -> String? {
+    public static func script(for input: NodeContentInput) throws -> HostScript? {
         guard let runtimes = input.settings.runtimes else { return nil }
         var lines = [
             "PATH=\(try NodeRenderer(input).searchPath.shellWord)",
@@ -18,6 +16,7 @@ public enum RuntimeCheck {
             if runtime.isGVisor, runtime.configPath == nil { lines.append(["program", runtime.name, "runsc"].shellWords) }
             if let path = runtime.configPath { lines.append(["configuration", runtime.name, path].shellWords) }
         }
-        return prefix + lines.joined(separator: "\n")
+        let files: [String] = runtimes.flatMap { [$0.binary, $0.configPath].compactMap(\.self) }
+        return HostScript(.checkRuntimes(files: files), "# Checks the container runtimes.\n" + lines.joined(separator: "\n"))
     }
 }

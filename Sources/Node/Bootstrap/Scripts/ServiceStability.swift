@@ -12,7 +12,6 @@ public struct ServiceStability: Sendable {
     public static let stableSamples = 15
     /// How many crashes count as a loop. A few are normal while the API comes back.
     private static let allowedCrashes = 4
-    public static let scriptPrefix = "systemctl show --property=Id,ActiveState,NRestarts -- "
 
     private let services: [NodeService]
     private var last: [NodeService: (restarts: Int, samples: Int)] = [:]
@@ -22,7 +21,10 @@ public struct ServiceStability: Sendable {
     /// - Parameter services: The services in start order. Crashes of one don't count while an earlier one is unstable.
     public init(_ services: [NodeService]) { self.services = services }
 
-    public var script: String { Self.scriptPrefix + services.map(\.unit).joined(separator: " ") }
+    public var script: HostScript {
+        let units = services.map(\.unit).joined(separator: " ")
+        return HostScript(.watchServices(services), "systemctl show --property=Id,ActiveState,NRestarts -- \(units)")
+    }
 
     /// The first service that hasn't stayed up yet.
     public var unstable: NodeService? { services.first { last[$0].map { $0.samples < Self.stableSamples } == true } }

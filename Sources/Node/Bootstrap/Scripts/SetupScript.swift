@@ -1,4 +1,4 @@
-import ClusterModel
+public import ClusterModel
 import Templates
 
 /// Runs the setup script from the spec.
@@ -9,5 +9,6 @@ public enum SetupScript {
     public static let timeoutStatuses: [Int32] = [124, 137]
 
     /// A script that exits with the setup script's status. After a failure it prints the end of the output.
-    public static let runner = "SCRIPT=\(path.shellWord) LIMIT=\(timeoutSeconds)\n" + ProxyFile.load + NodeTemplates.setupScript
+    public static let runner = HostScript(
+        .runSetupScript, "SCRIPT=\(path.shellWord) LIMIT=\(timeoutSeconds)\n" + ProxyFile.load + NodeTemplates.setupScript)
 }

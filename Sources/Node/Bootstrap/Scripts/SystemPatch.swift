@@ -1,4 +1,4 @@
-import ClusterModel
+public import ClusterModel
 import Templates
 
 /// Scripts that update a machine's operating system, and the parsers for their output.
@@ -39,20 +39,19 @@ public enum SystemPatch {
     }
 
     /// A script that lists the available upgrades and changes nothing.
-    public static let checkScript = ProxyFile.load + NodeTemplates.patchCheckScript
+    public static let checkScript = HostScript(.listUpgrades, ProxyFile.load + NodeTemplates.patchCheckScript)
 
     /// Returns a script that starts the upgrade or reports on it.
     /// - Parameters:
     ///   - versions: the version that each package must at least have afterwards.
     ///   - isFirst: whether to ignore the result of an upgrade that an earlier run left behind.
-    public static func upgradeScript(to versions: [String: String], isFirst: Bool) -> String {
+    public static func upgradeScript(to versions: [String: String], isFirst: Bool) -> HostScript {
         let wanted = versions.map { "\($0.key)=\($0.value)" }.sorted().joined(separator: " ")
         let upgrade = "WANTED=\(wanted.shellQuoted)\n" + ProxyFile.load + NodeTemplates.patchUpgradeScript
-        return upgradePrefix(isFirst: isFirst) + upgrade.shellQuoted + "\n" + NodeTemplates.patchRunScript
+        return HostScript(
+            isFirst ? .startUpgrade : .checkUpgrade(versions: versions),
+            "FRESH=\(isFirst ? "yes" : "")\nUPGRADE=\(upgrade.shellQuoted)\n" + NodeTemplates.patchRunScript)
     }
-
-    /// Returns the text that `upgradeScript` starts with.
-    public static func upgradePrefix(isFirst: Bool) -> String { "FRESH=\(isFirst ? "yes" : "")\nUPGRADE=" }
 
     public enum UpgradeEnd: Sendable {
         case succeeded, failed
@@ -68,10 +67,13 @@ public enum SystemPatch {
     }
 
     /// A script that prints the id of the current boot.
-    public static let bootIDScript = "cat /proc/sys/kernel/random/boot_id"
+    public static let bootIDScript = HostScript(.readBootID, "cat /proc/sys/kernel/random/boot_id")
 
-    /// Returns a script that reboots the machine unless it has rebooted since `bootID`, so that repeating it is safe.
-    public static func rebootScript(from bootID: String) -> String {
-        "[ \"$(\(bootIDScript))\" != \(bootID.shellQuoted) ] || systemctl reboot --no-block"
+    /// Returns a script that reboots the machine unless it has rebooted since `bootID`, so that repeating it is safe. It then prints
+    /// the id of the current boot.
+    public static func rebootScript(from bootID: String) -> HostScript {
+        let read = bootIDScript.text
+        return HostScript(
+            .reboot(from: bootID), "[ \"$(\(read))\" != \(bootID.shellQuoted) ] || systemctl reboot --no-block || exit\n\(read)")
     }
 }

@@ -58,7 +58,8 @@ public final class FakeHosts: HostAccess {
     /// The fragments that were stubbed but never matched.
     public var unused: [String] { contents.withLock { $0.rules.filter { $0.uses == 0 }.map(\.fragment) } }
 
-    public func run(_ script: String, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
+    public func run(_ sent: HostScript, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
+        let script = sent.text
         let call = Call(endpoint: host, script: script, input: input, timeout: timeout)
         let rule = contents.withLock { contents -> Rule? in
             contents.calls.append(call)
