@@ -12,14 +12,29 @@ public struct TarArchive: Sendable {
 
     public init() {}
 
-    /// The archive, including the two empty blocks that terminate it.
-    public var finished: [UInt8] { bytes + [UInt8](repeating: 0, count: 1024) }
+    /// The complete archive.
+    public var finished: [UInt8] { bytes + Self.end }
+
+    /// The two empty blocks that terminate an archive.
+    public static let end = [UInt8](repeating: 0, count: 1024)
 
     /// Appends an entry. `path` is relative to the archive's root and has no trailing slash. Throws `.failed` if a field exceeds the
     /// format's limits: 100 bytes for a path or link (plus 155 for a path's directory prefix) and 31 bytes for the owner's name.
     public mutating func append(
         _ kind: Kind, _ path: String, mode: UInt16, owner: String = "root", link: String = "", content: [UInt8] = []
     ) throws {
+        bytes += try Self.header(kind, path, mode: mode, owner: owner, link: link, size: content.count)
+        bytes += content
+        bytes += Self.padding(after: content.count)
+    }
+
+    /// Returns the zeros that follow an entry's content.
+    public static func padding(after size: Int) -> [UInt8] { [UInt8](repeating: 0, count: (512 - size % 512) % 512) }
+
+    /// Returns the block that precedes an entry's content, for callers that stream the content. Throws like `append`.
+    public static func header(
+        _ kind: Kind, _ path: String, mode: UInt16, owner: String = "root", link: String = "", size: Int = 0
+    ) throws -> [UInt8] {
         let named = kind == .folder ? "\(path)/" : path
         guard let (prefix, name) = Self.split(Array(named.utf8)), link.utf8.count <= 100, owner.utf8.count < 32 else {
             throw SlipwayError(
@@ -45,7 +60,7 @@ public struct TarArchive: Sendable {
         put(octal(Int(mode), digits: 7), at: 100)
         put(octal(0, digits: 7), at: 108)  // owner
         put(octal(0, digits: 7), at: 116)  // group
-        put(octal(content.count, digits: 11), at: 124)
+        put(octal(size, digits: 11), at: 124)
         put(octal(0, digits: 11), at: 136)  // time
         put([kind.rawValue], at: 156)
         put(Array(link.utf8), at: 157)
@@ -54,9 +69,7 @@ public struct TarArchive: Sendable {
         put(Array(owner.utf8), at: 297)
         put(prefix, at: 345)
         put(octal(sum, digits: 6) + [0, 0x20], at: 148)
-        bytes += header
-        bytes += content
-        bytes += [UInt8](repeating: 0, count: (512 - content.count % 512) % 512)
+        return header
     }
 
     /// Splits a long path at a slash. Returns nil if no split fits both fields.

@@ -1,4 +1,5 @@
 public import ClusterModel
+import Crypto
 public import Foundation
 import HostFiles
 
@@ -33,21 +34,29 @@ public struct AssetCache: Sendable {
     func imagePart(_ digest: String) -> String { "\(root)/image-parts/\(digest)" }
 
     /// Builds and caches the image's archive. Throws `.failed` if the image is invalid or the cache isn't writable.
-    public func archive(of image: ImageArchive) async throws -> AssetFile { try await keep(archive: try image.archive()) }
+    public func archive(of image: ImageArchive) async throws -> AssetFile { try await keep(archive: [.bytes(try image.archive())]) }
 
     /// Caches an image archive.
-    func keep(archive: [UInt8]) async throws -> AssetFile {
-        let digest = SHA256Text.of(archive)
-        return try await keep(archive, digest, at: "\(root)/container-images/\(digest).tar")
+    func keep(archive: [ArchivePart]) async throws -> AssetFile {
+        let digest = try await BlockingWork.run { () throws -> String in
+            var hash = SHA256()
+            try archive.stream { hash.update(data: $0) }
+            return hash.finalize().hexadecimal
+        }
+        return try await keep(parts: archive, digest, at: "\(root)/container-images/\(digest).tar")
     }
 
     /// - Parameter digest: The SHA-256 digest of `bytes`.
     func keep(_ bytes: [UInt8], _ digest: String, at path: String) async throws -> AssetFile {
+        try await keep(parts: [.bytes(bytes)], digest, at: path)
+    }
+
+    private func keep(parts: [ArchivePart], _ digest: String, at path: String) async throws -> AssetFile {
         try await store(digest, at: path, waiting: .live) { file in
             try await BlockingWork.run { [file] in
                 var file = file
                 try file.clear()
-                try file.append(bytes)
+                try parts.stream { try file.append($0) }
                 return file
             }
         }

@@ -55,23 +55,29 @@ public struct ImageArchive: Sendable, Equatable {
                 history: [.init(created: Self.epoch, created_by: "slipway")]))
         let configName = "\(SHA256Text.of(config)).json"
         let layerName = "\(layerDigest)/layer.tar"
-        return try Self.archive(name: name, config: (configName, config), layers: [(layerName, layer)])
+        var archive: [UInt8] = []
+        try Self.archive(name: name, config: (configName, config), layers: [(layerName, .bytes(layer))]).stream { archive += $0 }
+        return archive
     }
 
     /// Returns the archive for an existing configuration and layers. Layers may be compressed.
     static func archive(
-        name: String, config: (name: String, bytes: [UInt8]), layers: [(name: String, bytes: [UInt8])]
-    ) throws -> [UInt8] {
+        name: String, config: (name: String, bytes: [UInt8]), layers: [(name: String, content: ArchivePart)]
+    ) throws -> [ArchivePart] {
         let manifest = try encode([ManifestEntry(Config: config.name, RepoTags: [name], Layers: layers.map(\.name))])
-        var tar = TarArchive()
-        // The manifest goes first, so that a streaming reader knows what follows.
-        try tar.append(.file, "manifest.json", mode: 0o644, content: manifest)
-        try tar.append(.file, config.name, mode: 0o644, content: config.bytes)
-        for layer in layers {
-            if let slash = layer.name.firstIndex(of: "/") { try tar.append(.folder, String(layer.name[..<slash]), mode: 0o755) }
-            try tar.append(.file, layer.name, mode: 0o644, content: layer.bytes)
+        func entry(_ path: String, _ content: ArchivePart) throws -> [ArchivePart] {
+            let header = try TarArchive.header(.file, path, mode: 0o644, size: content.size)
+            return [.bytes(header), content, .bytes(TarArchive.padding(after: content.size))]
         }
-        return tar.finished
+        // The manifest goes first, so that a streaming reader knows what follows.
+        var parts = try entry("manifest.json", .bytes(manifest)) + entry(config.name, .bytes(config.bytes))
+        for layer in layers {
+            if let slash = layer.name.firstIndex(of: "/") {
+                parts.append(.bytes(try TarArchive.header(.folder, String(layer.name[..<slash]), mode: 0o755)))
+            }
+            parts += try entry(layer.name, layer.content)
+        }
+        return parts + [.bytes(TarArchive.end)]
     }
 
     private func layer() throws -> [UInt8] {

@@ -2,7 +2,7 @@ import ClusterModel
 import Foundation
 import HostFiles
 
-/// A minimal OCI distribution API client that pulls small public images anonymously.
+/// A minimal OCI distribution API client that pulls public images anonymously.
 struct Registry {
     /// The registry's URL, without a trailing slash.
     let url: String
@@ -14,7 +14,7 @@ struct Registry {
         self.downloads = downloads
     }
 
-    /// The size limit for each manifest, configuration and layer, which are held in memory. The intended images are smaller in total.
+    /// The size limit for manifests and configurations, which are held in memory. Layers have the limit of other downloads.
     private static let limit = 64 << 20
 
     private static let indexes = ["application/vnd.oci.image.index.v1+json", "application/vnd.docker.distribution.manifest.list.v2+json"]
@@ -22,7 +22,7 @@ struct Registry {
 
     /// Returns the image as an archive named `name`. Everything but the tag's manifest is addressed by digest and may come from the cache.
     /// Throws `RequestFailure` if a request fails, or `.failed` for invalid content.
-    func archive(of repository: String, tag: String, _ architecture: Architecture, named name: String) async throws -> [UInt8] {
+    func archive(of repository: String, tag: String, _ architecture: Architecture, named name: String) async throws -> [ArchivePart] {
         let base = "\(url)/v2/\(repository)"
         let accepted = Self.indexes + Self.manifests
         var client = self
@@ -58,7 +58,7 @@ struct Registry {
 
     private func archive(
         of top: Document, at base: String, _ tag: String, _ architecture: Architecture, named name: String
-    ) async throws -> [UInt8] {
+    ) async throws -> [ArchivePart] {
         let manifest: Document
         if let all = top.manifests {
             let mine = all.first { $0.platform?.os == "linux" && $0.platform?.architecture == architecture.rawValue }
@@ -72,10 +72,10 @@ struct Registry {
             throw refusal("\(base)/manifests/\(tag) is not an image manifest")
         }
         let configBytes = try await checked(config.digest, "\(base)/blobs/\(config.digest)")
-        var parts: [(name: String, bytes: [UInt8])] = []
+        var parts: [(name: String, content: ArchivePart)] = []
         for layer in layers {
-            let bytes = try await checked(layer.digest, "\(base)/blobs/\(layer.digest)")
-            parts.append(("\(hex(layer.digest))/layer.tar", bytes))
+            let file = try await download(layer.digest, "\(base)/blobs/\(layer.digest)", largest: Download.largest)
+            parts.append(("\(hex(layer.digest))/layer.tar", .file(file)))
         }
         return try ImageArchive.archive(name: name, config: ("\(hex(config.digest)).json", configBytes), layers: parts)
     }
@@ -111,13 +111,17 @@ struct Registry {
     }
 
     private func checked(_ digest: String, _ url: String, accept: [String] = []) async throws -> [UInt8] {
+        let file = try await download(digest, url, accept: accept, largest: Self.limit)
+        return try await BlockingWork.run { try Descriptor(reading: file.path).readAll(limit: .document) }
+    }
+
+    private func download(_ digest: String, _ url: String, accept: [String] = [], largest: Int) async throws -> AssetFile {
         guard digest.hasPrefix("sha256:"), let sum = SHA256Text.parse(hex(digest)) else {
             throw refusal("\(digest) is not a valid SHA-256 digest")
         }
-        let file = try await downloads.file(
+        return try await downloads.file(
             sum, at: downloads.cache.imagePart(sum), from: url, by: "the image's manifest", headers: Requests.headers(accept, token: token),
-            largest: Self.limit)
-        return try await BlockingWork.run { try Descriptor(reading: file.path).readAll(limit: .document) }
+            largest: largest)
     }
 
     private func hex(_ digest: String) -> String { String(digest.dropFirst("sha256:".count)) }
