@@ -36,8 +36,16 @@ struct AutoscalerManifests {
             "balance-similar-node-groups": "true",
         ]
         let flags = own.merging(input.autoscalerFlags) { $1 }.sorted { $0.key < $1.key }.map { "--\($0.key)=\($0.value)" }
-        return YAMLLiteral.command(["/cluster-autoscaler", "--startup-taint=slipway.dev/starting"] + flags)
+        // The autoscaler refuses to start with both kinds of flag.
+        let ignored = input.autoscalerFlags["balancing-label"] == nil ? Self.placeLabels.map { "--balancing-ignore-label=\($0)" } : []
+        return YAMLLiteral.command(["/cluster-autoscaler", "--startup-taint=slipway.dev/starting"] + ignored + flags)
     }
+
+    /// The labels that only name a node's pool, host or zone. The autoscaler balances pools only if their nodes agree on all other labels,
+    /// and with an external provider it doesn't know a cloud's own.
+    private static let placeLabels = [
+        "slipway.dev/pool", "slipway.dev/host", "topology.ebs.csi.aws.com/zone", "topology.k8s.aws/zone-id", "csi.hetzner.cloud/location",
+    ]
 
     private var access: String {
         ServiceAccountManifests.text(
