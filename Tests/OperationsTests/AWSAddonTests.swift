@@ -49,9 +49,8 @@ import Testing
             #expect(!String(decoding: try JSONEncoder().encode(plan), as: UTF8.self).contains(key))
             #expect(try await harness.update().plan.isEmpty)
 
-            // Both change the manifests of one of the add-ons.
-            cluster.spec.pools[0].count = 2
-            cluster.spec.cloud.aws?.tags = ["team": "a b"]
+            // The add-on is applied again if an object is missing.
+            harness.simulator.network(try await harness.uid) { $0.objects["ServiceAccount/kube-system/\(name)"] = nil }
             #expect(try await harness.update(cluster).plan.targets(of: .applyAddon).count == 1)
             #expect(try await certificate() == first)
 
@@ -62,6 +61,46 @@ import Testing
             cluster.spec.addons = []
             try await harness.update(cluster)
             #expect(try await object(secret, harness) == nil)
+        }
+    }
+
+    @Test func webhookRunsWhereTheAPIServersDo() async throws {
+        try await Self.made.copy { harness in
+            let cluster = Self.spec([Self.webhook])
+            try await harness.update(cluster)
+            let pod = try await object("DaemonSet/kube-system/slipway-pod-identity", harness)?["spec"]?["template"]?["spec"]
+            let selector = try #require(pod?["nodeSelector"]?.members)
+            let uid = try await harness.uid
+            let nodes = harness.simulator.with { $0.networks[uid]?.nodes ?? [] }
+            let selected = nodes.filter { node in selector.allSatisfy { node.labels[$0.key] == $0.value.text } }
+            #expect(selected.count == 1 && selected.allSatisfy { $0.name.contains("control-plane") })
+            #expect(cluster.spec.addonImages(on: .controlPlane).count == 1 && cluster.spec.addonImages(on: .worker).isEmpty)
+        }
+    }
+
+    @Test func validateNamesPodsThatLackTheirRole() async throws {
+        func pod(_ name: String, account: String = "web", env: JSONValue = [], phase: String = "Running", skip: String = "") -> JSONValue {
+            let metadata: JSONValue = [
+                "name": .string(name), "namespace": "shop", "annotations": ["eks.amazonaws.com/skip-containers": .string(skip)],
+            ]
+            let spec: JSONValue = ["serviceAccountName": .string(account), "containers": [["name": "app", "env": env]]]
+            return ["kind": "Pod", "metadata": metadata, "spec": spec, "status": ["phase": .string(phase)]]
+        }
+        let annotations = JSONValue.object([Addon.roleAnnotation: "arn"])
+        let objects: [String: JSONValue] = [
+            "ServiceAccount/shop/web": ["metadata": ["name": "web", "namespace": "shop", "annotations": annotations]],
+            "ServiceAccount/shop/plain": ["metadata": ["name": "plain", "namespace": "shop"]],
+            "Pod/shop/missed": pod("missed"),
+            "Pod/shop/served": pod("served", env: [["name": "AWS_ROLE_ARN", "value": "arn"]]),
+            "Pod/shop/plain": pod("plain", account: "plain"),
+            "Pod/shop/done": pod("done", phase: "Succeeded"),
+            "Pod/shop/skipped": pod("skipped", skip: "proxy,app"),
+        ]
+        try await Self.made.copy { harness in
+            try await harness.update(Self.spec([Self.webhook]))
+            harness.simulator.network(try await harness.uid) { $0.objects.merge(objects) { $1 } }
+            let warnings = try await ValidateCluster(harness.context)("demo").warnings.filter { $0.name == "pod-role" }
+            #expect(warnings.map(\.cause) == ["these pods were created without the IAM role that their service account names: shop/missed"])
         }
     }
 

@@ -16,7 +16,7 @@ struct APIProber: Sendable {
     }
 
     func everything(
-        kubelets: [String], nodes: [NodeObservation], pods: [PodObservation], version: KubernetesVersion?
+        kubelets: [String], nodes: [NodeObservation], pods: [PodObservation], version: KubernetesVersion?, includesRoles: Bool
     ) async throws -> Probes.API {
         // Older releases can't select Services by type.
         let selector = version?.isAtLeast(1, 33) == true ? "?fieldSelector=spec.type%3DLoadBalancer" : ""
@@ -32,6 +32,7 @@ struct APIProber: Sendable {
             test(\.budgets) { try await access.disruptionBudgets() },
             test(\.pendingClaims) { try await pendingClaims(of: pods) },
             test(\.strandedVolumes) { try await strandedVolumes(of: pods, among: nodes) },
+            test(\.podsWithoutRole) { includesRoles ? try await podsWithoutRole() : [] },
         ]
         let permissions =
             ["deployment", "daemon-set", "statefulset", "job", "endpointslice"].map(permissionTest(controller:))
@@ -56,7 +57,7 @@ struct APIProber: Sendable {
         }
     }
 
-    private func items(_ path: String) async throws -> [JSONValue] { try await access.get(path: path)?["items"]?.elements ?? [] }
+    func items(_ path: String) async throws -> [JSONValue] { try await access.get(path: path)?["items"]?.elements ?? [] }
 
     /// The API scans all events for each list, so a cluster whose pods start promptly isn't asked.
     private func startEvents(of pods: [PodObservation]) async throws -> [JSONValue] {

@@ -33,7 +33,8 @@ struct Prober: Sendable {
             },
             api: {
                 try await api.everything(
-                    kubelets: networked.sorted(), nodes: observation.cluster.nodes, pods: pods, version: version)
+                    kubelets: networked.sorted(), nodes: observation.cluster.nodes, pods: pods, version: version,
+                    includesRoles: state.desired.spec.lists(addon: AddonSpec.podIdentityWebhook))
             })
         probes.apiURLFailure = try await RunContext.waiting { try await apiURLFailure(of: state, witnesses: networked) }
         return probes

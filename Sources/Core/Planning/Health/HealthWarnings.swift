@@ -35,7 +35,7 @@ public struct HealthWarnings: Sendable {
 
     public var all: [ValidationReport.Warning] {
         [
-            unfinished, pendingRolls, reboots, budgets, pendingObjects, strandedVolumes, edits, dnsSpread, podPolicy, backups,
+            unfinished, pendingRolls, reboots, budgets, pendingObjects, strandedVolumes, podRoles, edits, dnsSpread, podPolicy, backups,
             evenControlPlane, zones, release, ownClock,
         ].flatMap(\.self)
     }
@@ -70,7 +70,7 @@ public struct HealthWarnings: Sendable {
         return [
             warning(
                 "reboot", "\(listed) \(names.count == 1 ? "needs" : "need") a reboot to finish an update",
-                state.desired.spec.cloud.provider == .local
+                !state.desired.spec.cloud.provider.traits.canPatchMachines
                     ? "restart the cluster: slipway stop cluster \(state.name) --yes; then: slipway start cluster \(state.name) --yes"
                     : "preview it: slipway patch cluster \(state.name)")
         ]
@@ -144,6 +144,18 @@ public struct HealthWarnings: Sendable {
             let rejoin = follows ? "list its host in the spec again and update the cluster; " : ""
             return warning("stranded-volume", cause, "\(rejoin)if its machine is gone for good, give the pod a new claim; \(affinity)")
         }
+    }
+
+    private var podRoles: [Warning] {
+        guard let names = probes.api?.podsWithoutRole, let first = names.first else { return [] }
+        let listed = names.prefix(5).joined(separator: ", ") + (names.count > 5 ? " and \(names.count - 5) more" : "")
+        let pod = first.split(separator: "/").map(String.init)
+        return [
+            warning(
+                "pod-role", "these pods were created without the IAM role that their service account names: \(listed)",
+                "only new pods get a role, so restart their workloads; to see a pod's workload: "
+                    + "\(state.kubectl) describe pod --namespace \(pod.shellWords)")
+        ]
     }
 
     private var edits: [Warning] {

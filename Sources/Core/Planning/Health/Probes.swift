@@ -59,6 +59,8 @@ public struct Probes: Sendable {
         public var pendingClaims: [String] = []
         /// The volumes that unscheduled pods wait for, and that no node can mount.
         public var strandedVolumes: [BoundVolume] = []
+        /// The pods that lack the IAM role of their service account, as `NAMESPACE/NAME`.
+        public var podsWithoutRole: [String] = []
 
         public init() {}
     }

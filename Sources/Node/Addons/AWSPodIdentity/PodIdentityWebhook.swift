@@ -3,7 +3,7 @@ public import ClusterModel
 extension Addon {
     /// Amazon's pod identity webhook, which gives a pod a token and the IAM role that its service account names.
     static let podIdentityWebhook = Addon(
-        name: AddonSpec.podIdentityWebhook, fits: { $0.cloudController == "aws" }, oldestMinor: 33,
+        name: AddonSpec.podIdentityWebhook, fits: { $0.cloudController == "aws" }, oldestMinor: 33, isOnControlPlane: true,
         images: { _ in [PodIdentityManifests.image] }, manifests: { PodIdentityManifests($0).text })
 
     /// The annotation of a service account that names its role.
@@ -14,11 +14,21 @@ extension Addon {
         object["kind"] == "ServiceAccount" && object["metadata"]?["annotations"]?[roleAnnotation] != nil
     }
 
+    /// Returns whether the webhook would give the pod a role, if its service account names one, but hasn't.
+    public static func lacksRole(pod: JSONValue) -> Bool {
+        guard pod["metadata"]?["labels"]?["eks.amazonaws.com/skip-pod-identity-webhook"] == nil else { return false }
+        let skipped = (pod["metadata"]?["annotations"]?["eks.amazonaws.com/skip-containers"]?.text ?? "").split(separator: ",")
+        let containers = (pod["spec"]?["containers"]?.elements ?? []).filter { !skipped.contains(Substring($0["name"]?.text ?? "")) }
+        let variables: [JSONValue] = containers.flatMap { $0["env"]?.elements ?? [] }
+        return !containers.isEmpty && !variables.contains { $0["name"] == "AWS_ROLE_ARN" }
+    }
+
     /// Returns whether the object is a workload whose pods can start before there is a pod network.
     public static func usesHostNetwork(_ object: JSONValue) -> Bool { object["spec"]?["template"]?["spec"]?["hostNetwork"] == .bool(true) }
 }
 
-/// The webhook only edits pods, so it needs no IAM permissions.
+/// Runs the webhook on each control plane node. Pods are replaced in bulk when the workers stop, and get their role only if the webhook
+/// still runs then. It only edits pods, so it needs no IAM permissions.
 struct PodIdentityManifests {
     static let image = ContainerImage(registry: "public.ecr.aws", "eks/amazon-eks-pod-identity-webhook", tag: "v0.6.17")
 
@@ -30,9 +40,7 @@ struct PodIdentityManifests {
     init(_ input: AddonInput) { self.input = input }
 
     var text: String {
-        // With one node, a budget would block its drain.
-        ([access, WebhookCertificate.manifests(for: Self.name, port: Self.port), deployment, webhook] + (input.workers > 1 ? [budget] : []))
-            .joined(separator: "---\n")
+        [access, WebhookCertificate.manifests(for: Self.name, port: Self.port), daemonSet, webhook].joined(separator: "---\n")
     }
 
     private var access: String {
@@ -40,28 +48,23 @@ struct PodIdentityManifests {
             Self.name, clusterRules: #"- {apiGroups: [""], resources: [serviceaccounts], verbs: [get, list, watch]}"#)
     }
 
-    private var deployment: String {
+    private var daemonSet: String {
         """
         apiVersion: apps/v1
-        kind: Deployment
+        kind: DaemonSet
         metadata: {name: \(Self.name), namespace: kube-system}
         spec:
-          replicas: 2
           # API servers reach a ready pod only after their kube-proxy has seen it. Until then, new pods would silently get no role.
           minReadySeconds: 10
-          strategy: {type: RollingUpdate, rollingUpdate: {maxUnavailable: 0}}
+          updateStrategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 1, maxUnavailable: 0}}
           selector: {matchLabels: {app: \(Self.name)}}
           template:
             metadata: {labels: {app: \(Self.name), eks.amazonaws.com/skip-pod-identity-webhook: "true"}}
             spec:
               priorityClassName: system-cluster-critical
               serviceAccountName: \(Self.name)
-              tolerations: \(input.tolerations)
-              topologySpreadConstraints:
-                - maxSkew: 1
-                  topologyKey: kubernetes.io/hostname
-                  whenUnsatisfiable: ScheduleAnyway
-                  labelSelector: {matchLabels: {app: \(Self.name)}}
+              nodeSelector: {node-role.kubernetes.io/control-plane: ""}
+              tolerations: [{operator: Exists}]
               containers:
                 - name: webhook
                   image: \(Self.image)
@@ -94,19 +97,6 @@ struct PodIdentityManifests {
         """
     }
 
-    private var budget: String {
-        """
-        apiVersion: policy/v1
-        kind: PodDisruptionBudget
-        metadata: {name: \(Self.name), namespace: kube-system}
-        spec:
-          maxUnavailable: 1
-          unhealthyPodEvictionPolicy: AlwaysAllow
-          selector: {matchLabels: {app: \(Self.name)}}
-
-        """
-    }
-
     private var webhook: String {
         """
         apiVersion: admissionregistration.k8s.io/v1
@@ -117,7 +107,7 @@ struct PodIdentityManifests {
             clientConfig: {service: {name: \(Self.name), namespace: kube-system, path: /mutate}}
             rules: [{apiGroups: [""], apiVersions: [v1], resources: [pods], operations: [CREATE]}]
             objectSelector: {matchExpressions: [{key: eks.amazonaws.com/skip-pod-identity-webhook, operator: DoesNotExist}]}
-            # As on EKS. Otherwise no pod could be created while the webhook is down.
+            # Otherwise no pod could be created while the webhook is down. `validate` reports the pods that it missed.
             failurePolicy: Ignore
             # Sidecars that other webhooks add need the role too.
             reinvocationPolicy: IfNeeded
