@@ -53,7 +53,7 @@ extension Simulator.Network {
 
     private static let listedKinds = [
         "apiservices": "APIService", "events": "Event", "endpointslices": "EndpointSlice", "jobs": "Job",
-        "networkpolicies": "NetworkPolicy", "persistentvolumes": "PersistentVolume", "pods": "Pod",
+        "networkpolicies": "NetworkPolicy", "persistentvolumes": "PersistentVolume", "pods": "Pod", "serviceaccounts": "ServiceAccount",
         "mutatingwebhookconfigurations": "MutatingWebhookConfiguration", "services": "Service", "storageclasses": "StorageClass",
         "validatingwebhookconfigurations": "ValidatingWebhookConfiguration",
     ]
@@ -70,6 +70,13 @@ extension Simulator.Network {
             return ["items": objects[service] == nil ? [] : [["endpoints": [["conditions": ["ready": true]]]]]]
         }
         let items = objects.filter { $0.key.hasPrefix("\(kind)/") }.sorted { $0.key < $1.key }.map(\.value)
+        if let account = path.text(after: "spec.serviceAccountName%3D") {
+            let namespace = path.text(after: "/namespaces/")?.text(beforeAnyOf: "/")
+            let pods = items.filter {
+                $0["metadata"]?["namespace"]?.text == namespace && $0["spec"]?["serviceAccountName"]?.text == account
+            }
+            return ["items": .array(pods)]
+        }
         return ["items": .array(kind == "Event" ? items.filter { $0["reason"]?.text == path.text(after: "reason%3D") } : items)]
     }
 
