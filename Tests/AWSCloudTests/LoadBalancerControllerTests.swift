@@ -64,6 +64,11 @@ struct LoadBalancerControllerTests {
             await denied { _ = try await controller.send(ELBv2.DeleteTargetGroupRequest(targetGroupArn: theirs)) },
         ]
         #expect(refusals == ["CreateTargetGroup", "AddTags", "DeleteTargetGroup"].map { "elasticloadbalancing:\($0)" })
+
+        // IAM may evaluate the first two without a resource or its tags.
+        let actions = ["SetRulePriorities", "SetWebAcl", "ModifyRule"].map { "elasticloadbalancing:\($0)" }
+        let results = try await account.owner().send(IAM.SimulatePrincipalPolicyRequest(actionNames: actions, policySourceArn: role))
+        #expect(results.evaluationResults.map(\.evalDecision) == ["allowed", "allowed", "implicitDeny"])
     }
 
     @Test func `The preview refuses policies that exceed IAM's size limit`() async throws {

@@ -2,7 +2,7 @@ import ClusterModel
 
 extension RolePermissions {
     /// Returns the statements for the AWS Load Balancer Controller. Upstream's policy lets it change the load balancers of every cluster and
-    /// open any security group. Here it tags what it creates with the cluster's uid, and may change nothing else.
+    /// open any security group. Here it tags what it creates with the cluster's uid, and is limited to that wherever IAM supports it.
     static func loadBalancerControllerStatements(cluster: ClusterIdentity, arn: String) -> [JSONValue] {
         // Elastic Load Balancing makes some of these calls with the controller's permissions.
         let described: [String] = [
@@ -12,7 +12,8 @@ extension RolePermissions {
         let unrestricted: [String] = [
             "acm:DescribeCertificate", "acm:ListCertificates", "cognito-idp:DescribeUserPoolClient", "ec2:CreateSecurityGroup",
             "ec2:GetSecurityGroupsForVpc", "elasticloadbalancing:Describe*",
-            // Associating a web ACL also needs a permission on the load balancer.
+            // IAM lists no resource or condition key for SetWebAcl. AWS's own policies allow both of these without a condition.
+            "elasticloadbalancing:SetRulePriorities", "elasticloadbalancing:SetWebAcl",
             "wafv2:AssociateWebACL", "wafv2:DisassociateWebACL", "wafv2:GetWebACL*", "wafv2:ListWebACLs",
         ]
         return [
