@@ -44,6 +44,27 @@ struct LeftoverTests {
             _ = try await aws.send(EC2.AuthorizeSecurityGroupIngressRequest(groupId: nodes, ipPermissions: [rule]))
         }
 
+        @discardableResult
+        func targetGroup(_ name: String, _ tags: [String: String]) async throws -> String {
+            var request = ELBv2.CreateTargetGroupRequest(name: name, port: 30080, tags: AWSTags.elb(tags), vpcId: vpc)
+            request.protocol = "TCP"
+            return try await aws.send(request).targetGroups.first?.targetGroupArn ?? "?"
+        }
+
+        /// Creates a network load balancer that forwards to the target group, and returns its ARN.
+        func loadBalancer(_ name: String, _ tags: [String: String], to group: String) async throws -> String {
+            let request = ELBv2.CreateLoadBalancerRequest(name: name, subnets: [subnet], tags: AWSTags.elb(tags), type: "network")
+            let arn = try await aws.send(request).loadBalancers.first?.loadBalancerArn ?? "?"
+            let forward = ELBv2.Action(targetGroupArn: group, type: "forward")
+            _ = try await aws.send(ELBv2.CreateListenerRequest(defaultActions: [forward], loadBalancerArn: arn, port: 80, protocol: "TCP"))
+            return arn
+        }
+
+        func protect(_ arn: String, _ isOn: Bool) async throws {
+            let attribute = ELBv2.LoadBalancerAttribute(key: "deletion_protection.enabled", value: "\(isOn)")
+            _ = try await aws.send(ELBv2.ModifyLoadBalancerAttributesRequest(attributes: [attribute], loadBalancerArn: arn))
+        }
+
         /// Creates GuardDuty's VPC endpoint and its security group, and returns the endpoint's ID.
         func guardDuty() async throws -> String {
             let watched = ["GuardDutyManaged": "true"]
@@ -72,8 +93,9 @@ struct LeftoverTests {
         let machines = try await factory.aws.send(run).instances.compactMap(\.instanceId)
         let cloud = try account.cloud()
         let beside = try await cloud.warnings(onDeleting: Sample.identity)
-        try #require(beside.count == 1, "\(beside)")
+        try #require(beside.count == 2, "\(beside)")
         #expect(beside[0].hasPrefix("these stay") && beside[0].contains("their-classic") && beside[0].contains("eks-cluster-sg-demo"))
+        #expect(beside[1].hasSuffix("will block the deletion of its VPC: instance \(machines.joined())"), "\(beside)")
         _ = try await factory.aws.send(EC2.TerminateInstancesRequest(instanceIds: machines))
         let alone = try await cloud.warnings(onDeleting: Sample.identity).joined()
         #expect(alone.contains("VPC endpoint \(endpoint)"))
@@ -146,7 +168,8 @@ struct LeftoverTests {
         for part in ["load balancer web", "k8s-elb-web", "k8s-traffic", "VPC endpoint \(endpoint)", "GuardDutyManagedSecurityGroup"] {
             #expect(preview.contains(part), "\(preview)")
         }
-        #expect(!preview.contains("database") && !preview.contains("slipway-"))
+        #expect(preview.hasSuffix("will block the deletion of its VPC: security group database"), "\(preview)")
+        #expect(!preview.contains("slipway-"), "\(preview)")
         let held = await #expect(throws: SlipwayError.self) { try await cloud.deleteNetwork(Sample.identity) }
         let cause = try #require(held?.cause)
         #expect(cause.hasSuffix("there are still: security group database (\(stranger))"))
@@ -184,6 +207,40 @@ struct LeftoverTests {
         _ = try await factory.aws.send(EC2.AuthorizeSecurityGroupIngressRequest(groupId: holder, ipPermissions: [rule]))
         await #expect(throws: SlipwayError.self) { try await cloud.deleteNetwork(Sample.identity) }
         _ = try await factory.aws.send(EC2.DeleteSecurityGroupRequest(groupId: holder))
+        try await account.cloud().deleteNetwork(Sample.identity)
+        #expect(try await account.listing() == before)
+    }
+
+    @Test func `Target groups are judged by their tags, and a protected load balancer is reported before it blocks the delete`()
+        async throws
+    {
+        let account = try await Account()
+        let foreign = try await SharedSubnetsTests.ExistingNetwork(account)
+        let factory = LeftoverFactory(aws: try account.owner(), vpc: foreign.vpc, subnet: foreign.edge["us-east-1a"] ?? "")
+        try await factory.targetGroup("unproven", Self.named)
+        try await factory.targetGroup("namesake", Self.named.merging([Tag.clusterUID: "ffffffff"]) { $1 })
+        let borrowed = try await factory.targetGroup("borrowed", ["team": "data"])
+        let before = try await account.listing()
+
+        let cloud = try account.cloud()
+        _ = try await cloud.ensureNetwork(Sample.network(try foreign.spec()))
+        let ours = ["elbv2.k8s.aws/cluster": "demo", Tag.clusterUID: Sample.identity.uid]
+        try await factory.targetGroup("unused", ours)
+        _ = try await factory.loadBalancer("first", ours, to: try await factory.targetGroup("used", Self.named))
+        let protected = try await factory.loadBalancer("second", ours, to: borrowed)
+        try await factory.protect(protected, true)
+
+        let preview = try await cloud.warnings(onDeleting: Sample.identity)
+        try #require(preview.count == 3, "\(preview)")
+        #expect(preview[0].hasSuffix(": load balancer first, load balancer second, target group unused, target group used"), "\(preview)")
+        #expect(preview[1].hasSuffix("another cluster's: target group unproven"), "\(preview)")
+        let command = "--load-balancer-arn \(protected) --attributes Key=deletion_protection.enabled,Value=false"
+        #expect(preview[2].hasSuffix(command), "\(preview)")
+
+        // This run deletes the first load balancer, which was the only proof of who owns its target group.
+        let held = await #expect(throws: SlipwayError.self) { try await cloud.deleteNetwork(Sample.identity) }
+        #expect(held?.code == .refused && held?.hint?.contains(command) == true)
+        try await factory.protect(protected, false)
         try await account.cloud().deleteNetwork(Sample.identity)
         #expect(try await account.listing() == before)
     }

@@ -271,7 +271,9 @@ struct LifecycleTests {
         let mark = "kubernetes.io/cluster/demo"
         let left = try await loadBalancer("service", in: subnet, aws, [ELBv2.Tag(key: mark, value: "owned")])
         let group = try await aws.send(
-            ELBv2.CreateTargetGroupRequest(name: "service", port: 80, protocol: "TCP", targetType: "instance", vpcId: record.id)
+            ELBv2.CreateTargetGroupRequest(
+                name: "service", port: 80, protocol: "TCP", tags: [ELBv2.Tag(key: mark, value: "owned")], targetType: "instance",
+                vpcId: record.id)
         ).targetGroups.first?.targetGroupArn
         _ = try await aws.send(
             ELBv2.CreateListenerRequest(
@@ -287,6 +289,7 @@ struct LifecycleTests {
         #expect(
             lines == [
                 "removing the load balancer service, created for the cluster",
+                "removing the target group service, created for the cluster",
                 "removing the security group k8s-service, created for the cluster",
             ])
         _ = try await aws.send(ELBv2.DeleteLoadBalancerRequest(loadBalancerArn: foreign))

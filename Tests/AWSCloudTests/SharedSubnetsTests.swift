@@ -130,4 +130,28 @@ struct SharedSubnetsTests {
         #expect(SharedSubnets(tag: shared.tag) == shared && SharedSubnets(tag: "other") == nil && SharedSubnets(tag: "private x") == nil)
         #expect(SharedSubnets(try DesiredAWSNetwork(PrivateNetworkTests.spec())) == nil)
     }
+
+    @Test func `A stopped neighbour keeps its pod routes, and a terminated one's are free`() async throws {
+        let account = try await Account()
+        let foreign = try await ExistingNetwork(account)
+        let (cloud, aws, spec) = (try account.cloud(), try account.owner(), try foreign.spec())
+        let run = EC2.RunInstancesRequest(
+            imageId: Sample.image, instanceType: "t3.medium", maxCount: 1, minCount: 1, subnetId: foreign.machines["us-east-1a"])
+        let neighbour = try await aws.send(run).instances.compactMap(\.instanceId)
+        let range = "10.244.7.0/24"
+        _ = try await aws.send(
+            EC2.CreateRouteRequest(destinationCidrBlock: range, instanceId: neighbour.first, routeTableId: foreign.tables[0]))
+        _ = try await aws.send(EC2.StopInstancesRequest(instanceIds: neighbour))
+        let refused = await #expect(throws: SlipwayError.self) { try await cloud.preflight(Cluster(name: "demo", spec: spec)) }
+        #expect(refused?.cause.contains("already has a route to \(range)") == true)
+
+        // A cluster that overlaps the neighbour all the same leaves the route when it is deleted.
+        _ = try await cloud.ensureNetwork(Sample.network(spec))
+        try await cloud.deleteNetwork(Sample.identity)
+        let tables = try await aws.send(EC2.DescribeRouteTablesRequest(routeTableIds: [foreign.tables[0]])).routeTables
+        #expect(tables.flatMap(\.routes).first { $0.destinationCidrBlock == range }?.state == "blackhole")
+
+        _ = try await aws.send(EC2.TerminateInstancesRequest(instanceIds: neighbour))
+        try await cloud.preflight(Cluster(name: "demo", spec: spec))
+    }
 }

@@ -4,18 +4,47 @@ public import ClusterModel
 import Synchronization
 
 extension AWSCloud {
-    /// Lists the leftover resources that will be deleted with the network, and those that will be kept.
+    /// Lists the leftover resources that will be deleted with the network, those that will be kept, and those that will block it.
     public func warnings(onDeleting cluster: ClusterIdentity) async throws -> [String] {
         try await at(Address(.network, cluster.name), doing: "looking for what was created for the cluster") {
             // Reuse the inventory that the accompanying plan was just built from.
             let observed: AWSInventory? = known.withLock { $0.observed.removeValue(forKey: cluster.uid) }
             let found: AWSInventory = if let observed { observed } else { try await inventory(cluster) }
             let left = try await Leftovers.read(cluster, found, aws)
-            guard !left.words.isEmpty else { return left.doubts }
-            return ["these were created for the cluster, and will be deleted with its network: \(left.words.joined(separator: ", "))"]
-                + left.doubts
+            var warnings: [String] = []
+            if !left.words.isEmpty {
+                warnings.append(
+                    "these were created for the cluster, and will be deleted with its network: \(left.words.joined(separator: ", "))")
+            }
+            warnings += left.doubts
+            if !left.foreign.isEmpty {
+                warnings.append(
+                    "these aren't the cluster's, and will block the deletion of its VPC: \(left.foreign.joined(separator: ", "))")
+            }
+            let arns: [String] = found.apiLoadBalancers.sorted() + left.loadBalancers.compactMap(\.arn)
+            let protections = try await arns.concurrentMap { try await self.isProtected(loadBalancer: $0) }
+            for (arn, isProtected) in zip(arns, protections) where isProtected {
+                warnings.append(
+                    "a load balancer has deletion protection, which will block the deletion of the network; "
+                        + "turn it off: \(commandLiftingProtection(of: arn))")
+            }
+            return warnings
         }
     }
+
+    func isProtected(loadBalancer arn: String) async throws -> Bool {
+        let attributes = try await AWSInventory.missing("LoadBalancerNotFound") {
+            try await aws.send(ELBv2.DescribeLoadBalancerAttributesRequest(loadBalancerArn: arn)).attributes
+        }
+        return (attributes ?? []).contains { $0.key == Self.protectionAttribute && $0.value == "true" }
+    }
+
+    func commandLiftingProtection(of arn: String) -> String {
+        "aws elbv2 modify-load-balancer-attributes --region \(aws.region) --load-balancer-arn \(arn.shellWord) "
+            + "--attributes Key=\(Self.protectionAttribute),Value=false"
+    }
+
+    private static let protectionAttribute = "deletion_protection.enabled"
 
     public func deleteNetwork(_ cluster: ClusterIdentity) async throws {
         try await at(Address(.network, cluster.name), doing: "removing the network") {

@@ -8,6 +8,7 @@ import ClusterModel
 /// must also have the uid, be located where only this cluster could have put it, or be allowed in by the cluster's own security groups.
 struct Leftovers: Sendable {
     var loadBalancers: [DiscoveredLoadBalancer] = []
+    var targetGroups: [DiscoveredTargetGroup] = []
     var groups: [EC2.SecurityGroup] = []
     /// IDs of GuardDuty's VPC endpoints.
     var endpoints: [String] = []
@@ -15,12 +16,15 @@ struct Leftovers: Sendable {
     var endpointGroups: [EC2.SecurityGroup] = []
     /// Descriptions of resources that have the cluster's name but no other proof of ownership. They are kept.
     var ambiguous: [String] = []
+    /// Descriptions of unrelated resources in the cluster's own VPC. They are kept, and block the VPC's deletion.
+    var foreign: [String] = []
 
     /// Descriptions of the resources to delete.
     var words: [String] {
         let ofEndpoints: [String] = endpoints.map { "VPC endpoint \($0)" }
         let ofGroups: [String] = (groups + endpointGroups).map(\.words)
-        return loadBalancers.map(\.words) + ofEndpoints + ofGroups
+        let ofBalancers: [String] = loadBalancers.map(\.words) + targetGroups.map(\.words)
+        return ofBalancers + ofEndpoints + ofGroups
     }
 
     /// A warning that lists the resources that are kept, if any.
@@ -35,11 +39,14 @@ struct Leftovers: Sendable {
         return try await withChildTasks { tasks in
             let current = tasks.start { try await DiscoveredLoadBalancer.current(in: vpc, aws) }
             let classic = tasks.start { try await DiscoveredLoadBalancer.classic(in: vpc, aws) }
+            let targets = tasks.start { try await DiscoveredTargetGroup.all(in: vpc, aws) }
             let groups = try await aws.pages(EC2.DescribeSecurityGroupsRequest(filters: inside)).flatMap(\.securityGroups)
             let balancers = try await current.value + classic.value
-            var hasNeighbours = found.sharesVPC
-            if !hasNeighbours { hasNeighbours = try await hasForeignInstances(inside, besides: cluster, aws) }
-            var left = Evidence(cluster: cluster, found: found, allGroups: groups, hasNeighbours: hasNeighbours).sift(balancers)
+            let instances: [String] = found.sharesVPC ? [] : try await foreignInstances(inside, besides: cluster, aws)
+            let hasNeighbours = found.sharesVPC || !instances.isEmpty
+            let evidence = Evidence(cluster: cluster, found: found, allGroups: groups, hasNeighbours: hasNeighbours)
+            var left = evidence.sift(balancers, try await targets.value)
+            if !found.sharesVPC { left.foreign = instances.map { "instance \($0)" } + evidence.unrelated(balancers) }
             guard !hasNeighbours else { return left }
             // GuardDuty adds these to every VPC with a monitored instance, and doesn't always remove them.
             let endpoints = try await aws.pages(EC2.DescribeVpcEndpointsRequest(filters: inside)).flatMap(\.vpcEndpoints)
@@ -50,15 +57,15 @@ struct Leftovers: Sendable {
         }
     }
 
-    /// Returns true if the VPC has instances from outside the cluster. The VPC is then kept, and GuardDuty still monitors them.
-    private static func hasForeignInstances(_ inside: [EC2.Filter], besides cluster: ClusterIdentity, _ aws: AWSAccount) async throws
-        -> Bool
+    /// Returns the IDs of the VPC's instances from outside the cluster. They keep the VPC, and GuardDuty still monitors them.
+    private static func foreignInstances(_ inside: [EC2.Filter], besides cluster: ClusterIdentity, _ aws: AWSAccount) async throws
+        -> [String]
     {
         let living = try await aws.instances(inside).filter { $0.status != .terminated }
-        return living.contains { AWSTags.read($0.tags)[ClusterModel.Tag.clusterUID] != cluster.uid }
+        return living.filter { AWSTags.read($0.tags)[ClusterModel.Tag.clusterUID] != cluster.uid }.compactMap(\.instanceId)
     }
 
-    private static func isGuardDutyManaged(_ tags: [EC2.Tag]) -> Bool { AWSTags.read(tags)["GuardDutyManaged"] == "true" }
+    fileprivate static func isGuardDutyManaged(_ tags: [EC2.Tag]) -> Bool { AWSTags.read(tags)["GuardDutyManaged"] == "true" }
 }
 
 /// Distinguishes the cluster's resources from those of another cluster with the same name.
@@ -70,8 +77,8 @@ private struct Evidence {
     /// True if the VPC is shared or has instances from outside the cluster.
     let hasNeighbours: Bool
 
-    func sift(_ balancers: [DiscoveredLoadBalancer]) -> Leftovers {
-        let forAPI = Set(found.loadBalancers.values.compactMap { $0.loadBalancer?.loadBalancerArn })
+    func sift(_ balancers: [DiscoveredLoadBalancer], _ targetGroups: [DiscoveredTargetGroup]) -> Leftovers {
+        let forAPI = Set(found.apiLoadBalancers)
         var left = Leftovers()
         var usedByOthers: Set<String> = []
         for balancer in balancers where !forAPI.contains(balancer.arn ?? "") {
@@ -82,6 +89,7 @@ private struct Evidence {
             usedByOthers.formUnion(balancer.groups)
             if isCandidate(balancer.tags) { left.ambiguous.append(balancer.words) }
         }
+        sift(targetGroups, among: balancers, into: &left)
         let used = admittedGroups.union(left.loadBalancers.flatMap(\.groups)).subtracting(usedByOthers)
         for group in namedGroups where isCandidate(AWSTags.read(group.tags)) {
             let hasUID = AWSTags.read(group.tags)[ClusterModel.Tag.clusterUID] == cluster.uid
@@ -89,6 +97,32 @@ private struct Evidence {
             if hasUID || isUsed || (isAlone && !hasNeighbours) { left.groups.append(group) } else { left.ambiguous.append(group.words) }
         }
         return left
+    }
+
+    /// Judges target groups by their own tags. Controllers create them first, so they remain if their load balancer was never created.
+    private func sift(_ targetGroups: [DiscoveredTargetGroup], among balancers: [DiscoveredLoadBalancer], into left: inout Leftovers) {
+        let forAPI = Set(found.loadBalancers.values.compactMap { $0.group?.targetGroupArn })
+        let leaving = Set(left.loadBalancers.compactMap(\.arn))
+        // A target group may still name a load balancer that was just deleted.
+        let staying = Set(balancers.compactMap(\.arn)).subtracting(leaving)
+        for group in targetGroups where !forAPI.contains(group.arn) && isCandidate(group.tags) {
+            guard staying.isDisjoint(with: group.loadBalancers) else { continue }
+            let hasUID = group.tags[ClusterModel.Tag.clusterUID] == cluster.uid
+            if hasUID || !leaving.isDisjoint(with: group.loadBalancers) || (isAlone && !hasNeighbours) {
+                left.targetGroups.append(group)
+            } else {
+                left.ambiguous.append(group.words)
+            }
+        }
+    }
+
+    /// Describes the load balancers and security groups that neither the cluster nor AWS created.
+    func unrelated(_ balancers: [DiscoveredLoadBalancer]) -> [String] {
+        func isForeign(_ tags: [String: String]) -> Bool { !isCandidate(tags) && tags[ClusterModel.Tag.clusterUID] != cluster.uid }
+        let groups = allGroups.filter {
+            $0.groupName != "default" && !Leftovers.isGuardDutyManaged($0.tags) && isForeign(AWSTags.read($0.tags))
+        }
+        return balancers.filter { isForeign($0.tags) }.map(\.words) + groups.map(\.words)
     }
 
     /// Returns true if the tags have the cluster's name and no other cluster's uid.
@@ -136,6 +170,15 @@ private struct Evidence {
 
 extension DiscoveredLoadBalancer {
     var words: String { "load balancer \(name)" }
+}
+
+extension DiscoveredTargetGroup {
+    var words: String { "target group \(name)" }
+}
+
+extension AWSInventory {
+    /// The ARNs of the API's load balancers.
+    var apiLoadBalancers: [String] { loadBalancers.values.compactMap { $0.loadBalancer?.loadBalancerArn } }
 }
 
 extension EC2.SecurityGroup {

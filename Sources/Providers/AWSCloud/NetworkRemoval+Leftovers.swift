@@ -5,26 +5,31 @@ import ClusterModel
 /// Deletes resources that other software created for the cluster. The controllers that would delete them are no longer running.
 extension NetworkRemoval {
     /// Tags groups with the uid before the load balancers and rules that prove ownership are deleted, so a resumed run still finds them.
-    func mark(_ groups: [EC2.SecurityGroup]) async throws {
-        guard !groups.isEmpty else { return }
-        let uid = AWSTags.ec2([ClusterModel.Tag.clusterUID: cluster.uid])
-        _ = try await aws.send(EC2.CreateTagsRequest(resources: groups.compactMap(\.groupId), tags: uid))
+    func mark(_ left: Leftovers) async throws {
+        let uid = [ClusterModel.Tag.clusterUID: cluster.uid]
+        if !left.groups.isEmpty {
+            _ = try await aws.send(EC2.CreateTagsRequest(resources: left.groups.compactMap(\.groupId), tags: AWSTags.ec2(uid)))
+        }
+        for group in left.targetGroups where group.tags[ClusterModel.Tag.clusterUID] == nil {
+            try await cloud.unlessDone("TargetGroupNotFound") {
+                _ = try await aws.send(ELBv2.AddTagsRequest(resourceArns: [group.arn], tags: AWSTags.elb(uid)))
+            }
+        }
     }
 
-    /// Deletes load balancers and their target groups.
-    func remove(loadBalancers: [DiscoveredLoadBalancer]) async throws {
+    /// Deletes load balancers, and then the target groups, which can't be deleted while they are in use.
+    func remove(loadBalancers: [DiscoveredLoadBalancer], targetGroups: [DiscoveredTargetGroup]) async throws {
         for loadBalancer in loadBalancers {
             reportRemoval(loadBalancer.words)
-            guard let arn = loadBalancer.arn else {
+            if let arn = loadBalancer.arn {
+                try await remove(loadBalancer: arn)
+            } else {
                 _ = try await aws.send(ELB.DeleteLoadBalancerRequest(loadBalancerName: loadBalancer.name))
-                continue
             }
-            var groups: [ELBv2.TargetGroup] = []
-            try await cloud.unlessDone("TargetGroupNotFound") {
-                groups = try await aws.pages(ELBv2.DescribeTargetGroupsRequest(loadBalancerArn: arn)).flatMap(\.targetGroups)
-            }
-            _ = try await aws.send(ELBv2.DeleteLoadBalancerRequest(loadBalancerArn: arn))
-            for group in groups.compactMap(\.targetGroupArn) { try await remove(targetGroup: group) }
+        }
+        for group in targetGroups {
+            reportRemoval(group.words)
+            try await remove(targetGroup: group.arn)
         }
     }
 

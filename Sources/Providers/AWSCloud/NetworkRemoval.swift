@@ -19,8 +19,8 @@ struct NetworkRemoval: Sendable {
             try await loadBalancers()
             let left = try await Leftovers.read(cluster, found, aws)
             for warning in left.doubts { cloud.say(warning) }
-            try await mark(left.groups)
-            try await remove(loadBalancers: left.loadBalancers)
+            try await mark(left)
+            try await remove(loadBalancers: left.loadBalancers, targetGroups: left.targetGroups)
             let endpointsGo = try await remove(endpoints: left.endpoints)
             // Delete the routes before the security group whose tags are needed to find them.
             try await podRoutes()
@@ -40,11 +40,20 @@ struct NetworkRemoval: Sendable {
 
     private func loadBalancers() async throws {
         try await found.loadBalancers.values.concurrentForEach { loadBalancer in
-            if let arn = loadBalancer.loadBalancer?.loadBalancerArn {
-                // This also deletes its listeners.
-                _ = try await aws.send(ELBv2.DeleteLoadBalancerRequest(loadBalancerArn: arn))
-            }
+            if let arn = loadBalancer.loadBalancer?.loadBalancerArn { try await remove(loadBalancer: arn) }
             if let group = loadBalancer.group?.targetGroupArn { try await remove(targetGroup: group) }
+        }
+    }
+
+    /// Deletes a load balancer and its listeners.
+    func remove(loadBalancer arn: String) async throws {
+        do {
+            _ = try await aws.send(ELBv2.DeleteLoadBalancerRequest(loadBalancerArn: arn))
+        } catch let error as AWSError where error.code == "OperationNotPermitted" {
+            guard try await cloud.isProtected(loadBalancer: arn) else { throw error }
+            throw SlipwayError(
+                .refused, doing: "removing a load balancer", cause: "\(arn) has deletion protection",
+                hint: "turn it off: \(cloud.commandLiftingProtection(of: arn)); then run the same command again")
         }
     }
 
@@ -123,7 +132,10 @@ struct NetworkRemoval: Sendable {
     private func podRoutes() async throws {
         guard let pods = AWSTags.read(found.home?.tags ?? [])[Tag.podCIDR].flatMap({ IPv4CIDR($0) }) else { return }
         for table in found.sharedTables {
-            let ranges = table.routes.compactMap(\.destinationCidrBlock).filter { IPv4CIDR($0).map { pods.contains($0) } ?? false }
+            let routes = table.routes.filter { $0.destinationCidrBlock.flatMap { IPv4CIDR($0) }.map { pods.contains($0) } ?? false }
+            // The cluster has no machines by now, so a route to an existing instance is a neighbour's.
+            let neighbours = try await SharedSubnets.existingInstances(behind: routes, aws)
+            let ranges = routes.filter { !neighbours.contains($0.instanceId ?? "") }.compactMap(\.destinationCidrBlock)
             try await ranges.concurrentForEach { range in
                 try await cloud.unlessDone("InvalidRoute.NotFound") {
                     _ = try await aws.send(EC2.DeleteRouteRequest(destinationCidrBlock: range, routeTableId: table.routeTableId))

@@ -62,9 +62,24 @@ struct SharedSubnets: Sendable, Equatable {
         }
     }
 
+    /// Returns the IDs of the instances that the routes lead to and that aren't terminated.
+    static func existingInstances(behind routes: [EC2.Route], _ aws: AWSAccount) async throws -> Set<String> {
+        var existing: Set<String> = []
+        // Unlike a list of IDs, a filter accepts instances that EC2 has forgotten.
+        for ids in Set(routes.compactMap(\.instanceId)).sorted().batches(of: 200) {
+            let instances = try await aws.instances([EC2.Filter(name: "instance-id", values: ids)])
+            existing.formUnion(instances.filter { $0.state?.name != "terminated" }.compactMap(\.instanceId))
+        }
+        return existing
+    }
+
     /// Returns the reasons that machines can't use the subnets, if any.
-    /// - Parameter instances: IDs of the cluster's own instances. Routes to them aren't conflicts.
-    static func problems(_ desired: DesiredAWSNetwork, _ found: Found, podCIDR: IPv4CIDR, instances: Set<String>) -> [String] {
+    /// - Parameters:
+    ///   - instances: IDs of the cluster's own instances. Routes to them aren't conflicts.
+    ///   - stopped: IDs of other instances whose routes are blackholes only until they start again.
+    static func problems(
+        _ desired: DesiredAWSNetwork, _ found: Found, podCIDR: IPv4CIDR, instances: Set<String>, stopped: Set<String>
+    ) -> [String] {
         var problems: [String] = []
         for wanted in desired.subnets {
             guard let id = wanted.sharedID else { continue }
@@ -86,9 +101,9 @@ struct SharedSubnets: Sendable, Equatable {
             }
             guard wanted.use == .machines else { continue }
             for route in routes {
-                // A blackhole route will simply be replaced.
+                // A route whose target is gone will simply be replaced.
                 guard let range = route.destinationCidrBlock.flatMap({ IPv4CIDR($0) }), range.prefix > 0, range.overlaps(podCIDR),
-                    route.state != "blackhole", !instances.contains(route.instanceId ?? "")
+                    route.state != "blackhole" || stopped.contains(route.instanceId ?? ""), !instances.contains(route.instanceId ?? "")
                 else { continue }
                 problems.append("the route table of \(id) already has a route to \(range), which overlaps the pod range \(podCIDR)")
             }

@@ -96,8 +96,10 @@ extension AWSCloud {
         return try await withChildTasks { tasks in
             let instances = tasks.start { try await self.aws.instances(own) }
             let found = try await SharedSubnets.read(shared.all, vpc: desired.sharedVPC ?? "", aws)
-            return SharedSubnets.problems(
-                desired, found, podCIDR: cluster.spec.network.podCIDR, instances: Set(try await instances.value.compactMap(\.instanceId)))
+            let ours = Set(try await instances.value.compactMap(\.instanceId))
+            let blackholes = found.tables.values.flatMap(\.routes).filter { $0.state == "blackhole" && !ours.contains($0.instanceId ?? "") }
+            let stopped = try await SharedSubnets.existingInstances(behind: blackholes, aws)
+            return SharedSubnets.problems(desired, found, podCIDR: cluster.spec.network.podCIDR, instances: ours, stopped: stopped)
         }
     }
 }

@@ -179,6 +179,35 @@ extension ELBv2 {
         }
     }
 
+    /// Asks for DescribeLoadBalancerAttributes.
+    public struct DescribeLoadBalancerAttributesRequest: AWSOperation {
+        public let loadBalancerArn: String?
+
+        public init(
+            loadBalancerArn: String? = nil
+        ) {
+            self.loadBalancerArn = loadBalancerArn
+        }
+
+        public typealias Output = DescribeLoadBalancerAttributesResponse
+        public static var service: AWSService { ELBv2.service }
+        public static var name: String { "DescribeLoadBalancerAttributes" }
+        public static var isReadOnly: Bool { true }
+
+        public func encode(into fields: inout AWSFields) {
+            fields.put("LoadBalancerArn", loadBalancerArn)
+        }
+    }
+
+    /// The answer to DescribeLoadBalancerAttributes.
+    public struct DescribeLoadBalancerAttributesResponse: AWSDecodableShape {
+        public let attributes: [LoadBalancerAttribute]
+
+        public init(_ node: AWSNode) {
+            attributes = node.list("Attributes", item: "member")
+        }
+    }
+
     /// Asks for CreateTargetGroup. 11 of its 18 members.
     public struct CreateTargetGroupRequest: AWSOperation {
         public var healthCheckEnabled: Bool?

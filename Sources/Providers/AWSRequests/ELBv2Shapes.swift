@@ -111,8 +111,8 @@ extension ELBv2 {
         }
     }
 
-    /// A part of requests.
-    public struct LoadBalancerAttribute: AWSEncodableShape {
+    /// A part of requests and answers.
+    public struct LoadBalancerAttribute: AWSEncodableShape, AWSDecodableShape {
         public let key: String?
         public let value: String?
 
@@ -127,6 +127,11 @@ extension ELBv2 {
         public func encode(into fields: inout AWSFields) {
             fields.put("Key", key)
             fields.put("Value", value)
+        }
+
+        public init(_ node: AWSNode) {
+            key = node.read("Key")
+            value = node.read("Value")
         }
     }
 
@@ -205,17 +210,21 @@ extension ELBv2 {
         }
     }
 
-    /// A part of answers. 4 of its 19 members.
+    /// A part of answers. 6 of its 19 members.
     public struct TargetGroup: AWSDecodableShape {
+        public let loadBalancerArns: [String]
         public let port: Int?
         public let `protocol`: String?
         public let targetGroupArn: String?
+        public let targetGroupName: String?
         public let vpcId: String?
 
         public init(_ node: AWSNode) {
+            loadBalancerArns = node.list("LoadBalancerArns", item: "member")
             port = node.read("Port")
             self.protocol = node.read("Protocol")
             targetGroupArn = node.read("TargetGroupArn")
+            targetGroupName = node.read("TargetGroupName")
             vpcId = node.read("VpcId")
         }
     }

@@ -37,6 +37,7 @@ def enforce():
     launches.remember()
     quotas.answer()
     networks.share()
+    networks.mark_blackholes()
     company.describe_lists()
     web_identity.serve_documents()
 

@@ -1,5 +1,6 @@
 """Networks as AWS has them: what holds them, who owns them, and gateways that are not there yet."""
 
+from moto.ec2.models.route_tables import Route
 from moto.ec2.models.vpcs import VPC
 from moto.elb.models import elb_backends
 from moto.elbv2.models import elbv2_backends
@@ -52,6 +53,19 @@ def tags_of_deleted_balancer(call):
     there = elbv2_backends[call.account][call.response.region].load_balancers
     if any(":loadbalancer/" in arn and arn not in there for arn in call.params.get("ResourceArns", [])):
         raise Refusal("LoadBalancerNotFound", "One or more load balancers not found")
+
+
+@before("elasticloadbalancing:DeleteLoadBalancer")
+def protected_balancer(call: Call) -> None:
+    """https://docs.aws.amazon.com/elasticloadbalancing/latest/APIReference/API_DeleteLoadBalancer.html"""
+    balancer = call.elb.load_balancers.get(call.params.get("LoadBalancerArn"))
+    if balancer and balancer.attrs.get("deletion_protection.enabled") == "true":
+        raise Refusal("OperationNotPermitted", f"Load balancer '{balancer.arn}' cannot be deleted because deletion protection is enabled")
+
+
+def mark_blackholes() -> None:
+    """Makes moto report a route to a stopped or terminated instance as a blackhole, as EC2 does."""
+    Route.state = property(lambda route: "blackhole" if route.instance and route.instance.state in ("stopped", "terminated") else "active")
 
 
 def owner(vpc):
