@@ -22,7 +22,7 @@ struct PermissionsTests {
     }
 
     /// Returns a cloud that has assumed a role with a path. The role has read access plus `statements`.
-    private func session(_ account: Account, role name: String, _ statements: [String]) async throws -> AWSCloud {
+    private func session(_ account: Account, role name: String, _ statements: [String], check: String? = nil) async throws -> AWSCloud {
         let owner = try account.owner()
         let role = try await owner.send(IAM.CreateRoleRequest(assumeRolePolicyDocument: "{}", path: "/people/", roleName: name)).role
         let all: String = ([statement("Allow", Self.reading)] + statements).joined(separator: ",")
@@ -32,6 +32,7 @@ struct PermissionsTests {
         var environment = account.server.environment
         environment["AWS_ENDPOINT_URL"] = account.server.url
         environment["AWS_ACCESS_KEY_ID"] = lent?.accessKeyId
+        environment["SLIPWAY_AWS_PERMISSION_CHECK"] = check
         let transport = FaultyTransport(server: account.server, base: HTTPTransport(), faults: nil)
         let settings = try AWSSettings(environment)
         return try AWSCloud(settings: settings, region: "us-east-1", transport: transport, context: .withoutDelays, say: { _ in })
@@ -122,6 +123,22 @@ struct PermissionsTests {
             "IAM does not confirm your permission for ec2:CreateVpc: it may depend on aws:RequestTag/team",
         ]
         #expect(try await check(tagged) == doubts)
+    }
+
+    @Test func `The variable that the refusal names turns it into a warning`() async throws {
+        let account = try await Account()
+        let listed = try RequiredPermissions(Sample.spec(), cluster: Sample.identity).allActions
+        let policy = [statement("Allow", listed.subtracting(["ec2:RunInstances"]).sorted())]
+        let strict = try await session(account, role: "strict", policy)
+        let refused = await #expect(throws: SlipwayError.self) { try await check(strict) }
+        #expect(refused?.hint?.hasSuffix("set SLIPWAY_AWS_PERMISSION_CHECK=warn") == true)
+
+        let warnings = try await check(try await session(account, role: "lenient", policy, check: "warn"))
+        #expect(warnings.count == 1 && warnings.joined().contains("role/people/lenient allows ec2:RunInstances"), "\(warnings)")
+
+        let mistyped = try await session(account, role: "mistyped", policy, check: "off")
+        let unknown = await #expect(throws: SlipwayError.self) { try await check(mistyped) }
+        #expect(unknown?.code == .usage)
     }
 
     @Test func `ECR needs permissions on both roles, and an issuer needs provider permissions unless the provider exists`() async throws {

@@ -31,6 +31,17 @@ struct QuotaTests {
         #expect(processors.count == 105 && processors["r6i.xlarge"] == 4)
     }
 
+    @Test func `A vCPU quota without room for a rolling update gets a warning`() async throws {
+        let cloud = try await Account().cloud()
+        var spec = Sample.spec()
+        spec.pools[0].count = 14
+        #expect(await cloud.quotaWarnings(Cluster(name: "demo", spec: spec)).isEmpty)
+        spec.pools[0].count = 15
+        try await cloud.preflight(Cluster(name: "demo", spec: spec))
+        let warnings = try await cloud.warnings(on: Cluster(name: "demo", spec: spec))
+        #expect(warnings.contains { $0.hasPrefix("the cluster needs 32 vCPUs") && $0.contains("a rolling update up to 2 more") })
+    }
+
     @Test func `More nodes than the route quota allows are rejected`() async throws {
         let cloud = try await Account().cloud()
         func cause(workers: Int) async -> String {

@@ -6,6 +6,7 @@ extension AWSCloud {
     /// Checks the caller's permissions with IAM's policy simulator. EC2 dry runs aren't used: most need IDs of resources that don't exist
     /// yet, and an endpoint that ignores the flag would create resources during a preview.
     public func checkPermissions(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String] {
+        let onlyWarns = try permissionCheckOnlyWarns()
         let isProvided = await hasProvider(for: TokenIssuer(spec.spec, uid: cluster.uid))
         let needed = try RequiredPermissions(spec.spec, cluster: cluster, hasProvider: isProvided)
         let principal: String
@@ -27,12 +28,28 @@ extension AWSCloud {
             warnings.append("IAM does not confirm your permission for \(list(denials.filter { $0.doubt == doubt })): \(doubt)")
         }
         guard !certain.isEmpty else { return warnings }
+        let refusal = "no policy of \(principal) allows \(list(certain))"
+        if onlyWarns { return ["IAM's simulator reports that \(refusal); if it is right, the create stops halfway"] + warnings }
         let ofIAM = certain.contains { $0.action.hasPrefix("iam:") }
         let scope = ofIAM ? " (roles and instance profiles will be named slipway-\(cluster.uid)-*)" : ""
         throw SlipwayError(
             .refused, at: Address(.cluster, spec.name), doing: "checking your permissions on AWS",
-            cause: (["no policy of \(principal) allows \(list(certain))"] + warnings).joined(separator: "; "),
-            hint: "get these actions allowed\(scope), and run the same command again; docs/reference/aws.md has a complete policy")
+            cause: ([refusal] + warnings).joined(separator: "; "),
+            hint: "get these actions allowed\(scope), and run the same command again; docs/reference/aws.md has a complete policy; "
+                + "if IAM's simulator is wrong, set \(Self.permissionCheckVariable)=warn")
+    }
+
+    private static let permissionCheckVariable = "SLIPWAY_AWS_PERMISSION_CHECK"
+
+    private func permissionCheckOnlyWarns() throws -> Bool {
+        let mode = aws.variable(Self.permissionCheckVariable) ?? "refuse"
+        guard ["refuse", "warn"].contains(mode) else {
+            throw SlipwayError(
+                .usage, doing: "checking your permissions on AWS",
+                cause: "$\(Self.permissionCheckVariable) has the unknown value '\(TerminalText.clean(mode))'",
+                hint: "set it to refuse or warn")
+        }
+        return mode == "warn"
     }
 
     private static func unchecked(_ reason: String) -> String {

@@ -114,30 +114,32 @@ extension AWSCloud {
         return answer?.quota?.value.map { Int($0) }
     }
 
-    /// Warns if the cluster needs more vCPUs than the default quota and AWS doesn't report the account's actual quota.
+    /// Warns if the cluster needs more vCPUs than the default quota and AWS doesn't report the account's actual quota, or if the actual
+    /// quota leaves no room for the machine that a rolling update adds.
     func quotaWarnings(_ cluster: Cluster) async -> [String] {
-        let wanted = Set(Self.machines(of: cluster.spec).keys.map(\.quota))
-        var defaults: [(quota: Quota, most: Int)] = []
-        for quota in [Quota.processors, .spotProcessors] where wanted.contains(quota) {
-            guard (try? await applied(quota)) == nil, let most = await standard(quota) else { continue }
-            defaults.append((quota: quota, most: most))
-        }
-        guard !defaults.isEmpty, let vCPUs = try? await processorCounts(cluster) else { return [] }
+        let kinds = Self.machines(of: cluster.spec).keys
+        guard let vCPUs = try? await processorCounts(cluster) else { return [] }
         var warnings: [String] = []
-        for (quota, most) in defaults {
+        for quota in [Quota.processors, .spotProcessors] {
             let count: Int = vCPUs.needed[quota] ?? 0
             let there: Int = vCPUs.used[quota] ?? 0
-            guard count > 0, there + count > most else { continue }
-            let beside = there == 0 ? "" : " beside \(there) that are in use"
-            warnings.append(
-                "the cluster needs \(count) \(quota.title)\(beside); AWS does not say how many the account may have, "
-                    + "and the default is \(most) (quota \(quota.code))")
+            guard count > 0 else { continue }
+            let need = "the cluster needs \(count) \(quota.title)" + (there == 0 ? "" : " beside \(there) that are in use")
+            if let most = try? await applied(quota) {
+                let extra: Int = kinds.filter { $0.quota == quota }.compactMap { vCPUs.ofType[$0.type] }.max() ?? 0
+                guard there + count + extra > most else { continue }
+                warnings.append(
+                    "\(need), and a rolling update up to \(extra) more for each machine that it adds, "
+                        + "but the account may have only \(most) (quota \(quota.code))")
+            } else if let most = await standard(quota), there + count > most {
+                warnings.append("\(need); AWS does not say how many the account may have, and the default is \(most) (quota \(quota.code))")
+            }
         }
         return warnings
     }
 
     /// Returns the vCPUs that the cluster needs and those that other instances use, or nil if all its machines are already running.
-    private func processorCounts(_ cluster: Cluster) async throws -> (needed: [Quota: Int], used: [Quota: Int])? {
+    private func processorCounts(_ cluster: Cluster) async throws -> (needed: [Quota: Int], used: [Quota: Int], ofType: [String: Int])? {
         let running = try await aws.instances([EC2.Filter(name: "instance-state-name", values: ["pending", "running"])])
         func isOwn(_ tags: [EC2.Tag]) -> Bool { Self.isOwned(tags, by: cluster.name) }
         func machines(_ isIncluded: (EC2.Instance) -> Bool) -> [InstanceKind: Int] {
@@ -153,7 +155,7 @@ extension AWSCloud {
         func counted(_ machines: [InstanceKind: Int]) -> [Quota: Int] {
             machines.reduce(into: [:]) { $0[$1.key.quota, default: 0] += $1.value * (processors[$1.key.type] ?? 0) }
         }
-        return (needed: counted(wanted), used: counted(others))
+        return (needed: counted(wanted), used: counted(others), ofType: processors)
     }
 
     static func isOwned(_ tags: [EC2.Tag], by cluster: String) -> Bool {

@@ -154,4 +154,7 @@ public final class AWSAccount: Sendable {
             request = next
         }
     }
+
+    /// Returns a variable of the environment that the settings came from, or nil if it is unset or empty.
+    public func variable(_ name: String) -> String? { settings.variable(name) }
 }
