@@ -93,10 +93,14 @@ public struct CreateCluster: Sendable {
         }
         let differences = SpecDiff.differences(old: state.desired, new: cluster)
         guard differences.isEmpty else {
+            // A cluster that was described with flags has no file to replace its spec with.
+            let change =
+                SpecEdit.assignments(from: state.desired, to: cluster).map { "slipway set cluster \(cluster.name) \($0.shellWords)" }
+                ?? "slipway edit cluster \(cluster.name); or, from a file: slipway replace -f FILE"
             throw SlipwayError(
                 .exists, at: Address(.cluster, cluster.name), doing: "creating the cluster",
                 cause: "a cluster of this name exists with a different spec:\n" + differences.map { "  \($0)" }.joined(separator: "\n"),
-                hint: "change it with: slipway replace -f FILE, then slipway update cluster \(cluster.name); or choose another name")
+                hint: "change it with: \(change); then: slipway update cluster \(cluster.name); or choose another name")
         }
     }
 
