@@ -143,6 +143,22 @@ import Testing
         }
     }
 
+    @Test func poolFallsBackAlthoughAnotherStepFails() async throws {
+        try await Self.made.copy { harness in
+            sellOut(harness)
+            var cluster = Self.fallingBack(2)
+            cluster.spec.pools.append(PoolSpec(name: "other", zones: ["local-a"], count: 1, instanceType: "local.small"))
+            harness.simulator.fail { what, isDone in
+                !isDone && what.hasPrefix("createMachine demo-other") ? SlipwayError(.failed, doing: what, cause: "broken") : nil
+            }
+            let failure = await #expect(throws: RunFailure.self) { try await harness.update(cluster) }
+            #expect(failure?.report.errors.map(\.cause) == ["broken"])
+            #expect(markets(harness) == ["local-a spot", "local-b on-demand"])
+            let others = try await workers(harness).filter { $0.hasPrefix("demo-other") }
+            #expect(others.count == 1, "the failed machine keeps its recorded intent")
+        }
+    }
+
     @Test func poolFallsBackAndReturnsToSpotInTheFirstRollWithCapacity() async throws {
         try await Self.made.copy { harness in
             sellOut(harness)

@@ -14,12 +14,15 @@ actor FullZones {
 
 extension ClusterSession {
     /// Abandons the machines that the cloud had no capacity for, if their pool has another zone or may fall back to on-demand machines.
-    /// The next plan creates machines with new names in their place.
+    /// The next plan creates machines with new names in their place, and repeats the steps that failed for other reasons.
     /// - Returns: whether to plan again. Replanning terminates, because no round asks for spot capacity in a zone known to be full.
     func leaveFullZones(after failure: RunFailure, of plan: Plan, towards desired: Cluster) async throws -> Bool {
         let errors = failure.report.errors
-        guard !context.interrupt.isRequested, errors.allSatisfy(\.lacksCapacity) else { return false }
-        let names = Set(errors.compactMap { $0.address?.name })
+        // A refusal or a lost lock must end the run.
+        guard !context.interrupt.isRequested, errors.allSatisfy({ $0.lacksCapacity || [.failed, .unreachable].contains($0.code) }) else {
+            return false
+        }
+        let names = Set(errors.filter(\.lacksCapacity).compactMap { $0.address?.name })
         let refused = plan.newMachines.filter { names.contains($0.name) }
         // A machine's recorded intent may predate its pool's `spot: false`. Its successor needs no spot capacity, so the zone isn't full.
         let onDemand = Set(desired.spec.pools.filter { !$0.spot }.map(\.name))
