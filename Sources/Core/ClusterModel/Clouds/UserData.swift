@@ -1,22 +1,50 @@
-import ClusterModel
-
 /// The cloud-init configuration that prepares a machine for the first login: its host key and authorized keys.
 ///
 /// Anyone who may read the instance's user data can read this. The host key is its only secret, and is replaced during the first login.
-struct UserData: Sendable {
+public struct UserData: Sendable {
+    /// A file that is written at the first boot.
+    public struct File: Sendable {
+        var path: String
+        var mode: String
+        var content: String
+
+        public init(_ path: String, mode: String, content: String) {
+            self.path = path
+            self.mode = mode
+            self.content = content
+        }
+
+        fileprivate var lines: [String] {
+            let body = content.split(separator: "\n", omittingEmptySubsequences: false).map { $0.isEmpty ? "" : "      \($0)" }
+            return ["  - path: \(path)", "    permissions: '\(mode)'", "    content: |"] + body
+        }
+    }
+
     var machine: String
     var hostKey: Secret
-    var authorizedKeys: [String]
+    public var authorizedKeys: [String]
     /// See `MachineRequest.toolsCheck`.
-    var toolsCheck: String?
+    public var toolsCheck: String?
     var proxy: ProxyEnvironment?
+    /// The cloud's own files for a node.
+    public var files: [File] = []
+    /// The cloud's own commands for a node, which run before packages are installed.
+    public var commands: [[String]] = []
 
-    /// EC2's limit for user data.
+    /// EC2's limit for user data, which is the lowest of all clouds.
     private static let maximumBytes = 16 << 10
+
+    public init(machine: String, hostKey: Secret, authorizedKeys: [String], toolsCheck: String? = nil, proxy: ProxyEnvironment? = nil) {
+        self.machine = machine
+        self.hostKey = hostKey
+        self.authorizedKeys = authorizedKeys
+        self.toolsCheck = toolsCheck
+        self.proxy = proxy
+    }
 
     /// The user data in cloud-config format, with as many of the authorized keys as fit. Slipway's own come first, and the machine gets all
     /// of them with its files.
-    var text: String {
+    public var text: String {
         var room = Self.maximumBytes - text(keyLines: []).utf8.count
         let keyLines = authorizedKeys.map { "      - \(Self.quoted($0))" }.prefix { line in
             room -= line.utf8.count + 1
@@ -46,11 +74,12 @@ struct UserData: Sendable {
 
     /// Returns lines that install missing node programs from the distribution. An image that has them all boots without delay.
     private func nodeLines(_ check: String) -> [String] {
-        var lines = ["write_files:", "  - path: \(MachineRequest.packageInstaller)", "    permissions: '0755'", "    content: |"]
-        lines += Self.packagesScript(check).split(separator: "\n", omittingEmptySubsequences: false).map { $0.isEmpty ? "" : "      \($0)" }
+        let installer = File(MachineRequest.packageInstaller, mode: "0755", content: Self.packagesScript(check))
+        let lines: [String] = ["write_files:"] + ([installer] + files).flatMap(\.lines)
         // The installer outlives a change of the proxy, so the proxy is part of the command and not of the file.
         let variables: [String] = proxy.map { ["env"] + $0.lowerCaseVariables.map { Self.quoted("\($0.0)=\($0.1)") } } ?? []
-        return lines + ["runcmd:", "  - [\((variables + [MachineRequest.packageInstaller]).joined(separator: ", "))]"]
+        let all: [[String]] = commands.map { $0.map(Self.quoted) } + [variables + [MachineRequest.packageInstaller]]
+        return lines + ["runcmd:"] + all.map { "  - [\($0.joined(separator: ", "))]" }
     }
 
     /// Logins to all machines arrive at once, and by default sshd starts dropping connections above ten.
@@ -63,7 +92,7 @@ struct UserData: Sendable {
     private static func quoted(_ text: String) -> String { "'\(text.replacing("'", with: "''"))'" }
 
     /// Returns a script that installs the packages that `check` reports. Only the check defines what is needed, and it runs again later.
-    static func packagesScript(_ check: String, units: String = "/etc/systemd/system") -> String {
+    public static func packagesScript(_ check: String, units: String = "/etc/systemd/system") -> String {
         """
         #!/bin/sh
         # Installs what a Kubernetes node needs and this image lacks. Arguments: packages; without any, what the check names.
