@@ -8,7 +8,7 @@ import Testing
 /// An add-on with a unique description. Add-ons of different clouds can share a name.
 struct AddonCase: CustomStringConvertible, Sendable {
     let addon: Addon
-    var description: String { addon.usesCloud ? "aws-\(addon.name)" : addon.name }
+    var description: String { addon.usesCloud ? "\(addon.fits(CloudProvider.aws.traits) ? "aws" : "hetzner")-\(addon.name)" : addon.name }
 
     static let all = Addon.all.map { AddonCase(addon: $0) }
 }
@@ -22,6 +22,8 @@ struct AddonCase: CustomStringConvertible, Sendable {
         input.region = "us-east-1"
         input.clusterUID = "0011aabb"
         input.vpcID = "vpc-1"
+        input.networkID = "4711"
+        input.firstZone = "fsn1"
         return input
     }
 
@@ -97,6 +99,8 @@ struct AddonCase: CustomStringConvertible, Sendable {
                 "dns", "metrics", "network-policy-enforcer", "load-balancer", "storage", "snapshots", "autoscaler",
                 "pod-identity-webhook", "load-balancer-controller",
             ])
+        #expect(
+            Addon.all(on: .hetzner).map(\.name) == ["dns", "metrics", "network-policy-enforcer", "autoscaler", "load-balancer", "storage"])
         #expect(Addon.all(on: .aws, with: KubernetesVersion("1.20.2")).map(\.name) == ["dns", "metrics"])
         #expect(Addon.all(on: .local, with: KubernetesVersion("1.20.2")).map(\.name) == ["dns", "metrics", "storage"])
     }
@@ -127,6 +131,15 @@ struct AddonCase: CustomStringConvertible, Sendable {
         #expect(!used.isEmpty && named.isSuperset(of: used))
         let rendered = try text(objects)
         for image in named { #expect(rendered.contains(image), "\(image) is unused") }
+    }
+
+    /// A kubelet can read the Secrets of its pods, and a token controls the whole project.
+    @Test(arguments: AddonCase.all.filter { $0.addon.tokenSecret != nil }) func tokenStaysOnTheControlPlane(_ name: AddonCase) throws {
+        let secret = try #require(name.addon.tokenSecret)
+        let readers = try name.addon.objects(input("1.36.3")).filter { try text([$0]).contains("secretKeyRef") }
+        #expect(readers.map { $0["metadata"]?["name"]?.text } == [secret.name])
+        let selector = readers.first?["spec"]?["template"]?["spec"]?["nodeSelector"]
+        #expect(selector?["node-role.kubernetes.io/control-plane"]?.text == "")
     }
 
     /// A drain needs confirmation before it evicts a pod with local data.

@@ -77,6 +77,11 @@ struct EndState: Equatable {
         }
         for network in simulator.networks.values {
             if network.cluster.uid != state?.uid { problems.append("a network is orphaned: \(network.cluster)") }
+            if state?.desired.spec.cloud.provider.traits.hasFloatingAddress == true,
+                network.addressHolder.flatMap({ simulator.machines[$0] })?.services[.apiserver] != "active"
+            {
+                problems.append("the floating address is on \(network.addressHolder ?? "no machine"), which runs no API server")
+            }
             let nodes = Set(network.nodes.map(\.name))
             let wanted = Set(simulator.machines.values.filter { $0.record.role.isNodeRole }.map(\.record.name))
             if nodes != wanted { problems.append("nodes \(nodes.sorted()) of machines \(wanted.sorted())") }

@@ -14,6 +14,9 @@ import Testing
     @Test(arguments: Scenario.onCloud)
     func rerunConvergesOnCloudWithOwnEndpoint(_ scenario: Scenario) async throws { try await expectConvergence(scenario, daily: 8) }
 
+    @Test(arguments: Scenario.onHetzner)
+    func rerunConvergesWithFloatingAddress(_ scenario: Scenario) async throws { try await expectConvergence(scenario, daily: 4) }
+
     /// Before the bastion is created and after it is deleted, all other machines are unreachable.
     @Test(arguments: Scenario.hidden)
     func rerunConvergesBehindBastion(_ scenario: Scenario) async throws { try await expectConvergence(scenario, daily: 12) }

@@ -43,6 +43,22 @@ struct Scenario: Sendable, CustomStringConvertible {
         return copy
     }
 
+    /// Scenarios with a floating address and a proxy on each worker. The daily run has the two that assign the address and move it.
+    static let onHetzner: [Scenario] = {
+        let daily: [Scenario] =
+            all(controlPlane: 1).filter { $0.action == .create }
+            + all(controlPlane: 3).filter { $0.action == .update && $0.wanted.spec.controlPlane.count == 1 }
+        let long: [Scenario] = all(controlPlane: 1) + all(controlPlane: 3) + restored + upgraded
+        return (TestDepth.isLong ? long : daily).map { scenario in
+            var copy = scenario
+            let cloud = CloudSpec(provider: .hetzner, hetzner: HetznerCloudSpec())
+            copy.description += ", on Hetzner"
+            copy.before?.spec.cloud = cloud
+            copy.wanted.spec.cloud = cloud
+            return copy
+        }
+    }()
+
     /// Scenarios that restore a cluster from its backup after it has lost its quorum.
     static let restored: [Scenario] = [1, 3].compactMap { controlPlane in
         guard var scenario = all(controlPlane: controlPlane).first(where: { $0.action == .delete }) else { return nil }

@@ -578,6 +578,9 @@ import Testing
         lab.desired.spec.keeper = KeeperSpec(store: "s3://all")
         lab.desired.spec.keeper?.exposeMetrics = true
         let onHosts = keys(try StateCoding.decode(JSONValue.self, StateDocument(lab).bytes()))
-        #expect(schemas.subtracting(written).subtracting(onHosts) == [], "in a schema and never written")
+        var rented = state
+        rented.desired.spec.cloud = CloudSpec(provider: .hetzner, hetzner: HetznerCloudSpec(image: "ubuntu-24.04"))
+        let onHetzner = keys(try StateCoding.decode(JSONValue.self, StateDocument(rented).bytes()))
+        #expect(schemas.subtracting(written).subtracting(onHosts).subtracting(onHetzner) == [], "in a schema and never written")
     }
 }

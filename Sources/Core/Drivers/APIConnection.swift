@@ -74,13 +74,13 @@ public actor APIConnection {
         return try connect(endpoint)
     }
 
-    /// Returns the network's API address, or every control plane machine for hosts, which have no shared address. Inside the cluster it
+    /// Returns the network's API address, or every control plane machine if no address fails over by itself. Inside the cluster it
     /// also returns the machines, because a load balancer doesn't route a machine's connection back to that machine.
     private func servers(of state: ClusterState, _ network: NetworkRecord) async throws -> [Server] {
         let inside: [Server] = state.apiMachines.compactMap { insideServer(on: $0) }
         guard inside.isEmpty else { return inside }
         let traits = state.desired.spec.cloud.provider.traits
-        guard traits.usesExistingHosts else { return [Server(url: network.accessURL)] }
+        guard traits.proxiesAPILocally else { return [Server(url: network.accessURL)] }
         var servers: [Server] = []
         // A machine entry from a rebuilt state has no host.
         for machine in state.apiMachines where machine.host != nil || !traits.listsHosts {

@@ -8,7 +8,7 @@ extension CloudDriver {
     func createSpotMachine(_ design: DesiredMachine, cluster: ClusterIdentity, context: StepContext) async throws -> StepOutcome {
         let state = await context.state()
         let begun: String = state.machines[design.name]?.design.instanceType ?? design.instanceType
-        let pool: PoolSpec? = state.desired.spec.pools.first { $0.name == design.pool && $0.spot }
+        let pool: PoolSpec? = state.desired.spec.pools.first { $0.name == design.pool }
         let listed: [String] = pool?.instanceTypes ?? []
         let types: [String] = [begun] + listed.filter { $0 != begun }
         var refusal = SlipwayError(.bug, doing: "creating the machine", cause: "its pool has no instance type")
@@ -27,7 +27,7 @@ extension CloudDriver {
             try await context.record(.machineResized(name: design.name, instanceType: first))
         }
         if types.count > 1 { refusal.cause += "; tried before: \(types.dropLast().joined(separator: ", "))" }
-        if pool?.fallsBackToOnDemand == true {
+        if design.market == .spot, pool?.fallsBackToOnDemand == true {
             // Users see this error only if the run couldn't plan again, so the cloud's advice to allow a fallback would mislead.
             refusal.hint = "a new plan can fall back to on-demand machines: slipway update cluster \(cluster.name)"
         }

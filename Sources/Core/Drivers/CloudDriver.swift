@@ -41,7 +41,10 @@ public struct CloudDriver: Driver {
         case .ensureNetwork(let cidr, let podCIDR, let serviceCIDR):
             return try await ensureNetwork(cidr, podCIDR, serviceCIDR, state: state, context: context)
         case .createMachine(let design):
-            if design.market == .spot { return try await createSpotMachine(design, cluster: cluster, context: context) }
+            let hasOtherTypes = state.desired.spec.pools.contains { $0.name == design.pool && $0.instanceTypes.count > 1 }
+            if design.market == .spot || hasOtherTypes && cloud.provider.traits.sellsOutOnDemand {
+                return try await createSpotMachine(design, cluster: cluster, context: context)
+            }
             return try await createMachine(design, cluster: cluster, context: context)
         case .startMachine:
             context.progress("booting")

@@ -1,6 +1,7 @@
 import Addons
 import Bootstrap
 import ClusterModel
+import Foundation
 
 extension ClusterDriver {
     /// The timeout for an object to disappear after it is deleted.
@@ -20,10 +21,12 @@ extension ClusterDriver {
         // The API's address may have been unknown to the plan.
         let digest = addon.storedDigest(input) ?? digest
         let before = try await addonRecord(of: name, state: state, cluster: cluster)
-        if !resets, let before, before.digest == digest, try await AddonRecord.lostObjects(of: [before], in: access).isEmpty {
+        let lacksToken = try await addon.lacks(cloudToken, in: access)
+        if !resets, !lacksToken, let before, before.digest == digest, try await AddonRecord.lostObjects(of: [before], in: access).isEmpty {
             return .unchanged
         }
         let isUpgrade = before?.wasInstalled ?? false
+        if isUpgrade, lacksToken { try await checkThatTokenCanWrite(state, now: context.run.now()) }
         let all = try addon.objects(input)
         let objects = all.filter { ChartHook($0)?.isFor(upgrade: isUpgrade) != false }
         let ownership = AddonOwnership(name: name, state: state, access: access, run: context.run)
@@ -51,6 +54,7 @@ extension ClusterDriver {
         var own = objects.filter { ChartHook($0) == nil }
         if state.desired.spec.lists(addon: name) {
             own = try await addingWebhookCertificate(to: own, cluster: cluster, now: context.run.now())
+            own = try await addingCloudToken(to: own, of: addon, cluster: cluster)
         }
         // A restart might take a user's own workload down.
         if isUpgrade, state.desired.spec.manifests?.contains(where: { $0.name == name }) != true {
@@ -238,8 +242,9 @@ extension ClusterDriver {
 
 extension SlipwayError {
     /// The API's refusals and the logs of pods can quote what was applied.
-    func hidingSecrets(of entry: ManifestSpec?) -> SlipwayError {
-        guard let secrets = entry?.objects?.secretTexts else { return self }
+    func hidingSecrets(of entry: ManifestSpec?, token: Secret? = nil) -> SlipwayError {
+        var secrets: Set<String> = entry?.objects?.secretTexts ?? []
+        if let token { secrets.formUnion(CloudTokenSecret.texts(of: token)) }
         var error = self
         (error.cause, error.log, error.events) = (cause.hiding(secrets), log.map { $0.hiding(secrets) }, events.map { $0.hiding(secrets) })
         return error

@@ -21,6 +21,8 @@ public struct ClusterDriver: Driver {
     package var evictionOrder = EvictionOrder()
     /// The user's options, for the evictions that a taint needs.
     package var overrides = DrainOverrides()
+    /// The cloud's API token, for the add-ons that need it.
+    package var cloudToken: Secret?
     /// Adds the objects of stored manifests to a state.
     package var loadingObjects: @Sendable (ClusterState) async throws -> ClusterState = { $0 }
     private let podNetwork = PodNetworkCheck()
@@ -66,13 +68,16 @@ public struct ClusterDriver: Driver {
                 return try await applyAddon(
                     step, digest: digest, for: version, resets: resets == true, state: state, cluster: cluster, context: context)
             } catch let error as SlipwayError {
-                throw error.hidingSecrets(of: state.desired.spec.manifests?.first { $0.name == step.address.name })
+                let entry = state.desired.spec.manifests?.first { $0.name == step.address.name }
+                throw error.hidingSecrets(of: entry, token: cloudToken)
             }
         case .removeAddon: return try await removeAddon(step, state: try await loadingObjects(state), cluster: cluster, context: context)
         case .spreadDNS: return try await spreadDNS(state: state, cluster: cluster, context: context)
         case .admitNode(var design):
             // The plan couldn't know which of the pool's instance types would have capacity.
-            if let machine = state.machines[step.address.name]?.design, machine.market == .spot {
+            if let machine = state.machines[step.address.name]?.design,
+                machine.market == .spot || state.desired.spec.cloud.provider.traits.sellsOutOnDemand
+            {
                 design.labels[DesiredNodes.instanceTypeLabel] = machine.instanceType
             }
             return try await admit(step.address.name, design, cluster: cluster, context: context)
@@ -118,7 +123,8 @@ public struct ClusterDriver: Driver {
         if try await observe(for: Self.registration, "registered", name, cluster: cluster, context: context, until: { _ in true }) == nil {
             context.progress("the node is not registered: restarting kubelet")
             _ = try? await machines.run(
-                "systemctl restart kubelet", on: name, state: state, doing: "restarting kubelet", timeout: .seconds(60))
+                HostScript(.restartKubelet, "systemctl restart kubelet"), on: name, state: state, doing: "restarting kubelet",
+                timeout: .seconds(60))
         }
         let registered = try await wait("registered", name, state: state, cluster: cluster, context: context) { _ in true }
         if let expected = state.machines[name]?.providerID, registered.providerID != expected {
@@ -185,7 +191,8 @@ public struct ClusterDriver: Driver {
         }
         guard try await lastHeartbeat() != nil else { return }
         let answer = try await machines.run(
-            "date +%s --date \"$(systemctl show --value --property=ActiveEnterTimestamp kubelet)\"", on: name, state: state,
+            HostScript(.readKubeletStartTime, "date +%s --date \"$(systemctl show --value --property=ActiveEnterTimestamp kubelet)\""),
+            on: name, state: state,
             doing: "reading kubelet's start time")
         guard let start = Double(answer.text.trimmingCharacters(in: .whitespacesAndNewlines)) else { return }
         _ = try await context.run.poll(every: .milliseconds(500), for: .seconds(30), onTransientError: { _ in }) {

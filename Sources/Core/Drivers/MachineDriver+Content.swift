@@ -145,6 +145,9 @@ extension MachineDriver {
             try await runSetupScript(on: machine, state: state, context: context)
         }
         try await requireRuntimes(of: input, state: state)
+        if effects.restart.contains(.apiserver) || effects.restart.contains(.etcd) {
+            try await releaseAddress(of: machine, context: context)
+        }
         if let endpoint = try await endpointToLeave(restarting: effects.restart, on: machine, facts: facts, state: state) {
             try await outside(endpoint, machine: machine, state: state, context: context) {
                 try await execute(effects, isRisky: change != nil, delivery, context: context)

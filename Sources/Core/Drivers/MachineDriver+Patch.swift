@@ -42,6 +42,7 @@ extension MachineDriver {
                 .text,
             role: state.machines[machine]?.role)
         guard facts.needsReboot == true else { return .unchanged }
+        try await releaseAddress(of: machine, context: context)
         if let endpoint = try await endpointToLeave(restarting: [.apiserver], on: machine, facts: facts, state: state) {
             try await outside(endpoint, machine: machine, state: state, context: context) {
                 try await reboot(machine, from: facts.bootID, state: state, context: context)

@@ -16,6 +16,9 @@ public struct MachineDriver: Driver {
     let digests: NodeDigests
     /// Returns the running Slipway's executable, followed by its libraries.
     public var program: @Sendable () async throws -> [AssetFile] = { [] }
+    /// The cloud's API token, for the keeper.
+    package var cloudToken: Secret?
+    let addressMoves = AddressMoves()
     /// Detects that a machine has died before the login times out.
     private let watch: BootWatch?
 
@@ -60,7 +63,7 @@ public struct MachineDriver: Driver {
         case .rebootMachine: return try await rebootIfNeeded(machine, state: state, context: context)
         case .startEtcd: return try await serviceStart.startEtcd(on: machine, state: state, context: context)
         case .startServices(let services):
-            return try await serviceStart.start(services, on: machine, state: state, context: context)
+            return try await startServices(services, on: machine, state: state, context: context)
         case .stopServices(let services):
             let turn = step.guards.contains(.etcdQuorum) ? ControlPlaneGate(login: login, machine: machine, state: state) : nil
             return try await stopServices(services, on: machine, turn, state: state, context: context)
@@ -87,6 +90,8 @@ public struct MachineDriver: Driver {
             services.removeAll { $0 == .apiAddress }
             // Deregister first, so that no traffic reaches a stopped service.
             if let endpoint { try await leave(endpoint, machine: machine, state: state, context: context) }
+            try await sendAPIServersToWorkers(state: state, context: context)
+            try await releaseAddress(of: machine, context: context)
             // Check again, because deregistering can take minutes.
             if !services.isEmpty { try await turn?.checkRemainingQuorum() }
         }
@@ -163,7 +168,7 @@ public struct MachineDriver: Driver {
             let spec = state.desired.spec
             let firewall =
                 "does access.ssh (\(spec.access.ssh.map(\.description).joined(separator: ", "))) have the address that you connect from, "
-                + "and is VPC Block Public Access off? if so, "
+                + (spec.cloud.provider.traits.hasSubnetTopology ? "and is VPC Block Public Access off? if so, " : "and ")
             throw SlipwayError(
                 .unreachable, doing: "logging in", cause: "no login at \(endpoint.address) within \(timeout)",
                 hint:

@@ -34,7 +34,8 @@ package struct ClusterClients: Sendable {
         -> Observation
     {
         let observer = Observer(
-            cloud: infrastructure.cloud, hosts: infrastructure.hosts, login: login, api: api, workload: workload, machines: machines)
+            cloud: infrastructure.cloud, hosts: infrastructure.hosts, login: login, api: api, workload: workload, machines: machines,
+            cloudToken: infrastructure.cloudToken)
         let secrets = try await secretsCache.existing()
         // Only a validation compares objects with their manifests. If they can't be read, the commands that apply them say so.
         let loaded = workload == .health ? try? await objects.loading(into: state) : nil
@@ -76,10 +77,12 @@ package struct ClusterClients: Sendable {
         var machines = MachineDriver(
             login: login, assets: assets, secretsCache: secretsCache, cloud: cloud, watchesBoots: watchesBoots, digests: digests)
         machines.program = infrastructure.program
+        machines.cloudToken = infrastructure.cloudToken
         var cluster = ClusterDriver(
             api: api, machines: login, images: machines.images, cloud: cloud, runID: runID, problems: problems, blockers: blockers)
         (cluster.applications, cluster.overrides) = (applications, drain)
         cluster.loadingObjects = { [objects] in try await objects.loading(into: $0) }
+        cluster.cloudToken = infrastructure.cloudToken
         cluster.evictionOrder = EvictionOrder(for: plan, seen: seen)
         return cluster.guarding([
             .cloud: CloudDriver(

@@ -23,7 +23,7 @@ extension ClusterSession {
             return false
         }
         let names = Set(errors.filter(\.lacksCapacity).compactMap { $0.address?.name })
-        let refused = plan.newMachines.filter { names.contains($0.name) }
+        let refused = plan.newMachines.filter { names.contains($0.name) && $0.market == .spot }
         // A machine's recorded intent may predate its pool's `spot: false`. Its successor needs no spot capacity, so the zone isn't full.
         let onDemand = Set(desired.spec.pools.filter { !$0.spot }.map(\.name))
         await fullZones.track(refused.filter { !onDemand.contains($0.pool) })

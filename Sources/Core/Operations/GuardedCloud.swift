@@ -6,6 +6,8 @@ struct GuardedCloud: Cloud {
     let base: any Cloud
     /// The fence, or nil if the lock can't be lost.
     var fence: Fence?
+    /// The observation to reuse, or nil if each one must be new.
+    var recent: RecentObservation?
 
     /// The time allowed for a request to the cloud's API.
     fileprivate static let request = Duration.seconds(30)
@@ -39,7 +41,8 @@ struct GuardedCloud: Cloud {
     // MARK: Reads
 
     func observe(_ cluster: ClusterIdentity) async throws -> CloudObservation {
-        try await interruptibleRead { try await base.observe(cluster) }
+        guard let recent else { return try await interruptibleRead { try await base.observe(cluster) } }
+        return try await interruptibleRead { try await recent.observe(cluster) { try await base.observe(cluster) } }
     }
     func clusters() async throws -> [ClusterFootprint] { try await interruptibleRead { try await base.clusters() } }
 
@@ -113,7 +116,8 @@ private struct GuardedReads: CloudChecks, CloudAdvice, CloudFacts, CloudLookups 
         try await cloud.interruptibleRead { try await base.facts.architecture(of: instanceType) }
     }
     func observe(_ cluster: ClusterIdentity, only machines: Set<String>) async throws -> CloudObservation {
-        try await cloud.interruptibleRead { try await base.lookups.observe(cluster, only: machines) }
+        guard cloud.recent == nil else { return try await cloud.observe(cluster) }
+        return try await cloud.interruptibleRead { try await base.lookups.observe(cluster, only: machines) }
     }
     func listMachines(_ cluster: ClusterIdentity) async throws -> [MachineRecord] {
         try await cloud.interruptibleRead { try await base.lookups.listMachines(cluster) }
@@ -193,9 +197,9 @@ private struct GuardedIssuers: IssuerService {
 
 extension Infrastructure {
     /// Returns the same clients with the cloud wrapped in a `GuardedCloud`.
-    func guardingCloud(with fence: Fence? = nil) -> Infrastructure {
+    func guardingCloud(with fence: Fence? = nil, reusing recent: RecentObservation? = nil) -> Infrastructure {
         var infrastructure = self
-        infrastructure.cloud = GuardedCloud(base: bareCloud, fence: fence)
+        infrastructure.cloud = GuardedCloud(base: bareCloud, fence: fence, recent: recent)
         return infrastructure
     }
 

@@ -11,6 +11,8 @@ public struct Infrastructure: Sendable {
     public var mirrors: @Sendable () -> [KubernetesVersion: String]
     /// Creates the cloud and host clients for an inventory. Set only for providers that can't list their own machines.
     public var forInventory: (@Sendable (HostInventory) -> (cloud: any Cloud, hosts: any HostAccess))?
+    /// The token for the cloud's API, on clouds whose add-ons need it too. Slipway gives it to them, and never stores it.
+    public var cloudToken: Secret?
     /// Whether this process runs in the cluster's own network.
     public var isInside = false
     /// Returns the running Slipway's executable, followed by its libraries. Simulated machines need none.

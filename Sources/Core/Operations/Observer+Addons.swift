@@ -22,6 +22,15 @@ extension Observer {
         }
     }
 
+    /// Returns the installed add-ons that lack this command's cloud token, or nil if there are none.
+    func outdatedTokens(_ access: any ClusterAccess, of state: ClusterState, installed: [String: String]?) async throws -> [String]? {
+        guard let cloudToken, let installed else { return nil }
+        let addons = Addon.all(on: state.desired.spec.cloud.provider).filter { installed[$0.name] != nil }
+        let found = try await addons.concurrentMap { addon -> String? in try await addon.lacks(cloudToken, in: access) ? addon.name : nil }
+        let names = found.compactMap(\.self)
+        return names.isEmpty ? nil : names
+    }
+
     private func idleObjects(of addonRecords: [AddonRecord], spec: ClusterSpec, _ access: any ClusterAccess) async throws -> [String:
         [IdleObject]]
     {

@@ -16,11 +16,12 @@ package struct Observer: Sendable {
     var workload = Reading.nothing
     /// If set, only these machines and their nodes are read, and none of their pods.
     var machines: Set<String>?
+    var cloudToken: Secret?
 
     /// How much of the workload to read.
     package enum Reading {
         case nothing
-        /// Only where the DNS pods run, which a plan needs in order to spread them.
+        /// Only the things that a plan needs: where the DNS pods run, and which add-ons have another cloud token.
         case dnsPlacement
         /// All pods, and the other things that only a validation reads.
         case health
@@ -35,7 +36,8 @@ package struct Observer: Sendable {
         return await withChildTasks { tasks in
             let hosts = tasks.start { await allHosts(inCloud, state: located) }
             let cluster = tasks.start { await self.cluster(inCloud, state: located) }
-            return Observation(cloud: inCloud, hosts: await hosts.value, cluster: await cluster.value).withEndpoint
+            return Observation(cloud: inCloud, hosts: await hosts.value, cluster: await cluster.value).withFloatingAddress(of: state)
+                .withEndpoint
         }
     }
 
@@ -82,7 +84,7 @@ package struct Observer: Sendable {
     private func host(_ name: String, state: ClusterState) async -> HostObservation {
         do {
             let endpoint = try await login.endpoint(name, state: state)
-            let result = try await hosts.run(ObservationScript.text, on: endpoint, timeout: timeout)
+            let result = try await hosts.run(ObservationScript.script, on: endpoint, timeout: timeout)
             guard result.exitStatus == 0 else { return .unreachable(reason: "its facts could not be read: \(result.errorText)") }
             return .reached(try ObservationScript.facts(from: result.text, role: state.machines[name]?.role))
         } catch {
@@ -115,6 +117,9 @@ package struct Observer: Sendable {
                 (seen.addons, seen.lostObjects, seen.addonNeeds, seen.idleObjects) = try await addons.value
                 if self.workload != .nothing, seen.addons?[AddonSpec.dns] != nil {
                     seen.dnsPlacement = try? await DNSPods(in: access).placement(among: seen.nodes)
+                }
+                if self.workload == .dnsPlacement {
+                    seen.outdatedTokens = try await outdatedTokens(access, of: state, installed: seen.addons)
                 }
                 if self.workload == .health, let installed = seen.addons {
                     // Edits are only warnings, so a failed read must not make the API look down.

@@ -40,6 +40,13 @@ extension Phases {
         // A plan that failed and was planned again has no result, but may have removed machines.
         var promises = MachinePromise.all(of: steps).filter { state.machines[$0.key] != nil || $0.value.status == .terminated }
         if !open.cloud.sharesAPIAddress { for name in Array(promises.keys) { promises[name]?.services.remove(.apiAddress) } }
+        for name in Array(promises.keys) where promises[name]?.instanceType != nil {
+            // The cloud may have had only one of the pool's other types.
+            guard let entry = state.machines[name], let pool = state.desired.spec.pools.first(where: { $0.name == entry.pool }),
+                pool.otherInstanceTypes?.contains(entry.instanceType) == true
+            else { continue }
+            promises[name]?.instanceType = entry.instanceType
+        }
         var gaps: [Gap] = []
         if !promises.isEmpty {
             gaps = try await open.context.observeUntilNone { [open, promises] in

@@ -18,7 +18,10 @@ extension Converge {
         let lost = input.observation.cluster.lostObjects ?? [:]
         let resets = input.drain.resetsAddons ?? []
         let edited = (input.observation.cluster.editedObjects ?? [:]).filter { resets.contains($0.key) }
-        let due = addons.filter { there[$0.name] != $0.digest || lost[$0.name] != nil || edited[$0.name] != nil }
+        let tokens = input.observation.cluster.outdatedTokens ?? []
+        let due = addons.filter {
+            there[$0.name] != $0.digest || lost[$0.name] != nil || edited[$0.name] != nil || tokens.contains($0.name)
+        }
         // Built-in add-ons wait for a pod network that is among the manifests, so they must not use up the parallelism before it starts.
         let spec = input.desired.spec
         func waitsForNetwork(_ addon: DesiredAddon) -> Bool { !spec.network.connectsPods && spec.lists(addon: addon.name) }
@@ -28,6 +31,7 @@ extension Converge {
             let old =
                 lost[addon.name].map { "without \($0.joined(separator: ", "))" }
                 ?? edited[addon.name].map { "edited " + $0.map { "\($0.title): \($0.summary)" }.joined(separator: "; ") }
+            let token: String? = tokens.contains(addon.name) ? "with another cloud token" : nil
             // The network may be among the loaded images, whose upload can outlast the wait for it.
             let needs = waitsForNetwork(addon) ? addon.needs.union([Addon.imagesName]) : addon.needs
             steps[addon.name] = builder.add(
@@ -35,7 +39,8 @@ extension Converge {
                 .cluster(.applyAddon(digest: addon.digest, version: addon.version, resets: resets.contains(addon.name) ? true : nil)),
                 after: after + needs.sorted().compactMap { steps[$0] },
                 reason: Reason(
-                    "add-on", old: old ?? there[addon.name].map { $0.isEmpty ? "not finished" : short($0) }, new: short(addon.digest)))
+                    "add-on", old: old ?? token ?? there[addon.name].map { $0.isEmpty ? "not finished" : short($0) },
+                    new: short(addon.digest)))
         }
         return steps.values.sorted()
     }

@@ -12,6 +12,7 @@ extension PlanningInput {
             .map { $0.planningView(isKnown: state.machines[$0.name] != nil) }
         // Endpoint membership is already reflected in each machine's services.
         facts.cloud.endpointMachines = nil
+        facts.cloud.addressHolder = nil
         facts.hosts = observation.hosts.mapValues(\.planningView)
         keepOneViewOfMembers(&facts.hosts)
         facts.cluster.api.details = []

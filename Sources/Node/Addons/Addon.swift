@@ -18,6 +18,8 @@ public struct Addon: Sendable {
     public let isForOwnNetwork: Bool
     /// Whether users keep data in its custom resources. If so, its CRDs are kept when it is removed.
     let holdsData: Bool
+    /// The Secret that gets the cloud's API token, or nil if the add-on needs none.
+    public let tokenSecret: CloudTokenSecret?
     /// The images for a Kubernetes version, unless a mirror overrides their tags.
     let defaultImages: @Sendable (KubernetesVersion) -> [ContainerImage]
     /// Renders the manifests as YAML, one document per object.
@@ -27,13 +29,13 @@ public struct Addon: Sendable {
 
     public static let all: [Addon] = [
         .dns, .metrics, .networkPolicies, .storage, .loadBalancer, .awsLoadBalancer, .awsStorage, .awsSnapshots, .autoscaler,
-        .podIdentityWebhook, .loadBalancerController,
+        .podIdentityWebhook, .loadBalancerController, .hetznerLoadBalancer, .hetznerStorage,
     ]
 
     init(
         name: String, fits: @escaping @Sendable (CloudTraits) -> Bool = { _ in true }, oldestMinor: Int = 0,
         usesCloud: Bool = false, isOnControlPlane: Bool = false, isOnAllNodes: Bool = false, isForOwnNetwork: Bool = false,
-        holdsData: Bool = false,
+        holdsData: Bool = false, tokenSecret: CloudTokenSecret? = nil,
         images: @escaping @Sendable (KubernetesVersion) -> [ContainerImage],
         manifests: @escaping @Sendable (AddonInput) -> String
     ) {
@@ -45,6 +47,7 @@ public struct Addon: Sendable {
         self.isOnAllNodes = isOnAllNodes
         self.isForOwnNetwork = isForOwnNetwork
         self.holdsData = holdsData
+        self.tokenSecret = tokenSecret
         defaultImages = images
         self.manifests = manifests
     }
@@ -101,6 +104,8 @@ public struct AddonInput: Sendable {
     public var imageTags: [String: String]?
     /// The region, or nil on clouds without regions.
     public var region: String?
+    /// The control plane's first zone, for cloud resources that need one.
+    var firstZone: String?
     /// The user's tags for cloud resources that add-ons create.
     public var cloudTags: [String: String] = [:]
     /// The encryption key for persistent volumes, or nil for the cloud's default.
@@ -114,6 +119,8 @@ public struct AddonInput: Sendable {
     public var clusterUID: String?
     /// The ID of the cluster's VPC, which is nil in the same case.
     var vpcID: String?
+    /// The cloud's ID for the cluster's network, which is nil in the same case.
+    var networkID: String?
     /// The address at which workers reach the API, or nil while the cluster has no network.
     public var apiHost: String?
 
@@ -142,6 +149,7 @@ public struct AddonInput: Sendable {
         autoscalerFlags = spec.autoscaler?.flags ?? [:]
         imageTags = spec.assets.versions(for: version).images
         region = spec.cloud.place.region
+        firstZone = spec.controlPlane.zones.first
         cloudTags = spec.cloud.settings.tags ?? [:]
         volumeKey = spec.cloud.settings.volumeKey
     }
@@ -154,6 +162,7 @@ extension AddonInput {
         machineRange = state.network?.cidr
         clusterUID = state.identity.uid
         vpcID = state.network?.ids?[AWSNetworkPart.vpc]
+        networkID = state.network?.id
         apiHost = state.network?.apiAddress
     }
 

@@ -26,7 +26,7 @@ struct NodeRenderer {
     var isControlPlane: Bool { input.role == .controlPlane }
     /// Whether the API's name must lead to the machine's own server, for a pod network that can't use the `kubernetes` Service.
     var resolvesAPILocally: Bool {
-        let hasLoadBalancer = !input.sharesAPIAddress && !input.provider.traits.usesExistingHosts
+        let hasLoadBalancer = !input.sharesAPIAddress && !input.provider.traits.proxiesAPILocally
         return isControlPlane && hasLoadBalancer && !input.network.runsKubeProxy
     }
     private var services: [NodeService] {
@@ -60,6 +60,7 @@ struct NodeRenderer {
             try addScheduler()
             if let keeper = input.keeper { try addKeeper(keeper) }
         }
+        if !isControlPlane, input.provider.traits.needsAPIServerList { addAPIProxy() }
         try addPodNetwork()
         try addContainerd()
         try addProxy()

@@ -90,7 +90,8 @@ public actor HostsCloud: CloudWithDefaults {
     ) async throws -> HostResult {
         let values = [("TOKEN", token)] + environment
         let text = values.map { "\($0)=\($1.shellQuoted)\n" }.joined() + HostTemplates.common + script
-        return try await logins.ssh.run(text, behind: inventory.proxy, on: root(on: host, timeout: timeout), timeout: timeout)
+        return try await logins.ssh.run(
+            HostScript(.provider, text), behind: inventory.proxy, on: root(on: host, timeout: timeout), timeout: timeout)
     }
 
     /// Runs a script like `attempt`, but throws on a nonzero exit status.

@@ -11,6 +11,7 @@ extension Simulator.Contents {
             var network = Simulator.Network(cluster: cluster, record: seen.record, isUp: seen.isUp, tags: seen.tags)
             network.routes = observation.cloud.routes
             network.endpointMachines = observation.cloud.endpointMachines
+            network.addressHolder = observation.cloud.addressHolder
             network.parts = seen.parts
             network.nodes = observation.cluster.nodes
             network.hasUnseenObjects = true

@@ -12,6 +12,8 @@ extension Simulator {
         public var routes: [String: String] = [:]
         /// The sorted names of the machines behind the API endpoint, or nil if the network has no endpoint.
         public var endpointMachines: [String]?
+        /// The machine that has the floating address, if the network has one.
+        public var addressHolder: String?
         /// Whether the cluster runs on user-provided hosts, with neither an endpoint nor a shared address.
         var isOnHosts: Bool?
         /// The value for `CloudObservation.Network.parts`.
@@ -195,10 +197,12 @@ extension Simulator.Contents {
         let isOnHosts = network?.isOnHosts == true
         // Like the real providers, keep a route to a lost machine but don't report it.
         let routes = (includesRoutes ? network?.routes.filter { all.keys.contains($0.value) } : nil) ?? [:]
-        return CloudObservation(
+        var observation = CloudObservation(
             network: network.map { .init(record: $0.record, isUp: $0.isUp, tags: $0.tags, parts: $0.parts) },
             machines: machines, routes: routes,
             endpointMachines: isOnHosts ? machines.filter { $0.role == .controlPlane }.map(\.name) : network?.endpointMachines)
+        observation.addressHolder = network?.addressHolder.flatMap { all[$0]?.record.name }
+        return observation
     }
 }
 

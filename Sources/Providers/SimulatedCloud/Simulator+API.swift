@@ -322,7 +322,8 @@ private struct SimulatedAPI: ClusterAccess {
 extension Simulator.Network {
     /// Returns whether the cluster's address routes to the machine.
     fileprivate func points(to machine: Simulator.Machine, _ moment: Moment) -> Bool {
-        isOnHosts == true || endpointMachines.map { $0.contains(machine.record.name) } ?? machine.isHealthy(.apiAddress, moment)
+        if let addressHolder { return addressHolder == machine.record.name }
+        return isOnHosts == true || endpointMachines.map { $0.contains(machine.record.name) } ?? machine.isHealthy(.apiAddress, moment)
     }
 }
 

@@ -1,10 +1,9 @@
 import Bootstrap
 public import ClusterModel
 
-extension Simulator: CloudWithDefaults, LoadBalancerService {
-    public var loadBalancerService: (any LoadBalancerService)? { sharesAPIAddress || provider.traits.usesExistingHosts ? nil : self }
-    public var volumeService: (any VolumeService)? { nil }
-    public var issuerService: (any IssuerService)? { nil }
+extension Simulator: CloudWithDefaults, LoadBalancerService, FloatingAddressService {
+    public var loadBalancerService: (any LoadBalancerService)? { sharesAPIAddress || provider.traits.proxiesAPILocally ? nil : self }
+    public var floatingAddressService: (any FloatingAddressService)? { provider.traits.hasFloatingAddress ? self : nil }
 
     public func preflight(_ spec: Cluster) async throws {
         try await read(.preflight, spec.name) { _ in }
@@ -72,12 +71,15 @@ extension Simulator: CloudWithDefaults, LoadBalancerService {
             var record = NetworkRecord(
                 id: "net-\(request.cluster.uid)", cidr: range, gateway: range.address(at: 1) ?? range.base,
                 apiAddress: "\(range.address(at: 2) ?? range.base)")
-            if !sharesAPIAddress {
+            if provider.traits.hasFloatingAddress {
+                record.apiAddress = "127.0.0.1"
+                record.accessAddress = "203.0.113.\(1 + contents.networks.count)"
+            } else if !sharesAPIAddress {
                 record.apiAddress = "api-\(request.cluster.uid).internal.example"
                 record.accessAddress = "api-\(request.cluster.uid).example"
             }
             var network = Network(cluster: request.cluster, record: record, isUp: true, tags: request.tags)
-            network.endpointMachines = sharesAPIAddress ? nil : []
+            network.endpointMachines = sharesAPIAddress || provider.traits.hasFloatingAddress ? nil : []
             network.parts = parts
             network.isOnHosts = provider.traits.usesExistingHosts ? true : nil
             network.isPrivate = request.spec?.cloud.settings.isPrivate
@@ -108,7 +110,7 @@ extension Simulator: CloudWithDefaults, LoadBalancerService {
                 throw Simulator.missing("network of \(request.cluster.name)")
             }
             if let there = try contents.answer(to: request) { return there }
-            if request.market == .spot, isSoldOut(request.instanceType, in: request.zone) {
+            if request.market == .spot || provider.traits.sellsOutOnDemand, isSoldOut(request.instanceType, in: request.zone) {
                 var refusal = SlipwayError(.failed, doing: "creating the machine", cause: "no \(request.instanceType) in \(request.zone)")
                 refusal.lacksCapacity = true
                 throw refusal
@@ -207,6 +209,17 @@ extension Simulator: CloudWithDefaults, LoadBalancerService {
 
     public func endpointRoutes(_ cluster: ClusterIdentity, to machine: String) async throws -> Bool {
         try await observeWithoutRoutes(cluster).endpointMachines?.contains(machine) ?? true
+    }
+
+    public func addressHolder(_ cluster: ClusterIdentity) async throws -> String? {
+        try await observeWithoutRoutes(cluster).addressHolder
+    }
+
+    public func moveAddress(_ cluster: ClusterIdentity, to machine: String) async throws {
+        try await change(.joinEndpoint, "moveAddress \(machine)") { contents in
+            guard contents.machines[machine]?.cluster == cluster else { throw Simulator.missing("machine \(machine)") }
+            contents.networks[cluster.uid]?.addressHolder = machine
+        }
     }
 
     /// Returns no targets, because the simulated endpoint adds and removes machines immediately.

@@ -8,8 +8,8 @@ import Testing
         #expect(InstanceType.local.map(\.resources.memoryQuantity) == ["2Gi", "4Gi", "8Gi"])
         #expect(InstanceType.local.allSatisfy { $0.cpus == 2 })
         #expect(CloudProvider.local.traits.defaultInstanceType == "local.small")
-        // AWS instance types are queried from AWS, not listed here.
-        for provider in CloudProvider.allCases where provider != .aws {
+        // These clouds are asked for their instance types.
+        for provider in CloudProvider.allCases where ![.aws, .hetzner].contains(provider) {
             #expect(provider.traits.instanceTypes.map(\.name).contains(provider.traits.defaultInstanceType))
         }
     }

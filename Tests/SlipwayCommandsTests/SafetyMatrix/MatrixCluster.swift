@@ -10,27 +10,41 @@ struct MatrixCluster: Sendable, Hashable, CustomStringConvertible {
     var controlPlaneCount: Int
 
     static let all = [1, 3].flatMap { count in [CloudProvider.local, .aws, .hosts].map { Self(provider: $0, controlPlaneCount: count) } }
+    static let onHetzner = [1, 3].map { Self(provider: .hetzner, controlPlaneCount: $0) }
     static let releases = SupportedVersions.tested.suffix(2).map(\.version)
     static let workerCount = 3
 
     var description: String { "\(provider.rawValue)-\(controlPlaneCount)" }
 
-    var sizes: (small: String, large: String) { provider == .aws ? ("t3.medium", "t3.large") : ("local.small", "local.medium") }
+    var sizes: (small: String, large: String) {
+        switch provider {
+        case .aws: ("t3.medium", "t3.large")
+        case .hetzner: ("cpx22", "cpx32")
+        default: ("local.small", "local.medium")
+        }
+    }
+
+    /// The zones of the control plane, followed by one that it can move to.
+    private var zones: [String] {
+        provider == .hetzner
+            ? ["fsn1", "nbg1", "hel1", "nbg1"] : ["a", "b", "c", "d"].map { (provider == .aws ? "us-east-1" : "local-") + $0 }
+    }
 
     /// A change of the spec that is stored but not yet applied.
     enum Change: String, CaseIterable {
         case none, more, fewer, size, fewerAndLarger, sizeInPlace, renamedPool, controlPlaneSize, controlPlaneZone, release
 
-        /// Hosts have no sizes.
+        /// Hosts have no sizes, and Hetzner has no fourth location in one network.
         func applies(to cluster: MatrixCluster) -> Bool {
-            cluster.provider != .hosts || ![.size, .fewerAndLarger, .sizeInPlace, .controlPlaneSize].contains(self)
+            if self == .controlPlaneZone, cluster.provider == .hetzner { return cluster.controlPlaneCount == 1 }
+            return cluster.provider != .hosts || ![.size, .fewerAndLarger, .sizeInPlace, .controlPlaneSize].contains(self)
         }
     }
 
     func spec(_ change: Change = .none, workers: Int? = nil) -> String {
         let count = workers ?? Self.workerCount + (change == .more ? 1 : [.fewer, .fewerAndLarger].contains(change) ? -1 : 0)
-        let region = provider == .aws ? "us-east-1" : "local-"
-        let zones = (0..<controlPlaneCount).map { region + ($0 == 0 && change == .controlPlaneZone ? "d" : ["a", "b", "c"][$0]) }
+        let zones = (0..<controlPlaneCount).map { self.zones[$0 == 0 && change == .controlPlaneZone ? 3 : $0] }
+        let range = provider == .aws ? "10.0.0.0/8" : "198.51.100.0/24"
         let controlPlane: String
         let pool: String
         if provider == .hosts {
@@ -41,7 +55,7 @@ struct MatrixCluster: Sendable, Hashable, CustomStringConvertible {
             let controlPlaneSize = change == .controlPlaneSize ? sizes.large : sizes.small
             controlPlane = "count: \(controlPlaneCount), zones: [\(zones.joined(separator: ", "))], instanceType: \(controlPlaneSize)"
             pool =
-                "count: \(count), zones: [\(region)a], instanceType: \(size)"
+                "count: \(count), zones: [\(self.zones[0])], instanceType: \(size)"
                 + (change == .sizeInPlace ? ", update: {strategy: inPlace}" : "")
         }
         return """
@@ -51,7 +65,7 @@ struct MatrixCluster: Sendable, Hashable, CustomStringConvertible {
             spec:
               kubernetesVersion: \(Self.releases[change == .release ? 1 : 0])
               cloud: {provider: \(provider.rawValue)\(provider == .aws ? ", aws: {region: us-east-1}" : "")}
-              \(provider == .aws ? "access: {api: [10.0.0.0/8], ssh: [10.0.0.0/8]}" : "")
+              \(provider.traits.enforcesAccess ? "access: {api: [\(range)], ssh: [\(range)]}" : "")
               assets: {source: /mirror}
               addons: []
               controlPlane: {\(controlPlane)}
@@ -59,7 +73,8 @@ struct MatrixCluster: Sendable, Hashable, CustomStringConvertible {
             """
     }
 
-    private static let created = Dictionary(uniqueKeysWithValues: all.map { cluster in (cluster, Task { try await cluster.create() }) })
+    private static let created = Dictionary(
+        uniqueKeysWithValues: (all + onHetzner).map { cluster in (cluster, Task { try await cluster.create() }) })
 
     private func create() async throws -> (simulator: Simulator, files: FolderCopy) {
         try await Shell.with(simulator: Simulator(provider: provider, versions: Self.releases)) { shell in

@@ -11,14 +11,26 @@ import Testing
 /// `SLIPWAY_TEST_CASE=update/workerHung/more/aws-3` runs a single case; commas separate several. `SLIPWAY_TEST_SEED` chooses another
 /// long sample.
 @Suite struct SafetyMatrixTests {
-    private static let all: [MatrixCase] = MatrixCase.Command.allCases.flatMap { command in
-        MatrixSituation.allCases.flatMap { situation in
-            MatrixCluster.Change.allCases.flatMap { change in
-                MatrixCluster.all.filter { situation.applies(to: $0) && change.applies(to: $0) }
-                    .map { MatrixCase(command: command, situation: situation, change: change, cluster: $0) }
+    private static let all: [MatrixCase] = cases(on: MatrixCluster.all)
+    private static let onHetzner: [MatrixCase] = cases(on: MatrixCluster.onHetzner)
+
+    private static func cases(on clusters: [MatrixCluster]) -> [MatrixCase] {
+        MatrixCase.Command.allCases.flatMap { command in
+            MatrixSituation.allCases.flatMap { situation in
+                MatrixCluster.Change.allCases.flatMap { change in
+                    clusters.filter { situation.applies(to: $0) && change.applies(to: $0) }
+                        .map { MatrixCase(command: command, situation: situation, change: change, cluster: $0) }
+                }
             }
         }
     }
+
+    /// The daily cases on Hetzner, whose plans differ from those on AWS only in how the API is reached.
+    private static let dailyOnHetzner: Set<String> = [
+        "update/controlPlaneGone/none/hetzner-3", "rollMachine/controlPlaneHung/none/hetzner-3", "serve/movedStore/none/hetzner-3",
+        "roll/healthy/controlPlaneSize/hetzner-1", "upgrade/healthy/release/hetzner-1", "restore/controlPlaneGone/none/hetzner-1",
+        "delete/healthy/none/hetzner-1",
+    ]
 
     /// Every command in every situation, and with every change on a healthy cluster, on clusters that take turns. The two sets stay
     /// apart because a refusal would hide the change. The remaining cases combine a broken machine with other work.
@@ -49,10 +61,12 @@ import Testing
 
     private static var selected: [MatrixCase] {
         if let name = ProcessInfo.processInfo.environment["SLIPWAY_TEST_CASE"] {
-            return all.filter { item in name.split(separator: ",").contains { item.description.hasPrefix($0) } }
+            return (all + onHetzner).filter { item in name.split(separator: ",").contains { item.description.hasPrefix($0) } }
         }
         var generator = SeededGenerator(seed: ProcessInfo.processInfo.environment["SLIPWAY_TEST_SEED"].flatMap { UInt64($0) } ?? 1)
-        return TestDepth.isLong ? Array(all.shuffled(using: &generator).prefix(1500)) : daily
+        guard TestDepth.isLong else { return daily + onHetzner.filter { dailyOnHetzner.contains($0.description) } }
+        let sample = Array(all.shuffled(using: &generator).prefix(1500))
+        return sample + onHetzner.shuffled(using: &generator).prefix(500)
     }
 
     @Test func noCommandBreaksASafetyRule() async throws {
@@ -64,7 +78,9 @@ import Testing
             return found.map { "\(item): \($0)" }
         }
         for failure in failures.joined() { Issue.record("\(failure)") }
-        print("safety matrix: \(cases.count) of \(Self.all.count) cases in \((ContinuousClock.now - start).components.seconds) s")
+        print(
+            "safety matrix: \(cases.count) of \(Self.all.count + Self.onHetzner.count) cases in \((ContinuousClock.now - start).components.seconds) s"
+        )
     }
 
     /// A new command has to be added to the matrix, or listed here with the reason why it needs no case.

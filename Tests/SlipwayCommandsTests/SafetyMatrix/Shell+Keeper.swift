@@ -6,8 +6,8 @@ import TestSupport
 @testable import Operations
 
 extension Shell {
-    /// Runs the rounds of `slipway serve demo --yes` that fall into a quarter of an hour, which is enough to replace a hung worker.
-    func runKeeper() async -> Run {
+    /// Runs rounds of `slipway serve demo --yes`. By default they take a quarter of an hour, which is enough to replace a hung worker.
+    func runKeeper(rounds: Int = 15, every pause: Duration = .seconds(60)) async -> Run {
         let store = FileStateStore(root: "\(folder)/state", keyFile: KeyFile(path: "\(folder)/key"))
         let keeper = Keeper(store: store, run: clock.context, acts: true, stop: Interrupt(), emit: { _ in }) {
             [simulator, hosts, clock] interrupt in
@@ -18,7 +18,7 @@ extension Shell {
             return Keeper.ConnectionScope(context) {}
         }
         let cluster = KeptCluster("demo", by: keeper)
-        for _ in 0..<15 where await cluster.round() { try? await clock.context.sleep(.seconds(60)) }
+        for _ in 0..<rounds where await cluster.round() { try? await clock.context.sleep(pause) }
         return Run(code: 0, output: "", messages: cluster.status.detail)
     }
 }

@@ -95,9 +95,11 @@ struct Shell: Sendable {
             answer: { typed.withLock { $0.isEmpty ? nil : $0.removeFirst() } },
             promptSecret: { _ in hidden.withLock { $0.isEmpty ? nil : $0.removeFirst() } }, handlesSignals: false,
             run: clock.context, terminal: { page },
-            infrastructure: { [simulator, hosts] _, _ in
-                Infrastructure(
+            infrastructure: { [simulator, hosts] place, _ in
+                var infrastructure = Infrastructure(
                     cloud: simulator, hosts: hosts ?? simulator, assets: { _, _ in simulator.assets }, connect: { simulator.connect($0) })
+                infrastructure.cloudToken = CommandEnvironment.current.cloudToken(for: place.provider)
+                return infrastructure
             }, overrides: { try Simulation.overrides($0, $1) }, digests: Self.digests,
             // Reminders go by real time, so they would appear in the output whenever the host is busy.
             reminderInterval: .seconds(86_400))

@@ -34,7 +34,7 @@ struct ReportCommand: AsyncParsableCommand {
     }
 
     /// These variables hold the operator's own credentials, which an error message might quote.
-    private static let secretVariables = [CommandEnvironment.passphraseVariable, "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"]
+    private static let secretVariables = CommandEnvironment.privateVariables + ["AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"]
 
     func validate() throws {
         guard (0...500).contains(maxJournals) else { throw ValidationError("--max-journals must be between 0 and 500") }

@@ -45,9 +45,18 @@ struct CommandEnvironment: Sendable {
     /// The variable that holds the passphrase itself. Child processes must not inherit it.
     static let passphraseVariable = "SLIPWAY_PASSPHRASE"
 
-    /// Removes the passphrase from a child process's environment. No child needs to open the store.
+    /// The variables with secrets that no child process needs, because none opens the store or calls Hetzner.
+    static let privateVariables = [passphraseVariable, "HCLOUD_TOKEN"]
+
+    /// Removes `privateVariables` from a child process's environment.
     static func forChildProcesses(_ environment: [String: String]) -> [String: String] {
-        environment.filter { $0.key != passphraseVariable }
+        environment.filter { !privateVariables.contains($0.key) }
+    }
+
+    /// Returns the token for a cloud's API, without the line break that a file or a password manager may have left.
+    func cloudToken(for provider: CloudProvider) -> Secret? {
+        guard let name = provider.traits.credentialVariables.first, let text = variable(name) else { return nil }
+        return Secret(text.filter { !$0.isWhitespace })
     }
 
     /// Returns an environment variable's value, or nil if it is unset or empty.

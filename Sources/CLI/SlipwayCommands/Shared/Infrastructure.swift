@@ -3,6 +3,7 @@ import AWSCloud
 import Assets
 import ClusterModel
 import Foundation
+import HetznerCloud
 import HostsCloud
 import KubernetesAPI
 import LocalCloud
@@ -17,6 +18,7 @@ extension Infrastructure {
         var forInventory: (@Sendable (HostInventory) -> (cloud: any Cloud, hosts: any HostAccess))?
         switch place.provider {
         case .aws: cloud = try AWSCloud(settings: AWSSettings(), region: place.region, say: say)
+        case .hetzner: cloud = try HetznerCloud(environment: CommandEnvironment.current.environment, say: say)
         case .local: cloud = LocalCloud(progress: say)
         case .hosts:
             let logins = HostLogins(ssh: ssh, localUser: Operator(CommandEnvironment.current))
@@ -34,6 +36,7 @@ extension Infrastructure {
             connect: { try KubernetesClient(endpoint: $0) },
             mirrors: { MirrorFolder.known() })
         infrastructure.forInventory = forInventory
+        infrastructure.cloudToken = CommandEnvironment.current.cloudToken(for: place.provider)
         infrastructure.program = { try await RunningProgram.files() }
         return infrastructure
     }
@@ -42,6 +45,7 @@ extension Infrastructure {
     static func isConfigured(_ provider: CloudProvider) -> Bool {
         switch provider {
         case .aws: (try? AWSSettings(CommandEnvironment.current.environment))?.region != nil
+        case .hetzner: HetznerCloud.isConfigured(CommandEnvironment.current.environment)
         case .local: true
         // Hosts can't be discovered; only a spec lists them.
         case .hosts, .simulated, .simulatedHosts: false

@@ -1,6 +1,7 @@
 public enum CloudProvider: String, Codable, Sendable, CaseIterable {
     case local
     case aws
+    case hetzner
     /// Existing hosts, managed over SSH only.
     case hosts
     /// A simulator in memory or in a file, for tests and dry runs. It works, but is hidden from users.
@@ -12,7 +13,7 @@ public enum CloudProvider: String, Codable, Sendable, CaseIterable {
     public static let byDefault = CloudProvider.local
     /// The providers that are shown to users.
     public static let offered: [CloudProvider] = allCases.filter { !$0.isSimulated }
-    /// The list for help texts: `local, aws or hosts`.
+    /// The list for help texts: `local, aws, hetzner or hosts`.
     public static let offeredText = offered.dropLast().map(\.rawValue).joined(separator: ", ") + " or \(offered.last?.rawValue ?? "")"
 
     public var isSimulated: Bool { self == .simulated || self == .simulatedHosts }
@@ -21,6 +22,7 @@ public enum CloudProvider: String, Codable, Sendable, CaseIterable {
         switch self {
         case .local: .local
         case .aws: .aws
+        case .hetzner: .hetzner
         case .hosts: .hosts
         case .simulated: .simulated
         case .simulatedHosts: .simulatedHosts
@@ -51,8 +53,7 @@ public struct CloudTraits: Sendable {
     public var sharesHost: Bool
     /// Whether the network always has egress.
     public var alwaysHasEgress: Bool
-    /// Whether machines are existing hosts that the user owns. They keep their host keys and logins, and there is no single API address:
-    /// each node, and Slipway too, finds a ready API server by itself.
+    /// Whether machines are existing hosts that the user owns. They keep their host keys and logins.
     public var usesExistingHosts: Bool
     public var hasSpotInstances: Bool
     /// Whether machines can be granted access to other services of the cloud.
@@ -79,9 +80,23 @@ public struct CloudTraits: Sendable {
     public var hasSubnetTopology = false
     /// The address of the machines' metadata service, or nil if there is none.
     public var metadataAddress: String?
+    /// Whether each worker finds a ready API server by itself, through a proxy on its loopback address. Slipway then also connects to the
+    /// control plane machines directly.
+    public var proxiesAPILocally = false
+    /// Whether users reach the API through the cloud's `FloatingAddressService`.
+    public var hasFloatingAddress = false
+    /// Whether on-demand instance types sell out, so that any pool may list others to fall back to.
+    public var sellsOutOnDemand = false
+    /// Whether the cloud allows so few requests that a keeper must reuse its observations.
+    public var limitsRequests = false
+    /// The environment variables that may hold the cloud's API token. Empty if the cloud uses none.
+    public var credentialVariables: [String] = []
 
     /// Whether a new machine can be created beside the running ones. Hosts are upgraded and restarted in place instead.
     public var createsMachines: Bool { !usesExistingHosts }
+
+    /// Whether the workers' proxies get their list of API servers from the drivers. The hosts provider keeps its own table of peers.
+    public var needsAPIServerList: Bool { proxiesAPILocally && createsMachines }
 
     /// Whether the spec lists hosts in place of zones and instance types.
     public var listsHosts: Bool { settingsField == Self.hosts.settingsField }

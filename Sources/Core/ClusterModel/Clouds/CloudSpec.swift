@@ -4,13 +4,19 @@ public struct CloudSpec: Codable, Sendable, Equatable {
     public var local: LocalCloudSpec?
     /// AWS settings, or nil on other clouds.
     @Boxed public var aws: AWSCloudSpec?
+    /// Hetzner Cloud settings, or nil on other clouds.
+    @Boxed public var hetzner: HetznerCloudSpec?
     /// Settings for existing hosts, or nil on other clouds.
     @Boxed public var hosts: HostsCloudSpec?
 
-    public init(provider: CloudProvider, local: LocalCloudSpec? = nil, aws: AWSCloudSpec? = nil, hosts: HostsCloudSpec? = nil) {
+    public init(
+        provider: CloudProvider, local: LocalCloudSpec? = nil, aws: AWSCloudSpec? = nil, hetzner: HetznerCloudSpec? = nil,
+        hosts: HostsCloudSpec? = nil
+    ) {
         self.provider = provider
         self.local = local
         self.aws = aws
+        self.hetzner = hetzner
         self.hosts = hosts
     }
 
@@ -19,6 +25,7 @@ public struct CloudSpec: Codable, Sendable, Equatable {
         switch provider {
         case .local, .simulated, .simulatedHosts: return local ?? LocalCloudSpec()
         case .aws: return aws ?? AWSCloudSpec(region: "")
+        case .hetzner: return hetzner ?? HetznerCloudSpec()
         case .hosts: return hosts ?? HostsCloudSpec()
         }
     }
@@ -29,7 +36,7 @@ public struct CloudSpec: Codable, Sendable, Equatable {
         var copy = self
         switch provider {
         case .aws: copy.aws = aws?.applying(make)
-        case .local, .hosts, .simulated, .simulatedHosts: break
+        case .local, .hetzner, .hosts, .simulated, .simulatedHosts: break
         }
         return copy
     }
@@ -45,7 +52,7 @@ public struct CloudSpec: Codable, Sendable, Equatable {
             copy.hosts?.apiAddress = nil
             copy.hosts?.floatingAddress = nil
             copy.hosts?.vrrpRouterID = nil
-        case .local, .simulated, .simulatedHosts: break
+        case .local, .hetzner, .simulated, .simulatedHosts: break
         }
         return copy
     }

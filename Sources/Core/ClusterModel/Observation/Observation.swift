@@ -138,6 +138,8 @@ public struct ClusterObservation: Codable, Sendable, Equatable {
     public var idleObjects: [String: [IdleObject]]?
     /// The objects of each add-on that were edited outside Slipway. Only a validation and a reset read them.
     public var editedObjects: [String: [EditedObject]]?
+    /// The add-ons whose cloud token differs from this command's, or nil if there are none. Only a plan reads them.
+    public var outdatedTokens: [String]?
     /// Where the DNS pods run, or nil if there are fewer than two.
     public var dnsPlacement: DNSPlacement?
     /// The health of the cluster's DNS, or nil if it wasn't checked.
@@ -149,7 +151,8 @@ public struct ClusterObservation: Codable, Sendable, Equatable {
     private enum CodingKeys: String, CodingKey {
         case api
         case controlPlane = "masters"
-        case nodes, manifestsDigest, addons, lostObjects, addonNeeds, idleObjects, editedObjects, dnsPlacement, names, workload
+        case nodes, manifestsDigest, addons, lostObjects, addonNeeds, idleObjects, editedObjects, outdatedTokens, dnsPlacement, names,
+            workload
     }
 
     public init(

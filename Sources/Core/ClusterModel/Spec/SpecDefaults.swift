@@ -10,6 +10,8 @@ public enum SpecDefaults {
     public static let assetsSource = AssetsSpec.official
     public static let deletionProtection = false
     public static let vpcCIDR = constant("172.20.0.0/16")
+    /// Just below the default pod range, so that a small network holds both and leaves out the services.
+    public static let hetznerCIDR = constant("10.240.0.0/24")
     /// The root volume size in GiB. It fits the system, binaries and images of a small node.
     public static let volumeSize = 20
     /// The instance type for `--bastion`.

@@ -11,6 +11,11 @@ extension Prober {
     /// to one of the `witnesses` is therefore enough.
     func apiURLFailure(of state: ClusterState, witnesses: Set<String>) async throws -> String? {
         let cloud = state.desired.spec.cloud
+        if cloud.provider.traits.hasFloatingAddress {
+            // No machine can be a witness: the firewall blocks workers, and each control plane machine has the address itself.
+            guard !clients.infrastructure.isInside, let url = state.apiURL else { return nil }
+            return try await failure(at: url)
+        }
         guard cloud.settings.dnsName != nil, let url = state.apiURL else { return nil }
         let usesHosts = cloud.provider.traits.usesExistingHosts
         var isRemote = clients.infrastructure.isInside

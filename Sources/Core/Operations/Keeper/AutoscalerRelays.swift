@@ -17,12 +17,14 @@ struct AutoscalerRelays {
     private let cluster: String
     private let scaler: PoolScaler
     private let keeper: Keeper
+    private let recent: RecentObservation
     private var tasks: [String: Task<Void, Never>] = [:]
 
-    init(cluster: String, scaler: PoolScaler, keeper: Keeper) {
+    init(cluster: String, scaler: PoolScaler, keeper: Keeper, recent: RecentObservation) {
         self.cluster = cluster
         self.scaler = scaler
         self.keeper = keeper
+        self.recent = recent
     }
 
     /// Keeps relays open to exactly these machines.
@@ -34,7 +36,7 @@ struct AutoscalerRelays {
         }
         for task in ended.values { await task.value }
         for machine in machines where tasks[machine] == nil {
-            tasks[machine] = Task { [relays = AutoscalerRelays(cluster: cluster, scaler: scaler, keeper: keeper)] in
+            tasks[machine] = Task { [relays = AutoscalerRelays(cluster: cluster, scaler: scaler, keeper: keeper, recent: recent)] in
                 await relays.keepOpen(to: machine)
             }
         }
@@ -47,7 +49,7 @@ struct AutoscalerRelays {
             // Each relay has its own connections, because it occupies the one to its machine.
             let scope = keeper.open(Interrupt())
             do {
-                try await relay(to: machine, scope.context)
+                try await relay(to: machine, scope.context.reusing(recent))
                 problem = nil
             } catch {
                 problem = SlipwayError(wrapping: error, doing: "relaying").cause

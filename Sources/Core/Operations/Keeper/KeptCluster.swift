@@ -21,6 +21,8 @@ final class KeptCluster: Sendable {
         var verified: (digest: String, time: Date)?
         var gauges = KeeperBoard.Gauges()
         var isMissing = false
+        /// Whether the last observation allows changes: the store is current, and the keeper isn't cut off.
+        var mayAct = false
         /// The machines on which the autoscaler add-on runs, while this keeper is the active one.
         var autoscalerMachines: Set<String> = []
     }
@@ -37,6 +39,7 @@ final class KeptCluster: Sendable {
     private let isNamed: Bool
     private let keeper: Keeper
     private let files: KeeperFiles
+    private let recent: RecentObservation
     private let memory: Mutex<Memory>
 
     init(_ name: String, by keeper: Keeper, isNamed: Bool = false) {
@@ -45,6 +48,7 @@ final class KeptCluster: Sendable {
         self.keeper = keeper
         scaler = PoolScaler(stop: keeper.stop, now: keeper.run.now)
         files = KeeperFiles(name, in: keeper.store)
+        recent = RecentObservation(now: keeper.run.now)
         let status = KeeperStatus(uid: "", keeper: keeper.identity, time: keeper.run.now(), phase: .watching, detail: "")
         memory = Mutex(Memory(status: status))
     }
@@ -56,7 +60,7 @@ final class KeptCluster: Sendable {
     /// Runs until the keeper stops or a cluster that wasn't named is deleted.
     func keep() async {
         var listener = AutoscalerListener(cluster: name, scaler: scaler, keeper: keeper)
-        var relays = AutoscalerRelays(cluster: name, scaler: scaler, keeper: keeper)
+        var relays = AutoscalerRelays(cluster: name, scaler: scaler, keeper: keeper, recent: recent)
         repeat {
             let wakeSignal = scaler.newWakeSignal()
             guard await round() else { break }
@@ -113,9 +117,13 @@ final class KeptCluster: Sendable {
         } else if let end = try await files.pause(uid: state.uid, at: now) {
             try await reportWithoutObserving(.paused, "until \(end.formatted(.iso8601))")
         } else {
-            let (assessment, _, isSettled) = try await decide(state, context)
+            recent.follow(state)
+            let (assessment, _, isSettled) = try await decide(state, context.reusing(recent))
+            recent.track(isIdle: assessment.verdict == .calm || assessment.verdict == .stopped)
+            if keeper.acts { await keepAddress(of: state, context) }
             if keeper.acts { await releaseNodes(assessment, of: state, context) }
             if keeper.acts, assessment.verdict.repair != nil || !isSettled {
+                defer { recent.forget() }
                 try await pass(context)
             } else {
                 try await report(assessment.verdict)
@@ -147,6 +155,30 @@ final class KeptCluster: Sendable {
             }
         } catch {
             keeper.say(SlipwayError(wrapping: error, doing: "cancelling a removal").keeperText, of: name)
+        }
+    }
+
+    /// Moves the floating address off a machine whose API server isn't ready. It doesn't wait as a repair does, because users have no API
+    /// until then. A failure blocks no repair, and the next round tries again.
+    private func keepAddress(of state: ClusterState, _ context: OperationContext) async {
+        guard state.desired.spec.cloud.provider.traits.hasFloatingAddress, memory.withLock({ $0.mayAct }) else { return }
+        do {
+            guard try await context.reusing(recent).addressHeir(in: state) != nil else { return }
+            let owner = LockInfo.current(operation: files.operation, version: SlipwayVersion.text, context: keeper.run)
+            let session = try await keeper.store.lock(name, as: owner, timeout: .zero, waiting: { _ in })
+            defer { recent.forget() }
+            try await session.releasing { () async throws -> Void in
+                guard let current = await session.state, current.serial == state.serial, !current.deleting, current.movingTo == nil,
+                    let heir = try await context.addressHeir(in: current)
+                else { return }
+                let cloud = try context.infrastructure(current.place).behind(Fence(session, interrupt: context.interrupt)).cloud
+                try await cloud.floatingAddressService?.moveAddress(current.identity, to: heir)
+                self.keeper.say("moved the API's address to \(heir)", of: self.name)
+            }
+        } catch let error as SlipwayError where error.code == .tryAgain {
+            // A command has the lock, and moves the address itself.
+        } catch {
+            keeper.say(SlipwayError(wrapping: error, doing: "moving the API's address").keeperText, of: name)
         }
     }
 
@@ -207,6 +239,7 @@ final class KeptCluster: Sendable {
         let isQuiet: Bool = assessment.verdict == .calm && (history == stored || !keeper.acts)
         memory.withLock { memory in
             memory.status.isBlind = observation.observationProblem != nil
+            memory.mayAct = observation.observationProblem == nil && observation.refusal == nil
             memory.gauges.needsAttention = assessment.needsAttention
             memory.gauges.pools = observation.poolSizes
             if let compared { memory.verified = (digest: compared, time: time) }

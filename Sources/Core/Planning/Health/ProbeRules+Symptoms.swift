@@ -103,12 +103,13 @@ extension ProbeRules {
                         + "to offer the address to another machine: \(restartAddressUnit(on: holder))")
             ]
         }
-        return [
-            Problem(
-                cluster, "the API runs, but doesn't answer at \(url), the address in kubeconfigs: \(failure)",
-                "make that address lead to port \(NodePorts.api) of the control plane; "
-                    + "if you have just changed it in the spec, run: slipway update cluster \(state.name) --yes")
-        ]
+        let update = "slipway update cluster \(state.name) --yes"
+        let remedy: String =
+            state.desired.spec.cloud.provider.traits.hasFloatingAddress
+            ? "move it to a working control plane machine: \(update); if that changes nothing, check that its server lists it in ip address"
+            : "make that address lead to port \(NodePorts.api) of the control plane; "
+                + "if you have just changed it in the spec, run: \(update)"
+        return [Problem(cluster, "the API runs, but doesn't answer at \(url), the address in kubeconfigs: \(failure)", remedy)]
     }
 }
 

@@ -26,7 +26,7 @@ public struct TemplateNode: Sendable, Equatable {
         }
         capacity = quantities(type.resources)
         allocatable = quantities(type.allocatable(.worker, sharesHost: spec.cloud.provider.traits.sharesHost))
-        guard let gibibytes = spec.template(of: pool.name)?.volumeSize else { return }
+        guard let gibibytes = spec.template(of: pool.name)?.volumeSize, gibibytes > 0 else { return }
         capacity["ephemeral-storage"] = "\(gibibytes)Gi"
         // Underestimate, or a pod that only fits the template would trigger machines that it can't use.
         allocatable["ephemeral-storage"] = "\(gibibytes * 4 / 5)Gi"

@@ -21,6 +21,7 @@ extension CloudProvider {
         switch self {
         case .local, .simulated, .simulatedHosts: return LocalFormat()
         case .aws: return AWSFormat()
+        case .hetzner: return HetznerFormat()
         case .hosts: return HostsFormat()
         }
     }

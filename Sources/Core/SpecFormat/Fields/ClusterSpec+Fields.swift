@@ -127,7 +127,8 @@ extension PoolSpec {
             "On AWS: spot instances, which are cheaper, but which AWS can reclaim. Default: \(SpecDefaults.spot)."),
         SpecField(
             "otherInstanceTypes", \.otherInstanceTypes, .lines,
-            "A fallback type for a spot pool, used when AWS has none of the earlier types. Must have instanceType's architecture."),
+            "A fallback type for a spot pool or on Hetzner, used when the earlier ones are sold out. Must have instanceType's architecture."
+        ),
         SpecField(
             "onDemandFallback", \.onDemandFallback, .flag,
             "Whether a spot pool gets on-demand instances when no zone has spot capacity, until the next rolling update. Default: false."),

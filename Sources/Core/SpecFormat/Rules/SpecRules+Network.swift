@@ -71,7 +71,7 @@ extension SpecRules {
     }
 
     /// The peak number of machines, when all pools are rolled at once.
-    private var peakMachineCount: Int {
+    var peakMachineCount: Int {
         let bastions = spec.hasBastion ? 2 : 0
         let controlPlane = Self.bounded(spec.controlPlane.count) + 1 + bastions
         return spec.pools.reduce(controlPlane) { sum, pool in

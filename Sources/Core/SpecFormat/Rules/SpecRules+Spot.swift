@@ -29,7 +29,7 @@ extension SpecRules {
     private mutating func checkOtherTypes(of pool: PoolSpec, at path: FieldPath) {
         guard let others = pool.otherInstanceTypes, !others.isEmpty else { return }
         let list = path.field("otherInstanceTypes")
-        guard pool.spot else {
+        guard pool.spot || cloud.sellsOutOnDemand else {
             error(list, "only a spot pool has several instance types", "spot: true, or leave them out", related: [path.field("spot")])
             return
         }

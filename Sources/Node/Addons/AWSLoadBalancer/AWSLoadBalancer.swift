@@ -21,31 +21,9 @@ struct AWSLoadBalancerManifests {
     private static let name = "cloud-controller-manager"
     private static let port = 10258
 
-    private var access: String {
-        ServiceAccountManifests.text(
-            Self.name, role: "slipway:\(Self.name)",
-            clusterRules: """
-                - {apiGroups: [""], resources: [nodes], verbs: [get, list, watch, patch, update, delete]}
-                - {apiGroups: [""], resources: [nodes/status], verbs: [patch]}
-                - {apiGroups: [""], resources: [services], verbs: [get, list, watch, patch, update]}
-                - {apiGroups: [""], resources: [services/status], verbs: [patch, update]}
-                - {apiGroups: [""], resources: [events], verbs: [create, patch, update]}
-                """,
-            namespaceRules: """
-                - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
-                - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [\(Self.name)], verbs: [get, update]}
-                """)
-    }
-
     var text: String {
         let name = Self.name
-        return access + """
-            ---
-            apiVersion: rbac.authorization.k8s.io/v1
-            kind: RoleBinding
-            metadata: {name: "slipway:\(name)-authentication", namespace: kube-system}
-            roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: extension-apiserver-authentication-reader}
-            subjects: [{kind: ServiceAccount, name: \(name), namespace: kube-system}]
+        return CloudControllerAccess.text(for: name) + """
             ---
             apiVersion: v1
             kind: ConfigMap

@@ -11,7 +11,7 @@ extension Addon {
 struct AWSSnapshotManifests {
     private static let controller = ContainerImage("sig-storage/snapshot-controller", tag: "v8.6.0")
     private static let snapshotter = ContainerImage("sig-storage/csi-snapshotter", tag: "v8.6.0")
-    static let images = [controller, snapshotter] + [AWSStorageManifests.Program.driver, .probe].map(\.image)
+    static let images = [controller, snapshotter, AWSStorageManifests.image, CSISidecar.probe.image]
 
     private static let name = "ebs-csi-snapshots"
     /// Disables volume group snapshots, whose CRDs aren't installed.
@@ -23,12 +23,12 @@ struct AWSSnapshotManifests {
 
     var text: String {
         let programs = [
-            AWSStorageManifests.container("controller", Self.controller, ["--leader-election", Self.oneByOne]),
-            AWSStorageManifests.container(
+            CSISidecar.container("controller", Self.controller, ["--leader-election", Self.oneByOne]),
+            CSISidecar.container(
                 "snapshotter", Self.snapshotter,
                 ["--csi-address=/csi/csi.sock", "--leader-election", "--extra-create-metadata", Self.oneByOne]),
         ]
-        let account = AWSStorageManifests.account(Self.name, rules: Self.rights)
+        let account = CSISidecar.account(Self.name, rules: Self.rights)
         let controllers = AWSStorageManifests(input).controllers(Self.name, programs, probePort: 9809)
         return (kinds + [account, access, controllers]).joined(separator: "---\n")
     }

@@ -2,19 +2,7 @@ import ClusterModel
 
 /// The controller and the node plugin, both as DaemonSets so that drains skip them. Only one controller is active at a time.
 struct AWSStorageManifests {
-    enum Program: String, CaseIterable {
-        case driver = "provider-aws/aws-ebs-csi-driver:v1.64.0"
-        case provisioner = "sig-storage/csi-provisioner:v6.3.0"
-        case attacher = "sig-storage/csi-attacher:v4.12.0"
-        case resizer = "sig-storage/csi-resizer:v2.2.1"
-        case registrar = "sig-storage/csi-node-driver-registrar:v2.17.0"
-        case probe = "sig-storage/livenessprobe:v2.19.0"
-
-        var image: ContainerImage {
-            let parts = rawValue.split(separator: ":").map(String.init)
-            return ContainerImage(parts[0], tag: parts[1])
-        }
-    }
+    static let image = ContainerImage("provider-aws/aws-ebs-csi-driver", tag: "v1.64.0")
 
     private let input: AddonInput
 
@@ -33,47 +21,9 @@ struct AWSStorageManifests {
 
     private var keyParameter: String { input.volumeKey.map { ", kmsKeyId: \"\($0)\"" } ?? "" }
 
-    /// Whether VolumeAttributesClass is served (since 1.34). On older releases the controllers would wait for it forever.
-    private var hasAttributes: Bool { input.version.minor >= 34 }
-
-    private func helper(_ name: String, _ program: Program, _ arguments: [String]) -> String {
-        Self.container(name, program.image, ["--csi-address=/csi/csi.sock"] + arguments)
-    }
-
-    static func container(_ name: String, _ image: ContainerImage, _ arguments: [String]) -> String {
-        let arguments = arguments.map { "\"\($0)\"" }.joined(separator: ", ")
-        return "{name: \(name), image: \"\(image)\", imagePullPolicy: IfNotPresent, args: [\(arguments)], "
-            + "resources: {requests: {cpu: 10m, memory: 32Mi}}, volumeMounts: [{name: socket, mountPath: /csi}], "
-            + "securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true}}"
-    }
-
-    private var provisioner: String {
-        let features = "--feature-gates=Topology=true" + (hasAttributes ? "" : ",VolumeAttributesClass=false")
-        return helper(
-            "provisioner", .provisioner,
-            ["--timeout=60s", "--leader-election", "--extra-create-metadata", "--default-fstype=ext4", features])
-    }
-
-    private var resizer: String {
-        helper(
-            "resizer", .resizer,
-            ["--timeout=60s", "--leader-election", "--handle-volume-inuse-error=false"]
-                + (hasAttributes ? [] : ["--feature-gates=VolumeAttributesClass=false"]))
-    }
-
     var text: String {
-        let helpers = [provisioner, helper("attacher", .attacher, ["--timeout=6m", "--leader-election"]), resizer]
-        let rights = """
-            - {apiGroups: [""], resources: [nodes, pods], verbs: [get, list, watch]}
-            - {apiGroups: [""], resources: [persistentvolumes], verbs: [get, list, watch, create, patch, delete]}
-            - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get, list, watch, update]}
-            - {apiGroups: [""], resources: [persistentvolumeclaims/status], verbs: [patch]}
-            - {apiGroups: [""], resources: [events], verbs: [list, watch, create, update, patch]}
-            - {apiGroups: [storage.k8s.io], resources: [csinodes, storageclasses, volumeattributesclasses], verbs: [get, list, watch]}
-            - {apiGroups: [storage.k8s.io], resources: [volumeattachments], verbs: [get, list, watch, patch]}
-            - {apiGroups: [storage.k8s.io], resources: [volumeattachments/status], verbs: [patch]}
-            """
-        return [Self.account(Self.controller, rules: rights), access, controllers(Self.controller, helpers, probePort: 9808), nodes]
+        let account = CSISidecar.account(Self.controller, rules: CSISidecar.controllerRules)
+        return [account, access, controllers(Self.controller, CSISidecar.controllers(for: input.version), probePort: 9808), nodes]
             .joined(separator: "---\n")
     }
 
@@ -108,14 +58,6 @@ struct AWSStorageManifests {
                 """)
     }
 
-    /// Returns the service account and RBAC objects of a controller, including access to leases for leader election.
-    /// - Parameter rules: The RBAC rules as YAML, one per line.
-    static func account(_ name: String, rules: String) -> String {
-        ServiceAccountManifests.text(
-            name, role: "slipway:\(name)", clusterRules: rules,
-            namespaceRules: "- {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, list, watch, create, update, delete]}")
-    }
-
     /// Returns a control plane DaemonSet with the driver, which calls AWS, and the sidecars that watch the Kubernetes API for it.
     func controllers(_ name: String, _ programs: [String], probePort: Int) -> String {
         """
@@ -138,7 +80,7 @@ struct AWSStorageManifests {
               securityContext: {runAsNonRoot: true, runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000}
               containers:
                 - name: driver
-                  image: \(Program.driver.image)
+                  image: \(Self.image)
                   imagePullPolicy: IfNotPresent
                   args:
                     - controller
@@ -153,7 +95,7 @@ struct AWSStorageManifests {
                     timeoutSeconds: 60
                   securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true}
                   volumeMounts: [{name: socket, mountPath: /csi}]
-                - \((programs + [helper("probe", .probe, ["--http-endpoint=127.0.0.1:\(probePort)"])]).joined(separator: "\n        - "))
+                - \((programs + [CSISidecar.probe.container(["--http-endpoint=127.0.0.1:\(probePort)"])]).joined(separator: "\n        - "))
               volumes: [{name: socket, emptyDir: {}}]
 
         """
@@ -176,7 +118,7 @@ struct AWSStorageManifests {
               tolerations: [{operator: Exists}]
               containers:
                 - name: driver
-                  image: \(Program.driver.image)
+                  image: \(Self.image)
                   imagePullPolicy: IfNotPresent
                   args:
                     - node
@@ -195,7 +137,7 @@ struct AWSStorageManifests {
                     - {name: socket, mountPath: /csi}
                     - {name: devices, mountPath: /dev}
                 - name: registrar
-                  image: \(Program.registrar.image)
+                  image: \(CSISidecar.registrar.image)
                   imagePullPolicy: IfNotPresent
                   args: [--csi-address=/csi/csi.sock, --kubelet-registration-path=\(Self.plugin)/csi.sock]
                   resources: {requests: {cpu: 10m, memory: 32Mi}}
@@ -203,7 +145,7 @@ struct AWSStorageManifests {
                   volumeMounts:
                     - {name: socket, mountPath: /csi}
                     - {name: registration, mountPath: /registration}
-                - \(helper("probe", .probe, []))
+                - \(CSISidecar.probe.container([]))
               volumes:
                 - {name: kubelet, hostPath: {path: /var/lib/kubelet, type: Directory}}
                 - {name: socket, hostPath: {path: \(Self.plugin), type: DirectoryOrCreate}}

@@ -9,7 +9,7 @@ extension ClusterSpec {
     /// would restart the controllers whenever etcd is slow.
     var shortensNodeGracePeriod: Bool {
         // Behind a cloud's load balancer, a healthy kubelet may need 45 seconds to notice that its API server is gone.
-        let failsOverQuickly = cloud.provider.traits.sharesAPIAddress || cloud.provider.traits.usesExistingHosts
+        let failsOverQuickly = cloud.provider.traits.sharesAPIAddress || cloud.provider.traits.proxiesAPILocally
         // Kubelet renews its lease after a quarter of the duration, so a longer lease means fewer heartbeats.
         let resolved = resolvingNodeDefaults
         let setsNodeLease = ([resolved.controlPlane.kubelet] + resolved.pools.map(\.kubelet)).contains {

@@ -21,6 +21,12 @@ enum NodeKeeper {
         """
 }
 
+/// The cloud's API token on a control plane machine that runs a keeper.
+public enum KeeperToken {
+    /// An environment file that only root can read. It isn't node content, so no digest depends on it, and it goes with the keeper.
+    public static let path = "\(NodeKeeper.folder)/token"
+}
+
 extension NodeRenderer {
     mutating func addKeeper(_ keeper: KeeperSpec) throws {
         var variables: [(String, String)] = [("HOME", NodeKeeper.home), ("SLIPWAY_CACHE", "\(NodeKeeper.folder)/cache")]
@@ -43,8 +49,9 @@ extension NodeRenderer {
         command.flag("sockets", "/run/slipway/keeper")
         command.flag("output", "json")
         if let region = input.region { variables.append(("AWS_REGION", region)) }
+        let token = input.provider.traits.credentialVariables.isEmpty ? "" : "\nEnvironmentFile=-\(KeeperToken.path)"
         let values: [String: String] = [
-            "command": command.text, "environment": environment(variables), "own": "\(NodeKeeper.home)/environment",
+            "command": command.text, "environment": environment(variables) + token, "own": "\(NodeKeeper.home)/environment",
         ]
         let unit = withProxy(try unitText(NodeTemplates.keeperUnit, values: values))
         addConfiguration(NodePaths.unit(NodeKeeper.unit), unit, part: .pool, effect: .nothing)

@@ -40,8 +40,8 @@ extension NodeRenderer {
     /// The API address that the network gate probes from the pod range.
     private var gateTarget: (host: String, port: Int) {
         if isControlPlane { return (input.late.address, NodePorts.api) }
-        // A worker on a host reaches the API over loopback, which packets from the pod range can't, so probe the Service instead.
-        if input.provider.traits.usesExistingHosts { return (input.network.apiServiceAddress.description, 443) }
+        // Packets from the pod range can't reach a worker's proxy on the loopback address, so probe the Service instead.
+        if input.provider.traits.proxiesAPILocally { return (input.network.apiServiceAddress.description, 443) }
         return (input.late.apiAddress, NodePorts.api)
     }
 

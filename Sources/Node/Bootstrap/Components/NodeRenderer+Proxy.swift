@@ -8,8 +8,8 @@ extension NodeRenderer {
         let certificate = "\(NodePaths.pki)/kube-proxy"
         let request = CertificateRequest(name: "kube-proxy", authority: .kubernetes, commonName: "system:kube-proxy", usages: [.client])
         guard input.network.runsKubeProxy else {
-            // On hosts, a worker's API proxy checks the API servers with this certificate. It reads the files for each connection.
-            if input.provider.traits.usesExistingHosts, !isControlPlane { try addCertificate(certificate, request, users: []) }
+            // A worker's API proxy checks the API servers with this certificate. It reads the files for each connection.
+            if input.provider.traits.proxiesAPILocally, !isControlPlane { try addCertificate(certificate, request, users: []) }
             return
         }
         try addCertificate(certificate, request, users: [.proxy])

@@ -95,5 +95,5 @@ extension CloudTraits {
         sharesHost: false, alwaysHasEgress: true, usesExistingHosts: true, hasSpotInstances: false,
         machinesHaveRoles: false, isCheckedInPreview: false, buildsImageInPreflight: false, cloudController: nil,
         accessWarning: "the hosts' own firewalls decide who reaches them: these ranges have no effect",
-        changesNetworkPart: { _, desired, _ in desired != nil }, title: "your own hosts")
+        changesNetworkPart: { _, desired, _ in desired != nil }, title: "your own hosts", proxiesAPILocally: true)
 }

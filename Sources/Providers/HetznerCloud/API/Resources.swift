@@ -1,0 +1,244 @@
+import ClusterModel
+
+/// A kind of object in Hetzner's API.
+protocol Resource: Decodable, Sendable {
+    /// The key of one object in a response. With an `s`, it is the key of a list, and the list's path.
+    static var key: String { get }
+    var id: Int { get }
+}
+
+extension Resource {
+    static var collection: String { "/\(key)s" }
+    var path: String { "\(Self.collection)/\(id)" }
+}
+
+/// A resource with labels, and a name that is unique among its kind in the project.
+protocol LabeledResource: Resource {
+    var name: String { get }
+    var labels: [String: String] { get }
+}
+
+extension LabeledResource {
+    var tags: [String: String] { Labels.decode(labels) }
+    func belongs(to cluster: ClusterIdentity) -> Bool { tags[Tag.clusterUID] == cluster.uid }
+}
+
+/// The objects of Hetzner's API, with only the fields that Slipway reads.
+enum Hetzner {
+    struct Reference: Decodable, Sendable { var id: Int }
+    struct Named: Decodable, Sendable { var name: String }
+
+    struct Problem: Decodable, Sendable {
+        var code: String
+        var message: String
+    }
+
+    /// A change that Hetzner has accepted and carries out in the background.
+    struct Action: Resource {
+        static let key = "action"
+        var id: Int
+        var command: String
+        var status: String
+        var error: Problem?
+
+        var isRunning: Bool { status == "running" }
+    }
+
+    struct Location: Resource {
+        static let key = "location"
+        var id: Int
+        var name: String
+        var networkZone: String
+
+        enum CodingKeys: String, CodingKey {
+            case id, name
+            case networkZone = "network_zone"
+        }
+    }
+
+    struct ServerType: Resource {
+        struct Offer: Decodable, Sendable {
+            var name: String
+            var available: Bool?
+        }
+
+        static let key = "server_type"
+        var id: Int
+        var name: String
+        var cores: Int
+        /// In GB, by which Hetzner means GiB.
+        var memory: Double
+        var architecture: String
+        var locations: [Offer]
+
+        func isAvailable(in location: String) -> Bool { locations.contains { $0.name == location && $0.available != false } }
+    }
+
+    struct Image: Resource {
+        static let key = "image"
+        var id: Int
+        var architecture: String
+    }
+
+    struct Server: LabeledResource {
+        struct PublicAddress: Decodable, Sendable { var ip: IPv4Address }
+
+        struct PublicNet: Decodable, Sendable {
+            var ipv4: PublicAddress?
+            var firewalls: [Reference]?
+            var floatingIPs: [Int]
+
+            enum CodingKeys: String, CodingKey {
+                case ipv4, firewalls
+                case floatingIPs = "floating_ips"
+            }
+        }
+
+        struct PrivateNet: Decodable, Sendable {
+            var network: Int
+            var ip: IPv4Address?
+        }
+
+        static let key = "server"
+        var id: Int
+        var name: String
+        var labels: [String: String]
+        var status: String
+        var location: Named
+        var type: Named
+        var publicNet: PublicNet
+        var privateNets: [PrivateNet]
+
+        enum CodingKeys: String, CodingKey {
+            case id, name, labels, status, location
+            case type = "server_type"
+            case publicNet = "public_net"
+            case privateNets = "private_net"
+        }
+    }
+
+    struct Route: Decodable, Sendable, Equatable {
+        var destination: String
+        var gateway: String
+
+        var json: JSONValue { ["destination": .string(destination), "gateway": .string(gateway)] }
+    }
+
+    struct Network: LabeledResource {
+        struct Subnet: Decodable, Sendable {
+            var range: IPv4CIDR?
+            var gateway: IPv4Address
+
+            enum CodingKeys: String, CodingKey {
+                case gateway
+                case range = "ip_range"
+            }
+        }
+
+        static let key = "network"
+        var id: Int
+        var name: String
+        var labels: [String: String]
+        var range: IPv4CIDR
+        var subnets: [Subnet]
+        var routes: [Route]
+        var servers: [Int]
+        var loadBalancers: [Int]?
+
+        enum CodingKeys: String, CodingKey {
+            case id, name, labels, subnets, routes, servers
+            case range = "ip_range"
+            case loadBalancers = "load_balancers"
+        }
+    }
+
+    /// A server or load balancer in a network. `id` is that resource's own.
+    struct Member: Resource {
+        static let key = "member"
+        var id: Int
+        var type: String
+        var ip: IPv4Address?
+        var status: String
+    }
+
+    struct Firewall: LabeledResource {
+        static let key = "firewall"
+        var id: Int
+        var name: String
+        /// The API's schema doesn't promise labels for a firewall.
+        var optionalLabels: [String: String]?
+        /// The rules stay unparsed, so that those of others can be written back unchanged.
+        var rules: [JSONValue]
+
+        var labels: [String: String] { optionalLabels ?? [:] }
+
+        enum CodingKeys: String, CodingKey {
+            case id, name, rules
+            case optionalLabels = "labels"
+        }
+    }
+
+    struct FloatingIP: LabeledResource {
+        static let key = "floating_ip"
+        var id: Int
+        var name: String
+        var labels: [String: String]
+        var ip: String
+        var server: Int?
+    }
+
+    struct PlacementGroup: LabeledResource {
+        static let key = "placement_group"
+        var id: Int
+        var name: String
+        var labels: [String: String]
+    }
+
+    struct SSHKey: LabeledResource {
+        static let key = "ssh_key"
+        var id: Int
+        var name: String
+        var labels: [String: String]
+    }
+
+    struct LoadBalancer: LabeledResource {
+        static let key = "load_balancer"
+        var id: Int
+        var name: String
+        var labels: [String: String]
+    }
+
+    struct Volume: LabeledResource {
+        static let key = "volume"
+        var id: Int
+        var name: String
+        var labels: [String: String]
+        var size: Double
+        var server: Int?
+    }
+}
+
+/// The body of a successful response: one object or a page of them, and the actions that the request has started.
+struct Envelope<Item: Resource>: Decodable, Sendable {
+    var items: [Item] = []
+    var actions: [Hetzner.Action] = []
+    var nextPage: Int?
+
+    private struct Key: CodingKey {
+        var stringValue: String
+        var intValue: Int? { nil }
+
+        init(_ name: String) { stringValue = name }
+        init?(stringValue: String) { self.stringValue = stringValue }
+        init?(intValue: Int) { nil }
+    }
+
+    init(from decoder: any Decoder) throws {
+        let fields = try decoder.container(keyedBy: Key.self)
+        items = try fields.decodeIfPresent([Item].self, forKey: Key(Item.key + "s")) ?? []
+        if let item = try fields.decodeIfPresent(Item.self, forKey: Key(Item.key)) { items.append(item) }
+        if let action = try fields.decodeIfPresent(Hetzner.Action.self, forKey: Key("action")) { actions.append(action) }
+        for name in ["actions", "next_actions"] { actions += try fields.decodeIfPresent([Hetzner.Action].self, forKey: Key(name)) ?? [] }
+        nextPage = try fields.decodeIfPresent(JSONValue.self, forKey: Key("meta"))?["pagination"]?["next_page"]?.number
+    }
+}

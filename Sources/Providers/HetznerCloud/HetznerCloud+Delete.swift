@@ -1,0 +1,134 @@
+public import ClusterModel
+import Synchronization
+
+extension HetznerCloud {
+    /// The servers and load balancers that are attached to a cluster's network.
+    private struct Attachments {
+        /// The load balancers of the cluster's Services. The cloud controller gives them no label that names the cluster.
+        var loadBalancers: [Hetzner.LoadBalancer] = []
+        /// Descriptions of everything that isn't the cluster's.
+        var foreign: [String] = []
+    }
+
+    private func attachments(_ inventory: Inventory) async throws -> Attachments {
+        var found = Attachments()
+        for id in inventory.network?.loadBalancers ?? [] {
+            guard let balancer = try await api.find(Hetzner.LoadBalancer.self, id: id) else { continue }
+            if balancer.labels["hcloud-ccm/service-uid"] != nil {
+                found.loadBalancers.append(balancer)
+            } else {
+                found.foreign.append("load balancer \(balancer.name)")
+            }
+        }
+        for id in Set(inventory.network?.servers ?? []).subtracting(inventory.servers.map(\.id)).sorted() {
+            if let server = try await api.find(Hetzner.Server.self, id: id) { found.foreign.append("server \(server.name)") }
+        }
+        return found
+    }
+
+    public func warnings(onDeleting cluster: ClusterIdentity) async throws -> [String] {
+        try await at(Address(.network, cluster.name), doing: "looking for what was created for the cluster") {
+            () async throws -> [String] in
+            let found = try await attachments(try await inventory(cluster))
+            var warnings: [String] = []
+            if !found.loadBalancers.isEmpty {
+                let names = found.loadBalancers.map(\.name).joined(separator: ", ")
+                warnings.append("these load balancers were created for the cluster's Services, and will be deleted with it: \(names)")
+            }
+            if !found.foreign.isEmpty {
+                warnings.append("the network is kept until you detach what isn't the cluster's: \(found.foreign.joined(separator: ", "))")
+            }
+            return warnings
+        }
+    }
+
+    public func deleteNetwork(_ cluster: ClusterIdentity) async throws {
+        let doing = "deleting the network"
+        try await changing(Address(.network, cluster.name), doing: doing) { () async throws -> Void in
+            let inventory = try await self.inventory(cluster)
+            // Hetzner would delete the network anyway, and silently detach everything.
+            let living = inventory.servers.filter { $0.machineStatus != .terminated }.map(\.name).sorted()
+            guard living.isEmpty else {
+                throw SlipwayError(
+                    .refused, doing: doing, cause: "the network still has \(living.joined(separator: ", "))",
+                    hint: "run the same command again, which deletes the cluster's machines first")
+            }
+            let attached = try await attachments(inventory)
+            try await attached.loadBalancers.concurrentForEach { try await self.delete($0) }
+            try await deleteParts(of: cluster, inventory)
+            guard attached.foreign.isEmpty else {
+                throw SlipwayError(
+                    .refused, doing: doing, cause: "the network still has \(attached.foreign.joined(separator: ", "))",
+                    hint: "Slipway didn't create them: detach them in Hetzner Console, and run the same command again")
+            }
+            // The network goes last, because a rerun finds the cluster and its load balancers through it.
+            if let network = inventory.network { try await delete(network) }
+            known.withLock { $0 = Cache(changes: $0.changes, machineChanges: $0.machineChanges) }
+        }
+    }
+
+    private func deleteParts(of cluster: ClusterIdentity, _ inventory: Inventory) async throws {
+        if let floatingIP = inventory.floatingIP {
+            if let holder = floatingIP.server {
+                guard inventory.servers.contains(where: { $0.id == holder }) else {
+                    throw SlipwayError(
+                        .refused, doing: "deleting the floating IP \(floatingIP.ip)",
+                        cause: "it is assigned to the server with ID \(holder), which isn't the cluster's",
+                        hint: "unassign it in Hetzner Console, or keep it by taking its \(Tag.clusterUID) label off, and run this again")
+                }
+                try await perform("unassign", on: floatingIP, unless: { $0.server == nil })
+            }
+            try await delete(floatingIP)
+        }
+        if let firewall = inventory.firewall { try await deleteOnceUnused(firewall) }
+        try await api.list(Hetzner.PlacementGroup.self, of: cluster).concurrentForEach { try await self.deleteOnceUnused($0) }
+        try await api.list(Hetzner.SSHKey.self, of: cluster).concurrentForEach { try await self.delete($0) }
+    }
+
+    /// Deletes a resource that a deleted server may still refer to for a moment.
+    private func deleteOnceUnused<Item: LabeledResource>(_ item: Item) async throws {
+        let isGone = try await context.poll(every: .seconds(5), for: .seconds(60), acts: true) { () async throws -> Bool? in
+            do {
+                try await self.delete(item)
+                return true
+            } catch let error as HetznerError where error.code == "resource_in_use" {
+                return nil
+            }
+        }
+        guard isGone == nil else { return }
+        throw SlipwayError(
+            .refused, doing: "deleting the \(Item.key) \(item.name)", cause: "it is in use by something that isn't the cluster's",
+            hint: "take it off that resource in Hetzner Console, and run the same command again")
+    }
+
+    // MARK: Volumes
+
+    /// The CSI driver labels its volumes with the cluster's uid, and with their claim.
+    public func volumes(_ cluster: ClusterIdentity) async throws -> [VolumeRecord] {
+        try await at(Address(.cluster, cluster.name), doing: "looking for its volumes") { () async throws -> [VolumeRecord] in
+            try await api.list(Hetzner.Volume.self, of: cluster).map { volume -> VolumeRecord in
+                let claim = [volume.labels["pvc-namespace"], volume.labels["pvc-name"]].compactMap { $0 }.joined(separator: "/")
+                return VolumeRecord(id: "\(volume.id)", gibibytes: Int(volume.size), claim: claim.isEmpty ? nil : claim, isOwned: true)
+            }
+        }
+    }
+
+    public func deleteVolume(_ cluster: ClusterIdentity, id: String) async throws {
+        let doing = "deleting the volume"
+        try await changing(Address(.volume, id), doing: doing) { () async throws -> Void in
+            guard let number = Int(id), let volume = try await api.find(Hetzner.Volume.self, id: number) else { return }
+            guard volume.belongs(to: cluster) else {
+                throw SlipwayError(
+                    .refused, doing: doing, cause: "the volume is not labeled with the cluster's uid, \(cluster.uid)",
+                    hint: "the volume is left alone; to see who owns it: hcloud volume describe \(number)")
+            }
+            // Deleting a server detaches its volumes, and the cluster's servers are deleted by now.
+            if let server = volume.server {
+                throw SlipwayError(
+                    .refused, doing: doing, cause: "the volume is attached to the server with ID \(server)",
+                    hint: "if its data isn't needed there, detach it in Hetzner Console, and run the same command again")
+            }
+            try await delete(volume)
+        }
+    }
+}

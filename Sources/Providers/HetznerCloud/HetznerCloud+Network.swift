@@ -1,0 +1,125 @@
+public import ClusterModel
+import Synchronization
+
+extension HetznerCloud {
+    public func ensureNetwork(_ request: NetworkRequest) async throws -> NetworkRecord {
+        let cluster = request.cluster
+        return try await changing(Address(.network, cluster.name), doing: "creating the network") { () async throws -> NetworkRecord in
+            var inventory = try await self.inventory(cluster)
+            if let spec = request.spec {
+                // The network comes first, because a cluster without one can't be found by its labels.
+                if inventory.network == nil { inventory.network = try await createNetwork(request, spec: spec, inventory) }
+                let found = inventory
+                try await withChildTasks { tasks in
+                    let firewall = tasks.start { try await self.ensureFirewall(cluster, access: spec.access, found) }
+                    let floatingIP = tasks.start { try await self.ensureFloatingIP(cluster, spec: spec, found) }
+                    inventory.firewall = try await firewall.value
+                    inventory.floatingIP = try await floatingIP.value
+                }
+                let complete = inventory
+                known.withLock { $0.inventories[cluster.uid] = complete }
+            }
+            guard let record = inventory.record else { throw Self.missing("network", of: cluster) }
+            return record
+        }
+    }
+
+    private func createNetwork(_ request: NetworkRequest, spec: ClusterSpec, _ found: Inventory) async throws -> Hetzner.Network {
+        let cluster = request.cluster
+        guard found.servers.isEmpty else {
+            // In a new network the servers would get other addresses than their certificates and etcd have.
+            throw SlipwayError(
+                .refused, doing: "creating the network", cause: "the cluster has servers, but no network is labeled with its uid",
+                hint: "if the network still exists, give it the label \(Tag.clusterUID)=\(cluster.uid); otherwise the cluster is lost")
+        }
+        let settings = HetznerCloudSpec(cidr: request.cidr ?? spec.cloud.hetzner?.cidr ?? HetznerCloudSpec.defaultCIDR)
+        let locations = try await api.list(Hetzner.Location.self)
+        guard let zone = locations.first(where: { $0.name == spec.controlPlane.zones.first })?.networkZone else {
+            throw SlipwayError(
+                .refused, doing: "creating the network", cause: "Hetzner has no location \(spec.controlPlane.zones.first ?? "")",
+                hint: "choose among \(locations.map(\.name).joined(separator: ", "))")
+        }
+        let subnet: JSONValue = ["type": "cloud", "ip_range": .string("\(settings.cidr)"), "network_zone": .string(zone)]
+        let fields: JSONValue = ["ip_range": .string("\(settings.networkRange(pods: request.podCIDR))"), "subnets": [subnet]]
+        let name = HetznerCloudSpec.resourceName(cluster)
+        return try await create(Hetzner.Network.self, named: name, of: cluster, tags: request.tags, fields).item
+    }
+
+    /// Gives the firewall Slipway's rules, keeps the user's, and applies it to every server.
+    private func ensureFirewall(_ cluster: ClusterIdentity, access: AccessSpec, _ found: Inventory) async throws -> Hetzner.Firewall {
+        let wanted = HetznerFirewallRule.all(for: access)
+        var firewall: Hetzner.Firewall
+        if let existing = found.firewall {
+            firewall = existing
+        } else {
+            let fields: JSONValue = ["rules": .array(wanted.map(\.json))]
+            let created = try await create(Hetzner.Firewall.self, named: HetznerCloudSpec.resourceName(cluster), of: cluster, fields)
+            try await actions.wait(for: created.actions ?? [])
+            firewall = created.item
+        }
+        if firewall.rules.compactMap(HetznerFirewallRule.init(json:)) != wanted {
+            // Responses have null for a field that requests leave out.
+            let others = firewall.rules.filter { HetznerFirewallRule(json: $0) == nil }
+            firewall.rules = wanted.map(\.json) + others.map { JSONValue.object($0.members.filter { $0.value != JSONValue.null }) }
+            try await perform("set_rules", on: firewall, ["rules": .array(firewall.rules)])
+        }
+        let exposed: [JSONValue] = found.exposedServers.map { ["type": "server", "server": ["id": .int($0.id)]] }
+        if !exposed.isEmpty { try await perform("apply_to_resources", on: firewall, ["apply_to": .array(exposed)]) }
+        return firewall
+    }
+
+    public func tagNetwork(_ cluster: ClusterIdentity, tags: [String: String]) async throws {
+        try await changing(Address(.network, cluster.name), doing: "labeling the network") {
+            try await networkChanges.runUnlessCancelled { () async throws -> Void in
+                // Each new machine of a pool brings the pool's high-water mark, which has often not moved since the previous one.
+                let written = self.known.withLock { $0.writtenTags[cluster.uid] ?? [:] }
+                guard !tags.allSatisfy({ $0.key.hasPrefix(Tag.highWaterPrefix) && written[$0.key] == $0.value }) else { return }
+                try await self.tag(try await self.currentNetwork(cluster), with: tags, of: cluster)
+                self.known.withLock { $0.writtenTags[cluster.uid] = written.merging(tags) { $1 } }
+            }
+        }
+    }
+
+    private func currentNetwork(_ cluster: ClusterIdentity) async throws -> Hetzner.Network {
+        guard let network = try await api.list(Hetzner.Network.self, of: cluster).first else { throw Self.missing("network", of: cluster) }
+        return network
+    }
+
+    // MARK: Routes
+
+    public func setRoute(_ cluster: ClusterIdentity, podCIDR: IPv4CIDR, machine: String) async throws {
+        try await changing(Address(.route, machine), doing: "setting the route of \(podCIDR)") {
+            let gateway = try await locate(machine, of: cluster).address
+            let route = Hetzner.Route(destination: "\(podCIDR)", gateway: "\(gateway)")
+            let network = try await part("network", of: cluster) { $0.network }
+            try await networkChanges.runUnlessCancelled { () async throws -> Void in
+                do {
+                    try await self.add(route, to: network)
+                } catch let error as HetznerError {
+                    // Hetzner doesn't replace the route of the range's previous owner.
+                    let routes = try await self.currentNetwork(cluster).routes
+                    guard let old = routes.first(where: { $0.destination == route.destination }) else { throw error }
+                    try await self.remove(old, from: network)
+                    try await self.add(route, to: network)
+                }
+            }
+        }
+    }
+
+    public func deleteRoute(_ cluster: ClusterIdentity, podCIDR: IPv4CIDR) async throws {
+        try await changing(Address(.network, cluster.name), doing: "removing the route of \(podCIDR)") {
+            try await networkChanges.runUnlessCancelled { () async throws -> Void in
+                guard let network = try await self.api.list(Hetzner.Network.self, of: cluster).first else { return }
+                for route in network.routes where route.destination == "\(podCIDR)" { try await self.remove(route, from: network) }
+            }
+        }
+    }
+
+    private func add(_ route: Hetzner.Route, to network: Hetzner.Network) async throws {
+        try await perform("add_route", on: network, route.json, unless: { $0.routes.contains(route) })
+    }
+
+    private func remove(_ route: Hetzner.Route, from network: Hetzner.Network) async throws {
+        try await perform("delete_route", on: network, route.json, unless: { !$0.routes.contains(route) })
+    }
+}

@@ -1,0 +1,36 @@
+import ClusterModel
+import TestSupport
+import Testing
+
+@testable import HetznerCloud
+
+struct PreflightTests {
+    @Test func `Preflight names everything that Hetzner doesn't offer`() async throws {
+        let project = try await Project()
+        try await project.cloud.preflight(Project.spec())
+        let cases: [(spec: Cluster, problem: String)] = [
+            (Project.spec { $0.pools[0].zones = ["fsn9"] }, "there is no location fsn9"),
+            (Project.spec { $0.pools[0].zones = ["ash"] }, "must be in one network zone"),
+            (Project.spec { $0.controlPlane.instanceType = "cx22" }, "there is no server type cx22"),
+            (Project.spec { $0.pools[0].otherInstanceTypes = ["cax11"] }, "pool 'nodes' needs types of one architecture"),
+            (Project.spec { $0.cloud.hetzner?.image = "debian-3" }, "no image debian-3 for x86"),
+            // This image is for Arm.
+            (Project.spec { $0.cloud.hetzner?.image = "1001" }, "no image 1001 for x86"),
+        ]
+        for (spec, problem) in cases {
+            let error = try await failure { try await project.cloud.preflight(spec) }
+            #expect(error.code == .refused && error.cause.contains(problem), "\(error)")
+        }
+        #expect(try await project.mock.changes().isEmpty)
+    }
+
+    @Test func `The plan shows the monthly price, and the locations where a group's types are all sold out`() async throws {
+        let project = try await Project()
+        try await project.mock.sellOut("cpx22", in: "nbg1")
+        let warnings = try await project.cloud.warnings(on: Project.spec { $0.pools[0].otherInstanceTypes = ["cpx32"] })
+        try #require(warnings.count == 2)
+        // Six servers at 19.49 and their addresses at 0.50, and a floating IP at 3.
+        #expect(warnings[0].contains("6 servers") && warnings[0].hasSuffix("about 123 EUR a month, without VAT, volumes, load balancers"))
+        #expect(warnings[1].hasPrefix("control-plane: cpx22 is sold out in nbg1,"))
+    }
+}
