@@ -8,8 +8,10 @@ extension Conversion {
 
     mutating func convertAccess() {
         let forSSH = min(max(old["sshAccess"].children.count, 1), Self.maxRanges / 2)
-        aws.apiPrefixLists = convertPrefixLists(of: "kubernetesApiAccess", to: "aws.apiPrefixLists")
-        aws.sshPrefixLists = convertPrefixLists(of: "sshAccess", to: "aws.sshPrefixLists")
+        if !input.isOnHetzner {
+            aws.apiPrefixLists = convertPrefixLists(of: "kubernetesApiAccess", to: "aws.apiPrefixLists")
+            aws.sshPrefixLists = convertPrefixLists(of: "sshAccess", to: "aws.sshPrefixLists")
+        }
         let api = convertSources(of: "kubernetesApiAccess", to: "access.api", limit: Self.maxRanges - forSSH, beside: aws.apiPrefixLists)
         let ssh = convertSources(of: "sshAccess", to: "access.ssh", limit: Self.maxRanges - api.count, beside: aws.sshPrefixLists)
         cluster.spec.access = AccessSpec(api: api, ssh: ssh)
@@ -18,7 +20,7 @@ extension Conversion {
         }
         convertKeys()
         convertIssuer()
-        convertAPIName()
+        if !input.isOnHetzner { convertAPIName() }
     }
 
     private mutating func convertPrefixLists(of key: String, to place: String) -> [String]? {
@@ -39,15 +41,17 @@ extension Conversion {
                 ledger.record(item, .changed("dropped: the cluster has no IPv6 addresses"))
             } else if let range = item.range {
                 if !ranges.contains(range), ranges.count < limit { ranges.append(range) }
-                let full = Verdict.lost("a security group has no room for more ranges: list fewer, wider ones in \(place)")
+                let firewall = input.isOnHetzner ? "the firewall" : "a security group"
+                let full = Verdict.lost("\(firewall) has no room for more ranges: list fewer, wider ones in \(place)")
                 ledger.record(item, ranges.contains(range) ? .carried(place) : full)
             } else {
                 ledger.record(item, .lost("this is neither an IPv4 range nor the id of a prefix list: list ranges in \(place)"))
             }
         }
         guard ranges.isEmpty, prefixLists == nil else { return ranges }
-        choose("\(place) has only the cluster's own range, \(aws.vpcCIDR): add the one that you run Slipway from", for: key)
-        return [aws.vpcCIDR]
+        let own: IPv4CIDR = cluster.spec.cloud.hetzner?.cidr ?? aws.vpcCIDR
+        choose("\(place) has only the cluster's own range, \(own): add the one that you run Slipway from", for: key)
+        return [own]
     }
 
     private mutating func convertKeys() {

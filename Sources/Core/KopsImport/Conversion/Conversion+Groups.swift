@@ -14,7 +14,7 @@ extension Conversion {
         for label in input.all(.group).flatMap({ $0.root["metadata.labels"].children }) where label.key.hasPrefix("spotinst.io/") {
             ledger.record(label, .lost("Spotinst does not manage the machines: set each pool's count, instanceType and spot"))
         }
-        convertTopology()
+        if !input.isOnHetzner { convertTopology() }
         try convertControlPlane()
         cluster.spec.pools = []
         for group in groups(.node) { try convertPool(group) }
@@ -33,8 +33,8 @@ extension Conversion {
         for member in etcd.flatMap({ $0["etcdMembers"].children }) { ledger.record(member["instanceGroup"], counted) }
         if listed == 0 { choose("controlPlane.count is \(count)", for: "etcdClusters") }
 
-        let types = groups.compactMap { Self.instanceTypes(of: $0).first }
-        let type = types.max { Self.size(of: $0) < Self.size(of: $1) } ?? Self.defaultType
+        let types = groups.compactMap { currentType(of: $0) }
+        let type = types.max { Self.size(of: $0) < Self.size(of: $1) } ?? provider.traits.defaultInstanceType
         var zones: Set<String> = []
         for group in groups {
             zones.formUnion(try convertZones(of: group, to: "controlPlane.zones"))
@@ -109,8 +109,10 @@ extension Conversion {
         }
     }
 
-    /// Ranks a type by the size in its name. Differences between families are ignored, because only AWS knows them.
+    /// Ranks a type by the size in its name. Differences between families are ignored, because only the cloud knows them.
     private static func size(of type: String) -> Int {
+        // Hetzner's names end with a number that grows with the size, as in cpx32.
+        if let number = Int(type.drop(while: \.isLetter)) { return number }
         let name = String(type.split(separator: ".").last ?? "")
         let small = ["nano", "micro", "small", "medium", "large", "xlarge"]
         if let place = small.firstIndex(of: name) { return place }

@@ -26,7 +26,7 @@ extension Conversion {
             let nested = setting.name.split(separator: ".").reversed().reduce(setting.value) { .object([String($1): $0]) }
             let own = nested.members
             // Another setting may resolve a conflict, so those are judged once all are merged.
-            if rules.conflicts(inKubelet: own, on: .aws).isEmpty, let reason = settingError(to: { $0.spec.pools[0].kubelet = own }) {
+            if rules.conflicts(inKubelet: own, on: provider).isEmpty, let reason = settingError(to: { $0.spec.pools[0].kubelet = own }) {
                 record(setting, .lost(reason))
             } else {
                 fields = JSONValue.object(fields).merging(nested).members
@@ -37,7 +37,7 @@ extension Conversion {
             fields["shutdownGracePeriodCriticalPods"] = "0s"
             ledger.choose("it is 0s, as in kops", for: group.spec["kubelet.shutdownGracePeriodCriticalPods"], of: group)
         }
-        while let conflict = rules.conflicts(inKubelet: fields, on: .aws).first {
+        while let conflict = rules.conflicts(inKubelet: fields, on: provider).first {
             fields[conflict.name] = nil
             for setting in settings where setting.name == conflict.name { record(setting, .lost(conflict)) }
         }

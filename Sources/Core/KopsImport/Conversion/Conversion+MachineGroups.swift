@@ -18,7 +18,7 @@ struct MachineGroup {
 /// Converts the settings that the control plane and each pool have in common.
 extension Conversion {
     mutating func convertMachineGroups() {
-        convertCommonImage()
+        if !input.isOnHetzner { convertCommonImage() }
         let sizes = Set(nodeGroups.map(Self.volumeSize))
         if sizes.count == 1, let size = sizes.first { aws.volumeSize = size }
         let controlPlane = MachineGroup(groups: groups(.controlPlane), place: "controlPlane")
@@ -28,7 +28,8 @@ extension Conversion {
             cluster.spec.pools[index] = converted(cluster.spec.pools[index], from: pool, hasOwnSize: sizes.count > 1)
         }
         let all: [any MachineGroupSpec] = [cluster.spec.controlPlane] + cluster.spec.pools
-        if aws.image == nil, all.contains(where: { $0.image == nil }), AWSPartition(assumedFor: aws.region) != .standard {
+        if !input.isOnHetzner, aws.image == nil, all.contains(where: { $0.image == nil }), AWSPartition(assumedFor: aws.region) != .standard
+        {
             notes.append("create finds no default image in China and GovCloud: set aws.image")
         }
         if all.contains(where: { $0.files != nil || $0.setupScript != nil }) {
@@ -38,11 +39,13 @@ extension Conversion {
 
     private mutating func converted<Spec: MachineGroupSpec>(_ spec: Spec, from machines: MachineGroup, hasOwnSize: Bool) -> Spec {
         var spec = spec
-        let size = convertVolumeSize(of: machines, to: hasOwnSize ? "\(machines.place).volumeSize" : "aws.volumeSize")
-        if hasOwnSize { spec.volumeSize = size }
-        convertLaunchSettings(of: machines, volumeSize: size, in: &spec)
-        if aws.image == nil { spec.image = convertImage(of: machines) }
-        spec.tags = convertTags(of: machines)
+        if !input.isOnHetzner {
+            let size = convertVolumeSize(of: machines, to: hasOwnSize ? "\(machines.place).volumeSize" : "aws.volumeSize")
+            if hasOwnSize { spec.volumeSize = size }
+            convertLaunchSettings(of: machines, volumeSize: size, in: &spec)
+            if aws.image == nil { spec.image = convertImage(of: machines) }
+            spec.tags = convertTags(of: machines)
+        }
         spec.kubelet = convertKubelet(of: machines)
         (spec.files, spec.setupScript) = convertFiles(of: machines)
         let staticPods = "/etc/kubernetes/manifests"

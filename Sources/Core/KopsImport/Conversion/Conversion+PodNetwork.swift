@@ -18,7 +18,10 @@ extension Conversion {
         let apart: [IPv4CIDR] = aws.subnets == nil ? [] : candidates.filter { !$0.overlaps(oldPods) }
         let pods = Self.first(of: apart + candidates, outside: taken)
         let others = ["100.64.0.0/16", "198.18.0.0/16"].compactMap { IPv4CIDR($0) }
-        let services = Self.first(of: [SpecDefaults.serviceCIDR] + others, outside: taken)
+        use(pods: pods, services: Self.first(of: [SpecDefaults.serviceCIDR] + others, outside: taken))
+    }
+
+    mutating func use(pods: IPv4CIDR, services: IPv4CIDR) {
         cluster.spec.network.podCIDR = pods
         cluster.spec.network.serviceCIDR = services
         let note = "pods are in \(pods), Services in \(services): change fixed addresses of Services, and ranges in network policies"

@@ -4,14 +4,14 @@ import ClusterModel
 extension Conversion {
     mutating func convertPool(_ group: KopsObject) throws {
         let name = poolName(for: group)
-        let type = Self.instanceTypes(of: group).first ?? Self.defaultType
+        let type = currentType(of: group) ?? provider.traits.defaultInstanceType
         let zones = try convertZones(of: group, to: "pools[].zones")
         let (count, maximum) = convertSize(of: group)
         var pool = PoolSpec(name: name, zones: zones, count: count, instanceType: type)
         if maximum != nil { (pool.minimum, pool.maximum) = (count, maximum) }
         ledger.record(group.root["metadata.name"], name == group.name ? .carried("pools[].name") : .changed("the pool is called \(name)"))
         ledger.record(group.spec["role"], .carried("pools"))
-        pool.spot = convertSpot(of: group)
+        if provider.traits.hasSpotInstances { pool.spot = convertSpot(of: group) }
         if pool.spot { pool.otherInstanceTypes = convertOtherTypes(of: group, besides: type) }
         convertType(of: group, to: type, others: pool.otherInstanceTypes ?? [], at: "pools[].instanceType")
         pool.labels = convertLabels(of: group)

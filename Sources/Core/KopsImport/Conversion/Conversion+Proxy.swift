@@ -25,6 +25,7 @@ extension Conversion {
             }
         }
         cluster.spec.proxy = proxy
-        notes.append("the proxy applies to machines, not to pods: add-ons that call AWS need a direct route or VPC endpoints")
+        let need = input.isOnHetzner ? "Hetzner need a direct route" : "AWS need a direct route or VPC endpoints"
+        notes.append("the proxy applies to machines, not to pods: add-ons that call \(need)")
     }
 }

@@ -43,6 +43,7 @@ extension Conversion {
     }
 
     mutating func convertZones(of group: KopsObject, to place: String) throws -> [String] {
+        if input.isOnHetzner { return [try convertLocation(of: group, to: place)] }
         let own = subnets(of: group).filter { $0.zone != nil }
         for item in group.spec["subnets"].children {
             guard let subnet = own.first(where: { $0.name == item.text }) else {

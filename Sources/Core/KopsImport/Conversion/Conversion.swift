@@ -15,33 +15,43 @@ struct Conversion {
     /// The `spec` of the kops cluster.
     var old: KopsValue { input.cluster.spec }
 
+    var provider: CloudProvider { input.isOnHetzner ? .hetzner : .aws }
+
     mutating func run(name: String?, vpc: String?, now: Date) throws {
         try convertName(given: name)
         convertVersion(now: now)
         try convertGroups()
-        try convertVPC(given: vpc)
-        convertRanges()
+        if input.isOnHetzner { try convertHetznerCloud(vpc: vpc) } else { try convertAWSNetwork(vpc: vpc) }
         convertAccess()
-        convertTags()
-        convertAccountResources()
-        convertTokenIssuer()
+        if !input.isOnHetzner { convertAWSAccount() }
         convertManifests()
         convertAutoscaler()
-        convertAWSAddons()
+        if !input.isOnHetzner { convertAWSAddons() }
         convertPodNetwork()
         convertRegistries()
         convertProxy()
         convertMachineGroups()
         convertFlags()
-        cluster.spec.cloud.aws = aws
+        if !input.isOnHetzner { cluster.spec.cloud.aws = aws }
         try check()
+    }
+
+    private mutating func convertAWSNetwork(vpc: String?) throws {
+        try convertVPC(given: vpc)
+        convertRanges()
+    }
+
+    private mutating func convertAWSAccount() {
+        convertTags()
+        convertAccountResources()
+        convertTokenIssuer()
     }
 
     /// Lists a value that the import chose in place of a field of the cluster's `spec`.
     mutating func choose(_ choice: String, for keys: String) { ledger.choose(choice, for: old[keys], of: input.cluster) }
 
     var report: ImportReport {
-        let lists = ledger.entries(of: input.objects)
+        let lists = ledger.entries(of: input.objects, isOnHetzner: input.isOnHetzner)
         return ImportReport(
             from: input.cluster.name, name: cluster.name, carried: lists[.carried] ?? [], changed: lists[.changed] ?? [],
             lost: lists[.lost] ?? [], ignored: lists[.ignored] ?? [], notes: notes)
@@ -100,7 +110,7 @@ struct Conversion {
 
     // MARK: Version
 
-    /// The first minor release with volumes and load balancers on AWS.
+    /// The first minor release with volumes and load balancers on a cloud.
     private static let oldestMinor = 33
 
     private mutating func convertVersion(now: Date) {
@@ -123,7 +133,8 @@ struct Conversion {
         if version.minor > minor { caveat = ": check your manifests for APIs that were removed since 1.\(minor)" }
         if version.minor < minor { caveat = ": this is a downgrade; to keep 1.\(minor), set it again with spec.allowUntestedVersion: true" }
         if let warning = Self.endOfSupport(of: version, now: now) { caveat += ". \(warning)" }
-        ledger.record(field, .changed("\(version), the nearest release that Slipway installs on AWS\(caveat)"))
+        ledger.record(
+            field, .changed("\(version), the nearest release that Slipway installs on \(input.isOnHetzner ? "Hetzner" : "AWS")\(caveat)"))
     }
 
     /// Returns a warning if the release gets no more fixes.

@@ -21,8 +21,9 @@ enum FieldTable {
         }
     }
 
-    static func verdict(on field: KopsField, of kind: KopsObject.Kind) -> Verdict {
-        guard let row = rows(of: kind).first(where: { $0.fits(field) }) else {
+    static func verdict(on field: KopsField, of kind: KopsObject.Kind, isOnHetzner: Bool = false) -> Verdict {
+        let own: [Row] = isOnHetzner ? hetznerRows(of: kind) : []
+        guard let row = (own + rows(of: kind)).first(where: { $0.fits(field) }) else {
             guard let pasted = PastedCharacter(in: field.path.joined()) else { return unknown }
             return .lost("the key holds \(pasted.title): type a plain character in its place")
         }
@@ -58,10 +59,10 @@ enum FieldTable {
         "machines have Slipway's IAM roles: list managed policies for them in aws.nodePolicies and aws.controlPlanePolicies")
     private static let own = Verdict.ignored("it only concerns kops")
     static let empty = Verdict.ignored("it is empty")
-    private static let off = Verdict.ignored("it is switched off")
+    static let off = Verdict.ignored("it is switched off")
 
     /// Returns the paths of a section's fields, whose names are separated by spaces.
-    private static func below(_ section: String, _ names: String) -> [FieldPattern] {
+    static func below(_ section: String, _ names: String) -> [FieldPattern] {
         names.split(separator: " ").map { FieldPattern(stringLiteral: "\(section).\($0)") }
     }
 

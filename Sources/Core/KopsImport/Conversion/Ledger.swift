@@ -55,11 +55,11 @@ struct Ledger {
 
     /// Returns the report's entries. Iterates over the input, so that no field is missed or listed twice. Fields without a recorded verdict
     /// get one from `FieldTable`.
-    func entries(of objects: [KopsObject]) -> [ImportReport.Outcome: [ImportReport.Entry]] {
+    func entries(of objects: [KopsObject], isOnHetzner: Bool) -> [ImportReport.Outcome: [ImportReport.Entry]] {
         var lists: [ImportReport.Outcome: [ImportReport.Entry]] = [:]
         for object in objects {
             for field in object.root.fields {
-                let verdict = verdicts[field.id] ?? FieldTable.verdict(on: field, of: object.kind)
+                let verdict = verdicts[field.id] ?? FieldTable.verdict(on: field, of: object.kind, isOnHetzner: isOnHetzner)
                 lists[verdict.outcome, default: []].append(
                     ImportReport.Entry(object: object.title, field: field.written, note: verdict.note))
             }

@@ -43,6 +43,10 @@ struct KopsInput {
         try checkCluster()
     }
 
+    /// kops' name for the cloud.
+    private var cloud: String { cluster.spec["cloudProvider"].text ?? cluster.spec["cloudProvider"].children.first?.key ?? "aws" }
+    var isOnHetzner: Bool { cloud == "hetzner" }
+
     func all(_ kind: KopsObject.Kind) -> [KopsObject] { objects.filter { $0.kind == kind } }
 
     private static func placeholder(in object: KopsObject) -> String? {
@@ -78,10 +82,9 @@ struct KopsInput {
 
     private func checkCluster() throws {
         let spec = cluster.spec
-        let cloud = spec["cloudProvider"].text ?? spec["cloudProvider"].children.first?.key ?? "aws"
-        guard cloud == "aws" else {
+        guard cloud == "aws" || isOnHetzner else {
             throw ImportError(
-                .refused, "the cluster is on \(TerminalText.quoted(cloud)): only clusters on AWS can be imported",
+                .refused, "the cluster is on \(TerminalText.quoted(cloud)): only clusters on AWS and Hetzner can be imported",
                 hint: "on machines that you create there, Slipway can run a cluster with provider: hosts")
         }
         if spec["nonMasqueradeCIDR"].text?.contains(":") == true {
