@@ -49,8 +49,15 @@ struct RecoveryTests {
             try await lost.create()
             let store = lost.store
             _ = try await store.kubectl(lost.name, "create", "configmap", "before")
+            try await store.kubectl(lost.name, "create", "secret", "generic", "deleted", "--from-literal=a=b")
             try await store.slipway("backup", "cluster", lost.name).expect(0)
             _ = try await store.kubectl(lost.name, "create", "configmap", "after")
+            try await store.kubectl(lost.name, "delete", "secret", "deleted")
+            // The drill predicts the effects that the restore below has.
+            let drill = try await store.slipway("validate", "backup", lost.name).expect(0).output
+            for line in drill.split(separator: "\n") { harness.say("    | \(line)") }
+            let rows = drill.split(separator: "\n").map { $0.split(separator: " ").prefix(4).joined(separator: " ") }
+            try check(rows.contains("default ConfigMap 1 0") && rows.contains("default Secret 0 1"), "the drill printed \(drill)")
             let worker = try unwrap(try await store.machines(lost.name).first { $0.role == "worker" }, "there is no worker")
             let containers = "ctr -n k8s.io tasks list -q | sort"
             let running = try await store.on(worker.name, of: lost.name, containers)
@@ -69,6 +76,7 @@ struct RecoveryTests {
             try await store.slipway("export", "kubeconfig", lost.name).expect(0)
             let names = try await store.kubectl(lost.name, "get", "configmaps", "-o", "name")
             try check(names.contains("configmap/before") && !names.contains("configmap/after"), "it has \(names)")
+            try await store.kubectl(lost.name, "get", "secret", "deleted")
             let nodes = try await store.kubectl(lost.name, "get", "nodes", "-o", "name").split(separator: "\n").count
             let machines = try await store.machines(lost.name).count
             try check(nodes == machines, "\(nodes) nodes of \(machines) machines")

@@ -184,8 +184,14 @@ import Testing
             func delete(backups: Bool) async throws {
                 _ = try await DeleteCluster(context)("demo", lostAt: CloudLocation(.aws), yes: true, deletingBackups: backups) { _ in }
             }
+            func drill() async throws -> [String] {
+                let report = try await ValidateBackup.simulated(context)("demo")
+                return [report.source] + report.differences.flatMap(\.broughtBack)
+            }
+            #expect(try await drill() == [Self.store, "etcd at \(ids[2])"])
             try await delete(backups: false)
             #expect(try await Inspect(context).backups("demo").map(\.places) == [[Self.store], [Self.store]])
+            #expect(try await drill() == [Self.store, "etcd at \(ids[2])"], "the store now has a record in format 2")
             try await restore(context)
             #expect(try await harness.validate() == [:])
             try await delete(backups: true)

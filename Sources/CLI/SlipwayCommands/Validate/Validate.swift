@@ -5,8 +5,8 @@ import Planning
 
 struct Validate: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Check a cluster's health, a spec, or hosts.",
-        subcommands: [ValidateClusterCommand.self, ValidateSpecCommand.self, ValidateHostsCommand.self])
+        abstract: "Check a cluster's health, a spec, hosts, or a backup.",
+        subcommands: [ValidateClusterCommand.self, ValidateSpecCommand.self, ValidateHostsCommand.self, ValidateBackupCommand.self])
 }
 
 struct ValidateClusterCommand: AsyncParsableCommand {

@@ -40,6 +40,13 @@ struct BackupStore: Sendable {
         return readable.filter { uid == nil || $0.cluster.uid == uid }.sorted { BackupID.isOlder($0.id, than: $1.id) }
     }
 
+    /// Returns the ids of all backups that have a record, even one that `records` can't read.
+    func ids() async throws -> [String] {
+        let suffix = "/\(Self.recordName)"
+        let paths: [String] = try await files.list(cluster).filter { $0.hasSuffix(suffix) }
+        return paths.map { (path: String) -> String in String(path.dropFirst(cluster.count + 1).dropLast(suffix.count)) }
+    }
+
     /// - Parameters:
     ///   - secrets: the cluster's secrets, as encrypted by the store.
     ///   - read: returns one part of the snapshot.

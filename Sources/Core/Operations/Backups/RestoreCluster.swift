@@ -123,7 +123,7 @@ public struct RestoreCluster: Sendable {
         if let holders = snapshots[id]?.map(\.machine), let first = holders.first {
             // An older etcd can't join a newer one, so restore on a machine with the oldest release.
             func release(_ machine: String) -> KubernetesVersion? { state.machines[machine].flatMap { state.version(of: $0) } }
-            let answering = Array(try await machines.answers(to: "true").keys)
+            let answering = Array(try await machines.answers(to: .login).keys)
             let oldest = (answering + machines.stopped).compactMap(release).min()
             if let holder = holders.first(where: { release($0) == oldest }) {
                 found = LocatedBackup(id: id, machine: holder)
@@ -174,7 +174,7 @@ public struct RestoreCluster: Sendable {
             id: record.id, file: AssetFile(path: temporary.path, sha256: record.sha256, size: record.size), temporary: temporary)
     }
 
-    private func open(
+    func open(
         _ id: String, sentTo store: String, by cluster: ClusterIdentity, _ spec: ClusterSpec, key: BackupKey
     ) async throws -> LocatedBackup {
         guard let sent = try await UploadedBackups(store, of: cluster, spec, context) else {
@@ -184,7 +184,7 @@ public struct RestoreCluster: Sendable {
         return LocatedBackup(id: id, file: file, temporary: temporary)
     }
 
-    private static func file(_ path: String) throws -> LocatedBackup {
+    static func file(_ path: String) throws -> LocatedBackup {
         // A snapshot is read twice, which a pipe doesn't allow, and a device may never end.
         if let status = FileSystem().status(path, followsLinks: true), status.kind != .file {
             throw SlipwayError(

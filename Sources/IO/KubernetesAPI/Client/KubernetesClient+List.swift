@@ -43,7 +43,7 @@ extension KubernetesClient {
     ]
 
     /// An object reduced to its metadata. Full objects such as CRDs can be megabytes in size.
-    private struct NamedObject: Decodable, Sendable {
+    struct NamedObject: Decodable, Sendable {
         static let type = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json"
 
         var metadata: ObjectMetadata

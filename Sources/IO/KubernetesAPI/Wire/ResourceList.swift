@@ -11,6 +11,7 @@ struct APIResource: Decodable, Sendable, Equatable {
     /// The group and version, set only if they differ from the list's, as for a subresource that takes another group's objects.
     var group: String?
     var version: String?
+    var verbs: [String]?
 
     func isObject(ofKind kind: String) -> Bool { self.kind == kind && !name.contains("/") }
 }
