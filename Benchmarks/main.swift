@@ -14,6 +14,7 @@ do {
         case "rolls": try await RollBench.run()
         case "growth": try await GrowthBench.run()
         case "validate": try await ValidateBench.run()
+        case "loss": try LossBench.run()
         case "calls": try await CallsBench.run()
         case "state": try await StateBench.run()
         case "aws": try await AWSBench.run()

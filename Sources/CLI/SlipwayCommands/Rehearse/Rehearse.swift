@@ -1,20 +1,21 @@
 import ArgumentParser
 import ClusterModel
 import Operations
+import Planning
 import Rehearsal
 
 struct Rehearse: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "rehearse",
-        abstract: "Simulate a plan to see its order, concurrency and expected duration.",
+        abstract: "Simulate a plan, or the loss of a zone or machine.",
         subcommands: [RehearseClusterCommand.self])
 }
 
 struct RehearseClusterCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cluster",
-        abstract: "Simulate a plan to see its order, concurrency and expected duration.",
-        usage: "slipway rehearse cluster [<name>] [-f <file>] [--delete] [options]",
+        abstract: "Simulate a plan, or the loss of a zone or machine.",
+        usage: "slipway rehearse cluster [<name>] [-f <file> | --lose <place>] [options]",
         discussion: """
             Computes the plan that create, update or delete would apply now, and applies it to a simulated copy of the cloud, on a \
             simulated clock. It uses the same engine and drivers as a real run. The real cluster is only read, and nothing is stored.
@@ -28,12 +29,19 @@ struct RehearseClusterCommand: AsyncParsableCommand {
                 -o yaml > demo.yaml
               slipway rehearse cluster demo -f demo.yaml
               slipway rehearse cluster demo --delete
+
+            With --lose, it predicts instead what the loss of a zone or machine would break in the real cluster, and how to prevent \
+            it. Exits with 2 if etcd would lose its quorum, the API its address, or an application its last ready pod.
+
+              slipway rehearse cluster demo --lose local-a
+              slipway rehearse cluster demo --lose any
             """)
 
     @Argument(help: "The cluster's name. Optional with -f.") var name: String?
     @Option(name: .shortAndLong, help: ArgumentHelp("The spec. Default: the stored one. Repeatable.", valueName: "file"))
     var file: [String] = []
     @Flag(name: .long, help: "Rehearse the delete.") var delete = false
+    @Option(help: ArgumentHelp("Rehearse losing a zone, a machine, or any one of them.", valueName: "place")) var lose: String?
     @Option(help: ArgumentHelp("Random seed for durations.", valueName: "n")) var seed: UInt64 = 1
     @Option(
         name: .long,
@@ -45,11 +53,18 @@ struct RehearseClusterCommand: AsyncParsableCommand {
     mutating func validate() throws {
         guard (1...256).contains(parallelism ?? 1) else { throw ValidationError("--parallelism must be between 1 and 256") }
         if delete, !file.isEmpty { throw ValidationError("-f can't be used with --delete") }
+        if lose != nil, delete || !file.isEmpty { throw ValidationError("--lose can't be used with -f or --delete") }
     }
 
     func run() async throws {
         let console = Console.current
         let (name, spec) = try await SpecFile.target(name: self.name, file: file, console: console)
+        if let lose {
+            let forecast = try await CommandContext.with(store) { try await ForecastLoss($0)(name, losing: lose) }
+            console.print(try Render.text("LossForecast", forecast, as: output) { LossText(forecast, page: console.output).text })
+            guard forecast.survives else { throw SilentExit.no }
+            return
+        }
         try await CommandContext.with(store) { context in
             var context = context
             context.parallelism = parallelism

@@ -18,10 +18,11 @@ extension ReportPage {
             let count = report.machines.count { $0.health == health }
             return count > 0 ? "\(count) \(health.rawValue)" : nil
         }
+        let points: [String] = report.singlePoints.map { ["\(counted($0.count, "single point")) of failure"] } ?? []
         return """
-            <h2>Machines <span class="note">\(counts.joined(separator: ", "))</span></h2>
+            <h2>Machines <span class="note">\((counts + points).joined(separator: ", "))</span></h2>
             <table class="machines">
-            <tr><td></td>\(lines: zones.map { "<th scope=\"col\">\($0)</th>" })</tr>
+            <tr><td></td>\(lines: zones.map { "<th scope=\"col\">\($0)\(html: risk(of: $0))</th>" })</tr>
             \(lines: rows)
             </table>
             """
@@ -30,7 +31,8 @@ extension ReportPage {
     /// Machines that need attention come first. The rest of a large pool is folded away.
     private func cell(_ machines: [ReportedMachine]) -> HTML {
         let visibleCount = 6
-        let cards = ReportedMachine.Health.allCases.flatMap { health in machines.filter { $0.health == health } }.map(card)
+        let byRisk = machines.filter { report.singlePoints?[$0.name] != nil } + machines.filter { report.singlePoints?[$0.name] == nil }
+        let cards = ReportedMachine.Health.allCases.flatMap { health in byRisk.filter { $0.health == health } }.map(card)
         guard cards.count > visibleCount else { return "<td>\(lines: cards)</td>" }
         return """
             <td>\(lines: Array(cards.prefix(visibleCount)))
@@ -40,6 +42,11 @@ extension ReportPage {
             """
     }
 
+    private func risk(of name: String) -> HTML {
+        guard let effect = report.singlePoints?[name] else { return "" }
+        return "<p class=\"risk\">If lost: \(effect)</p>"
+    }
+
     private func card(_ machine: ReportedMachine) -> HTML {
         let hasJournal = report.journals.contains { $0.machine == machine.name }
         let name: HTML = hasJournal ? "<a href=\"\(ReportArchive.journalPath(machine.name))\">\(machine.name)</a>" : "\(machine.name)"
@@ -47,7 +54,7 @@ extension ReportPage {
         let problems = machine.problems.map { problem -> HTML in "<p>\(problem)</p>" }
         return """
             <div class="machine \(machine.health.rawValue)"><b>\(html: name)</b> <span class="health">\(machine.health.rawValue)</span>
-            <p class="note">\(facts)</p>\(lines: problems)</div>
+            <p class="note">\(facts)</p>\(lines: problems)\(html: risk(of: machine.name))</div>
             """
     }
 }

@@ -34,6 +34,7 @@ extension ReportPage {
         .machines tr > :first-child { width: 100px; }
         .machine { margin: 2px 0 4px; padding: 5px 9px; border-left: 4px solid var(--state); background: var(--card); }
         .health { float: right; color: var(--state); }
+        .risk { color: var(--idle); font-size: 12px; }
         .timeline { font-size: 12px; }
         .timeline td { padding-block: 0; white-space: nowrap; }
         .timeline th { white-space: nowrap; }

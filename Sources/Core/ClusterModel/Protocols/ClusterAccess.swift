@@ -203,6 +203,9 @@ public struct NodeObservation: Codable, Sendable, Equatable {
     public var resourceVersion: String?
     /// The machine's processors and memory, before any reservation. Nil in observations for planning.
     public var capacity: ComputeResources?
+    /// The resources and the number of pods that the node offers. Nil in observations for planning.
+    public var allocatable: ComputeResources?
+    public var podLimit: Int?
 
     public init(
         name: String, providerID: String? = nil, podCIDR: String? = nil, labels: [String: String] = [:],

@@ -40,6 +40,8 @@ public struct PodObservation: Codable, Sendable, Equatable {
         public var allowsDowntime: Bool
         public var placement: PodPlacement
         public var requests: ComputeResources
+        /// Nil if the pod has none.
+        @Boxed public var rules: SchedulingRules?
 
         public init(
             created: Int = 0, runsOnce: Bool = false, allowsDowntime: Bool = false, placement: PodPlacement = PodPlacement(),
@@ -50,6 +52,7 @@ public struct PodObservation: Codable, Sendable, Equatable {
             self.allowsDowntime = allowsDowntime
             self.placement = placement
             self.requests = requests
+            self.rules = nil
         }
     }
 

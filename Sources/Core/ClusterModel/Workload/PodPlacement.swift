@@ -44,6 +44,13 @@ public struct PodPlacement: Codable, Sendable, Hashable {
         return matching.isEmpty || matching.contains { $0.tolerationSeconds != nil }
     }
 
+    /// Returns the seconds after which a `NoExecute` taint evicts the pod, or nil if it never does. The first matching toleration counts.
+    public func evictionDelay(by taint: Taint) -> Int? {
+        guard let toleration = tolerations.first(where: { $0.matches(taint) }) else { return 0 }
+        // The limit keeps sums of delays from overflowing.
+        return toleration.tolerationSeconds.map { min(max(0, $0), 1 << 40) }
+    }
+
     /// Returns whether the pod can be scheduled on a node with these labels and taints, and stay there.
     public func allows(labels: [String: String], taints: [Taint]) -> Bool {
         nodeSelector.allSatisfy { labels[$0.key] == $0.value }

@@ -31,6 +31,8 @@ public struct ClusterReport: Sendable {
     public var validation: ValidationReport?
     /// The machines, sorted by name.
     public var machines: [ReportedMachine] = []
+    /// The worst effect of losing each zone or machine that is a single point of failure, by name. Nil if the pods couldn't be read.
+    public var singlePoints: [String: String]?
     /// The run logs, newest first.
     public var runs: [Run] = []
     public var journals: [Journal] = []

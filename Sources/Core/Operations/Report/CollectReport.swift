@@ -101,11 +101,27 @@ public struct CollectReport: Sendable {
         } catch {
             report.omissions.append(.init(hasSecrets ? "validation" : "status of the machines", error: error))
         }
+        if let seen = observation, seen.cluster.api.status == .ready {
+            await addSinglePoints(of: state, seen: seen, to: &report, redactor: redactor)
+        }
         observation = observation.map { redactor.keepSafeValues(of: $0) }
         report.observation = try observation.map { try redactor.redact(json: Self.json($0)) }
         report.validation = try validation.map { try redactor.redact(value: $0) }
         report.machines = ReportedMachine.all(in: state, observation: observation, validation: report.validation)
         return observation
+    }
+
+    private func addSinglePoints(of state: ClusterState, seen: Observation, to report: inout ClusterReport, redactor: Redactor) async {
+        do {
+            let forecast = try await withTimeLimit(limits.validationTime, doing: "rehearsing a loss") {
+                try await ForecastLoss(context).forecast(state, losing: LossForecast.anyTarget, seen: seen)
+            }
+            var points: [String: String] = [:]
+            for scenario in forecast.scenarios { points[scenario.name] = scenario.summary.map { redactor.redact($0) } }
+            report.singlePoints = points
+        } catch {
+            report.omissions.append(.init("single points of failure", error: error))
+        }
     }
 
     private func addJournals(

@@ -29,6 +29,7 @@ struct NodeObject: Decodable, Sendable {
         var addresses: [Address]?
         var nodeInfo: Info?
         var capacity: [String: String]?
+        var allocatable: [String: String]?
     }
 
     var metadata: ObjectMetadata
@@ -50,6 +51,9 @@ extension NodeObject {
             addresses: (status?.addresses ?? []).filter { $0.type == "InternalIP" || $0.type == "ExternalIP" }.map(\.address),
             resourceVersion: metadata.resourceVersion)
         node.capacity = status?.capacity.map { ComputeResources(quantities: $0) }
+        node.allocatable = status?.allocatable.map { ComputeResources(quantities: $0) }
+        // The API writes 1000 as `1k`.
+        node.podLimit = status?.allocatable?["pods"].map { ComputeResources(quantities: ["memory": $0]).memory }
         return node
     }
 }

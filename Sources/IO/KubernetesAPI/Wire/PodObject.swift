@@ -13,8 +13,14 @@ struct PodObject: Decodable, Sendable {
 
         struct Container: Decodable, Sendable {
             struct Resources: Decodable, Sendable { var requests: [String: String]? }
+            struct Port: Decodable, Sendable {
+                var hostPort: Int?
+                var `protocol`: String?
+            }
 
             var resources: Resources?
+            var ports: [Port]?
+            var restartPolicy: String?
         }
 
         var nodeName: String?
@@ -27,10 +33,18 @@ struct PodObject: Decodable, Sendable {
         var restartPolicy: String?
         var hostNetwork: Bool?
         var affinity: Affinity?
+        var initContainers: [Container]?
+        var resources: Container.Resources?
+        var overhead: [String: String]?
+        var topologySpreadConstraints: [TopologyTerm]?
+        var priority: Int?
+        var schedulerName: String?
+        var resourceClaims: [JSONValue]?
     }
 
     struct Affinity: Decodable, Sendable {
         struct Node: Decodable, Sendable { var requiredDuringSchedulingIgnoredDuringExecution: Selector? }
+        struct Pods: Decodable, Sendable { var requiredDuringSchedulingIgnoredDuringExecution: [TopologyTerm]? }
         struct Selector: Decodable, Sendable { var nodeSelectorTerms: [Term]? }
         struct Term: Decodable, Sendable {
             var matchExpressions: [Expression]?
@@ -49,8 +63,12 @@ struct PodObject: Decodable, Sendable {
         }
 
         var nodeAffinity: Node?
+        var podAffinity: Pods?
+        var podAntiAffinity: Pods?
 
         private var terms: [Term] { nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? [] }
+
+        var comparesNumbers: Bool { terms.flatMap { $0.matchExpressions ?? [] }.contains { $0.requirement(on: $0.key) == nil } }
 
         /// Only `metadata.name` can be matched as a field, and that is how a DaemonSet pins each pod to its node.
         var nodeName: String? { terms.first?.matchFields?.first?.values?.first }
@@ -117,12 +135,14 @@ extension PodObject {
 
     private var traits: PodObservation.Traits {
         let created = metadata.creationTimestamp.flatMap { try? Date($0, strategy: .iso8601) }
-        return PodObservation.Traits(
+        var traits = PodObservation.Traits(
             created: Int(created?.timeIntervalSince1970 ?? 0), runsOnce: !isService,
             allowsDowntime: metadata.annotations?[Application.exemptionAnnotation] == "true",
             placement: PodPlacement(
                 tolerations: spec?.tolerations ?? [], nodeSelector: spec?.nodeSelector ?? [:], affinity: spec?.affinity?.selectors ?? []),
-            requests: (spec?.containers ?? []).reduce(.zero) { $0 + ComputeResources(quantities: $1.resources?.requests ?? [:]) })
+            requests: requests)
+        traits.rules = schedulingRules
+        return traits
     }
 
     /// Scheduling details, or nil for an ordinary pod that has a node.

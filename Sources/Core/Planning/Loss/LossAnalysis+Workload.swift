@@ -1,0 +1,247 @@
+import Bootstrap
+import ClusterModel
+
+/// The effects of a loss on pods, applications, volumes and budgets.
+extension LossAnalysis {
+    /// The volumes that only some nodes can mount.
+    struct Volumes {
+        /// Each distinct set of nodes that are up and can mount a volume.
+        private(set) var reaches: [Set<Int>] = []
+        private(set) var byReach: [[BoundVolume]] = []
+        /// The position in `reaches`, by `NAMESPACE/CLAIM`.
+        private(set) var byClaim: [String: Int] = [:]
+        /// The reaches by their first node. A loss can strand only the volumes whose first node it includes.
+        private(set) var byFirstNode: [Int: [Int]] = [:]
+
+        init(_ volumes: [BoundVolume], nodes: [String: Int], isUp: [Bool]) {
+            var known: [[String]: Int] = [:]
+            for volume in volumes {
+                let reach = known[volume.nodes] ?? reaches.count
+                if reach == reaches.count {
+                    known[volume.nodes] = reach
+                    let up = Set(volume.nodes.compactMap { nodes[$0] }.filter { isUp[$0] })
+                    reaches.append(up)
+                    byReach.append([])
+                    if let first = up.min() { byFirstNode[first, default: []].append(reach) }
+                }
+                byReach[reach].append(volume)
+                byClaim["\(volume.namespace)/\(volume.claim)"] = reach
+            }
+        }
+    }
+
+    /// The reason that a pod has no running replacement.
+    enum Cause: Hashable {
+        case noAPI, evictionsPaused, toleration, identity, operatorOwned, noController, strandedVolume, attachedVolume
+        case unschedulable(Rescheduler.Obstacle)
+    }
+
+    struct Fate {
+        var pod: Int
+        var outcome: LossForecast.Pod.Outcome
+        var cause: Cause?
+        /// The seconds from the loss to the eviction, at the latest.
+        var seconds = 0
+    }
+
+    private static let unreachable = Taint(key: "node.kubernetes.io/unreachable", effect: .noExecute)
+    /// The seconds until Kubernetes gives up on a silent node: its longest default grace period.
+    private static let detectionTime = 50
+    /// The controllers that create a replacement while the old pod is still terminating.
+    private static let replacingKinds: Set = ["ReplicaSet", "ReplicationController", "Job"]
+
+    mutating func fates(in loss: Loss, hasAPI: Bool) -> [Fate] {
+        let delays = taintDelays(loss)
+        var stranded: [Int: Bool] = [:]
+        var fates: [Fate] = []
+        var requests: [Rescheduler.Request] = []
+        var evicted: [Int] = []
+        for node in loss.nodes.sorted() {
+            let delay = delays[zone(of: node)]
+            for number in podsByNode[node] {
+                let pod = pods[number]
+                let toleration = pod.placement.evictionDelay(by: Self.unreachable)
+                let reaches: [Int] = (pod.claims ?? []).compactMap { volumes.byClaim["\(pod.namespace)/\($0)"] }
+                for reach in reaches where stranded[reach] == nil { stranded[reach] = volumes.reaches[reach].isSubset(of: loss.nodes) }
+                let isStranded = reaches.contains { stranded[$0] == true }
+                if delay != nil, toleration != nil { evicted.append(number) }
+                var fate = Fate(pod: number, outcome: .waits, seconds: (delay ?? 0) + (toleration ?? 0))
+                let kind = pod.controller?.kind
+                if pod.isMirror || kind == "DaemonSet" {
+                    fate.outcome = .endsWithNode
+                } else if kind == nil {
+                    (fate.outcome, fate.cause) = (.lost, .noController)
+                } else if !hasAPI {
+                    fate.cause = .noAPI
+                } else if delay == nil || toleration == nil {
+                    fate.cause = delay == nil ? .evictionsPaused : .toleration
+                } else if !Self.replacingKinds.contains(kind ?? "") {
+                    fate.cause = isStranded ? .strandedVolume : kind == "StatefulSet" ? .identity : .operatorOwned
+                    if kind != "StatefulSet" { ignored["how an operator replaces its pods", default: []].insert(number) }
+                } else if isStranded {
+                    (fate.outcome, fate.cause) = (.pending, .strandedVolume)
+                } else {
+                    // A volume that is tied to a zone is a disk, and stays attached for as long as the old pod is terminating.
+                    fate.outcome = reaches.isEmpty ? .moves : .pending
+                    fate.cause = reaches.isEmpty ? nil : .attachedVolume
+                    requests.append(Rescheduler.Request(pod: number, volumes: reaches))
+                    for rule in pod.traits?.rules?.ignored ?? [] { ignored[rule, default: []].insert(number) }
+                    if reaches.count < pod.claims?.count ?? 0 {
+                        ignored["access modes and attachment limits of volumes without node affinity", default: []].insert(number)
+                    }
+                }
+                fates.append(fate)
+            }
+        }
+        let obstacles = rescheduler.pending(among: requests, evicted: evicted, without: loss.nodes)
+        for index in fates.indices {
+            let number = fates[index].pod
+            guard let obstacle = obstacles[number] else { continue }
+            fates[index].outcome = .pending
+            fates[index].cause = .unschedulable(obstacle)
+            if obstacle != .selection, pods[number].traits?.rules?.priority ?? 0 > 0 {
+                ignored["preemption of pods with a lower priority", default: []].insert(number)
+            }
+        }
+        return fates
+    }
+
+    /// Returns the seconds until the last lost node of each zone has the taint that evicts pods. Omits zones in which none gets it.
+    ///
+    /// Kubernetes taints one node of a zone every ten seconds, also if the whole zone is down. If most of a zone is down but not all of it,
+    /// Kubernetes suspects the network: it slows down in a zone of more than 50 nodes, and stops in a smaller one.
+    private func taintDelays(_ loss: Loss) -> [String: Int] {
+        var delays: [String: Int] = [:]
+        for (name, lost) in Dictionary(grouping: loss.nodes, by: { zone(of: $0) }) {
+            guard let counts = zones[name] else { continue }
+            let down = counts.down + lost.count
+            let isPartial: Bool = down < counts.size && down > 2 && down * 100 >= counts.size * 55
+            if isPartial, counts.size <= 50 { continue }
+            delays[name] = Self.detectionTime + (isPartial ? 100 : 10) * lost.count
+        }
+        return delays
+    }
+
+    /// Returns the ready pods of each application that has none elsewhere.
+    func lastPods(in loss: Loss) -> [Application: [PodObservation]] {
+        let ready: [PodObservation] = loss.nodes.sorted().flatMap { podsByNode[$0] }.map { pods[$0] }.filter(\.isServing)
+        return ready.byApplication.filter { serving[$0.key] == $0.value.count }
+    }
+
+    func applicationFindings(_ loss: Loss, fates: [Fate]) -> [Finding] {
+        let down = lastPods(in: loss)
+        guard !down.isEmpty else { return [] }
+        var recoveries: [Application: Int] = [:]
+        for fate in fates where fate.outcome == .moves && pods[fate.pod].isServing {
+            if let application = pods[fate.pod].application { recoveries[application] = min(recoveries[application] ?? .max, fate.seconds) }
+        }
+        return down.map { application, last -> Finding in
+            let isDNS = application.namespace == "kube-system" && last.contains { $0.labels["k8s-app"] == "kube-dns" }
+            let seconds = recoveries[application]
+            let isExempt = exempt.contains(application) || last.allSatisfy { $0.traits?.allowsDowntime == true }
+            let isAccepted = isExempt || !isDNS && seconds != nil && builtIn.contains(application)
+            let duration = seconds.map { "is rescheduled within \(Seconds($0))" } ?? "stays down"
+            let object = "\(application.kind.lowercased())/\(application.name)"
+            let advice: String =
+                if isAccepted {
+                    isExempt ? "nothing to do: it allows downtime" : "nothing to do: it is a built-in add-on, and returns by itself"
+                } else if isDNS {
+                    "run workers in two zones, then spread the pods: "
+                        + "\(command: "\(state.kubectl) rollout restart --namespace kube-system \(object)")"
+                } else {
+                    "\(spreadingAdvice(for: application, readyPods: last.count, loss: loss)); "
+                        + "to accept the downtime, annotate it with \(Application.exemptionAnnotation)=true"
+                }
+            return Finding(
+                kind: isDNS ? .dns : .application, isOutage: !isAccepted, subject: isDNS ? "DNS (\(application))" : "\(application)",
+                effect: "loses its last ready pod, and \(duration)", remedy: advice, recoverySeconds: seconds)
+        }
+    }
+
+    private func spreadingAdvice(for application: Application, readyPods: Int, loss: Loss) -> String {
+        if application.isDaemonSet { return "let it run on nodes in other zones too" }
+        if readyPods == 1 { return "keep at least two replicas ready, in different zones" }
+        let key = loss.kind == .zone ? DesiredNodes.zoneLabel : "kubernetes.io/hostname"
+        return "spread its pods with a topology spread constraint on \(key)"
+    }
+
+    func volumeFindings(_ loss: Loss) -> [Finding] {
+        let stranded = loss.nodes.flatMap { volumes.byFirstNode[$0] ?? [] }.filter { volumes.reaches[$0].isSubset(of: loss.nodes) }
+        return stranded.flatMap { volumes.byReach[$0] }.map { volume -> Finding in
+            let copy = "replicate its data to another zone, or back it up"
+            let place = volume.isOfMachine ? "its data is on the disk of \(volume.nodes.first ?? "")" : "no other node is in its zone"
+            return Finding(
+                kind: .volume, isOutage: false, subject: "volume claim \(volume.namespace)/\(volume.claim)",
+                effect: "is stranded: \(place)",
+                remedy: volume.isOfMachine || loss.kind == .zone ? copy : "add a second node to its zone")
+        }
+    }
+
+    /// Returns one finding for each owner and cause.
+    func podFindings(_ fates: [Fate]) -> [Finding] {
+        struct Key: Hashable {
+            var owner: String
+            var outcome: LossForecast.Pod.Outcome
+            var cause: Cause
+        }
+        var counts: [Key: Int] = [:]
+        var keys: [Key] = []
+        for fate in fates {
+            guard let cause = fate.cause else { continue }
+            let pod = pods[fate.pod]
+            let controller: String? = pod.controller.map { "\($0.kind) \(pod.namespace)/\($0.name)" }
+            let owner: String = pod.application?.description ?? controller ?? "Pod \(pod.title)"
+            let key = Key(owner: owner, outcome: fate.outcome, cause: cause)
+            if counts[key] == nil { keys.append(key) }
+            counts[key, default: 0] += 1
+        }
+        return keys.map { key -> Finding in
+            let count = TerminalText.counted(counts[key] ?? 0, "pod")
+            let effect = key.outcome == .lost ? "is lost" : key.outcome == .pending ? "has \(count) pending" : "has \(count) not replaced"
+            return Finding(
+                kind: .pods, isOutage: false, subject: key.owner, effect: "\(effect): \(key.cause.reason)", remedy: key.cause.remedy)
+        }
+    }
+
+    /// A budget doesn't prevent a loss, but the pods that stay down use it up.
+    func budgetFindings(_ fates: [Fate]) -> [Finding] {
+        var missing: [Int: Int] = [:]
+        for fate in fates where fate.outcome != .moves && pods[fate.pod].isServing {
+            for budget in budgetsByPod[fate.pod] { missing[budget, default: 0] += 1 }
+        }
+        return missing.filter { $0.value >= budgets[$0.key].disruptionsAllowed }.map { number, _ in
+            Finding(
+                kind: .budget, isOutage: false, subject: "disruption budget \(budgets[number].namespace)/\(budgets[number].name)",
+                effect: "allows no more evictions, so drains wait for the lost pods",
+                remedy: "put off rolling updates during such a loss, or run more replicas than the budget needs")
+        }
+    }
+}
+
+extension LossAnalysis.Cause {
+    var reason: String { texts.reason }
+    var remedy: String { texts.remedy }
+
+    private var texts: (reason: String, remedy: String) {
+        let elsewhere = "keep enough replicas in other zones; replacing the machine also frees the pod"
+        return switch self {
+        case .noAPI: ("the API is down", "keep the control plane available")
+        case .evictionsPaused: ("most of the zone is down, so Kubernetes stops evicting", "repair the zone's other nodes first")
+        case .toleration: ("it tolerates an unreachable node without a time limit", "set tolerationSeconds in that toleration")
+        case .identity: ("a StatefulSet waits until the node is deleted", elsewhere)
+        case .operatorOwned: ("its operator may wait until the node is deleted", elsewhere)
+        case .noController: ("it has no controller", "run it in a Deployment or a Job")
+        case .strandedVolume: ("no remaining node can mount its volume", "run replicas with their own volumes in other zones")
+        case .attachedVolume: ("its volume stays attached until the node is deleted", elsewhere)
+        case .unschedulable(.selection):
+            ("no remaining node matches its node selector, affinity and tolerations", "add a matching node in another zone")
+        case .unschedulable(.room): ("no remaining node has room", "add nodes in other zones, or lower the requests")
+        case .unschedulable(.hostPort): ("its host port is taken on the remaining nodes", "add nodes in other zones, or use a Service")
+        case .unschedulable(.antiAffinity):
+            ("pod anti-affinity excludes the remaining nodes", "make the anti-affinity preferred, or add nodes that satisfy it")
+        case .unschedulable(.affinity): ("no remaining node satisfies its pod affinity", "make the affinity preferred")
+        case .unschedulable(.spread):
+            ("its topology spread constraint excludes the remaining nodes", "set nodeTaintsPolicy: Honor, or use ScheduleAnyway")
+        }
+    }
+}

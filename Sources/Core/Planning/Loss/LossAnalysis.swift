@@ -1,0 +1,156 @@
+import Bootstrap
+public import ClusterModel
+
+/// Predicts what happens when machines stop responding, from one observation. Its extensions have the rules for the control plane, the
+/// workload and the keeper.
+public struct LossAnalysis {
+    public enum KeeperPresence: Sendable { case absent, paused, running }
+
+    typealias Finding = LossForecast.Finding
+
+    /// The machines that one scenario loses.
+    struct Loss {
+        var kind: LossForecast.Scenario.Kind
+        var name: String
+        var machines: [String]
+        /// Their nodes that are still up.
+        var nodes: Set<Int>
+    }
+
+    /// The applications whose controllers have `Application.exemptionAnnotation`.
+    public var exempt: Set<Application> = []
+    /// The applications of built-in add-ons. Users don't choose their replicas, so only a lasting outage counts, except for DNS.
+    public var builtIn: Set<Application> = []
+
+    let state: ClusterState
+    let keeper: KeeperObservation
+    let presence: KeeperPresence
+    let controlPlane: ControlPlane
+    let nodes: [NodeObservation]
+    let nodeNumbers: [String: Int]
+    let isUp: [Bool]
+    /// The number of nodes in each zone, and of those that are down.
+    private(set) var zones: [String: (size: Int, down: Int)] = [:]
+    /// One node of each pool.
+    private(set) var poolMembers: [String: Int] = [:]
+    /// The pods that occupy a node.
+    let pods: [PodObservation]
+    private(set) var podsByNode: [[Int]]
+    /// The number of ready pods of each application.
+    private(set) var serving: [Application: Int] = [:]
+    let budgets: [DisruptionBudget]
+    private(set) var budgetsByPod: [[Int]]
+    let volumes: Volumes
+    var rescheduler: Rescheduler
+    var keeperResponses: [String: KeeperResponse] = [:]
+    /// The pods that each ignored rule applies to.
+    var ignored: [String: Set<Int>] = [:]
+
+    /// - Parameter seen: an observation with the workload, and with the facts of the control plane machines.
+    public init(_ state: ClusterState, seen: Observation, keeper: KeeperObservation, presence: KeeperPresence) {
+        let nodes = seen.cluster.nodes.sorted { $0.name < $1.name }
+        let numbers = Dictionary(nodes.enumerated().map { ($0.element.name, $0.offset) }, uniquingKeysWith: { first, _ in first })
+        // Kubernetes shows the node of a stopped machine as ready for most of a minute.
+        let down = Set(keeper.machines.filter { $0.condition != .healthy }.map(\.name))
+        let isUp = nodes.map { $0.isReady && !down.contains($0.name) }
+        let index = PodIndex((seen.cluster.workload?.pods ?? []).filter { !$0.isFinished && numbers[$0.node ?? ""] != nil })
+        let places = index.pods.compactMap { numbers[$0.node ?? ""] }
+        let volumes = Volumes(seen.cluster.workload?.boundVolumes ?? [], nodes: numbers, isUp: isUp)
+        self.state = state
+        self.keeper = keeper
+        self.presence = presence
+        self.controlPlane = ControlPlane(state, seen: seen, keeper: keeper)
+        self.nodes = nodes
+        self.nodeNumbers = numbers
+        self.isUp = isUp
+        self.pods = index.pods
+        self.podsByNode = Array(repeating: [], count: nodes.count)
+        self.budgets = seen.cluster.workload?.budgets ?? []
+        self.budgetsByPod = Array(repeating: [], count: places.count)
+        self.volumes = volumes
+        self.rescheduler = Rescheduler(
+            index, places: places, nodes: nodes, isOpen: zip(nodes, isUp).map { $0.takesPods && $1 }, reaches: volumes.reaches)
+        for node in nodes.indices {
+            if let pool = nodes[node].labels[DesiredNodes.poolLabel] { poolMembers[pool] = node }
+            let name = zone(of: node)
+            let counts = zones[name] ?? (size: 0, down: 0)
+            zones[name] = (size: counts.size + 1, down: counts.down + (isUp[node] ? 0 : 1))
+        }
+        for (pod, node) in places.enumerated() where isUp[node] && !index.pods[pod].isEnding {
+            podsByNode[node].append(pod)
+            if index.pods[pod].isServing, let application = index.pods[pod].application { serving[application, default: 0] += 1 }
+        }
+        for (number, budget) in budgets.enumerated() {
+            for pod in index.matching(budget.selector, in: [budget.namespace]) { budgetsByPod[pod].append(number) }
+        }
+    }
+
+    /// Returns the applications that lose their last ready pod in any scenario, so that the caller can read just their controllers.
+    public func applicationsAtRisk(losing target: String) throws -> [Application] {
+        Set(try losses(target).flatMap { Array(lastPods(in: $0).keys) }).sorted()
+    }
+
+    /// - Parameter target: a zone, a machine, or `LossForecast.anyTarget`.
+    /// - Throws: `.notFound` if the cluster has no such zone or machine.
+    public mutating func forecast(losing target: String) throws -> LossForecast {
+        ignored = [:]
+        var ranked: [(severity: [Int], scenario: LossForecast.Scenario)] = []
+        for loss in try losses(target) {
+            let result = scenario(loss, listsPods: target != LossForecast.anyTarget)
+            ranked.append((result.severity, result))
+        }
+        let scenarios = ranked.sorted { $1.severity.lexicographicallyPrecedes($0.severity) }.map(\.scenario)
+        var rules: [String] = ignored.sorted { $0.key < $1.key }.map { rule, affected in
+            let example: String = affected.map { pods[$0].title }.min() ?? ""
+            return affected.count == 1 ? "\(rule) (\(example))" : "\(rule) (\(affected.count) pods, such as \(example))"
+        }
+        if nodes.contains(where: { $0.allocatable == nil }) { rules.append("the room on nodes that report no allocatable resources") }
+        rules.append("dependencies between applications, quotas, admission webhooks and image pulls")
+        return LossForecast(
+            cluster: state.name, target: target, survives: scenarios.allSatisfy(\.survives),
+            alreadyDown: keeper.machines.filter { $0.condition != .healthy || $0.lacksEtcd }.map(\.name), scenarios: scenarios,
+            ignored: rules)
+    }
+
+    func zone(of node: Int) -> String { nodes[node].labels[DesiredNodes.zoneLabel] ?? "" }
+
+    private mutating func scenario(_ loss: Loss, listsPods: Bool) -> LossForecast.Scenario {
+        let (etcd, own) = controlPlaneFindings(loss)
+        let hasAPI = etcd.hasQuorum && controlPlane.servesAPI(without: loss.machines)
+        let fates = fates(in: loss, hasAPI: hasAPI)
+        var findings = own + applicationFindings(loss, fates: fates) + volumeFindings(loss)
+        if hasAPI { findings += podFindings(fates) + budgetFindings(fates) }
+        func rank(_ finding: Finding) -> (Int, Int, Int, String) {
+            let kind: Int = Finding.Kind.allCases.firstIndex(of: finding.kind) ?? 0
+            return (finding.isOutage ? 0 : 1, kind, finding.recoverySeconds == nil ? 0 : 1, finding.subject)
+        }
+        findings = findings.map { (rank: rank($0), finding: $0) }.sorted { $0.rank < $1.rank }.map(\.finding)
+        let response = keeperResponse(to: loss, hasAPI: hasAPI)
+        return LossForecast.Scenario(
+            kind: loss.kind, name: loss.name, machines: loss.machines, survives: !findings.contains(where: \.isOutage), etcd: etcd,
+            keepsAPIAddress: hasAPI && !own.contains { $0.kind == .api && $0.isOutage }, findings: findings,
+            pods: listsPods ? fates.map { listed($0) } : nil, keeper: response.whileSilent, keeperIfGone: response.ifGone,
+            autoscaler: autoscalerResponse(to: loss, fates: fates, hasAPI: hasAPI, keeper: response))
+    }
+
+    private func listed(_ fate: Fate) -> LossForecast.Pod {
+        let pod = pods[fate.pod]
+        return LossForecast.Pod(
+            namespace: pod.namespace, name: pod.name, node: pod.node ?? "", outcome: fate.outcome, reason: fate.cause?.reason)
+    }
+
+    private func losses(_ target: String) throws -> [Loss] {
+        func loss(_ kind: LossForecast.Scenario.Kind, _ name: String, _ machines: [String]) -> Loss {
+            Loss(kind: kind, name: name, machines: machines, nodes: Set(machines.compactMap { nodeNumbers[$0] }.filter { isUp[$0] }))
+        }
+        let byZone = Dictionary(grouping: keeper.machines, by: \.zone).sorted { $0.key < $1.key }
+        var all: [Loss] = byZone.map { loss(.zone, $0.key, $0.value.map(\.name)) }
+        all += keeper.machines.map { loss(.machine, $0.name, [$0.name]) }
+        if target == LossForecast.anyTarget { return all }
+        if let named = all.first(where: { $0.name == target }) { return [named] }
+        throw SlipwayError(
+            .notFound, at: Address(.cluster, state.name), doing: "rehearsing a loss",
+            cause: "it has no zone or machine \(TerminalText.quoted(target))",
+            hint: "use any, a zone (\(byZone.map(\.key).joined(separator: ", "))), or a machine from: slipway get machines \(state.name)")
+    }
+}

@@ -1,0 +1,100 @@
+/// The predicted effects of losing a zone or a machine, for one such loss or for each in turn.
+public struct LossForecast: Codable, Sendable, Equatable {
+    /// The target that stands for every zone and every machine.
+    public static let anyTarget = "any"
+
+    public struct Scenario: Codable, Sendable, Equatable {
+        public enum Kind: String, Codable, Sendable { case zone, machine }
+
+        public var kind: Kind
+        public var name: String
+        public var machines: [String]
+        /// False if the zone or machine is a single point of failure.
+        public var survives: Bool
+        public var etcd: Etcd
+        public var keepsAPIAddress: Bool
+        /// The findings, worst first.
+        public var findings: [Finding]
+        /// The pods of the lost machines. Nil for the target `any`.
+        public var pods: [Pod]?
+        /// The keeper's response while the machines don't respond.
+        public var keeper: String
+        /// The keeper's response once the cloud reports that the machines no longer exist. Nil without a keeper, and for existing hosts.
+        public var keeperIfGone: String?
+        /// Nil if the cluster has no autoscaled pool.
+        public var autoscaler: String?
+    }
+
+    public struct Etcd: Codable, Sendable, Equatable {
+        public var voters: Int
+        public var remaining: Int
+        public var hasQuorum: Bool
+    }
+
+    public struct Finding: Codable, Sendable, Equatable {
+        /// The cases are in order of severity.
+        public enum Kind: String, Codable, Sendable, CaseIterable {
+            case etcd, api, dns, application, volume, pods, egress, bastion, budget
+        }
+
+        public var kind: Kind
+        /// Whether the finding makes the zone or machine a single point of failure.
+        public var isOutage: Bool
+        public var subject: String
+        /// A clause that follows the subject.
+        public var effect: String
+        public var remedy: String
+        /// For an application that returns by itself, the seconds until its first replacement is scheduled, at the latest.
+        public var recoverySeconds: Int?
+
+        public var sentence: String { "\(subject) \(effect)" }
+    }
+
+    public struct Pod: Codable, Sendable, Equatable {
+        public enum Outcome: String, Codable, Sendable, CaseIterable {
+            /// A replacement runs on another node.
+            case moves
+            /// A replacement is created, but can't run.
+            case pending
+            /// No replacement is created while the lost node exists.
+            case waits
+            /// The pod has no controller, so nothing replaces it.
+            case lost
+            /// The pod belongs to its node, like those of a DaemonSet.
+            case endsWithNode = "ends-with-node"
+        }
+
+        public var namespace: String
+        public var name: String
+        public var node: String
+        public var outcome: Outcome
+        public var reason: String?
+    }
+
+    public var cluster: String
+    public var target: String
+    /// False if any scenario is a single point of failure.
+    public var survives: Bool
+    /// The machines that are out of service already, and stay so in every scenario.
+    public var alreadyDown: [String]
+    /// The scenarios, worst first.
+    public var scenarios: [Scenario]
+    /// The rules that may change the outcome, and that the forecast doesn't evaluate.
+    public var ignored: [String]
+}
+
+extension LossForecast.Scenario {
+    /// The worst outage and the number of others, or nil if the cluster survives.
+    public var summary: String? {
+        let outages = findings.filter(\.isOutage)
+        return outages.first.map { $0.sentence + (outages.count > 1 ? " (and \(outages.count - 1) more)" : "") }
+    }
+
+    /// Counts that order scenarios, most significant first.
+    var severity: [Int] {
+        let outages = findings.filter(\.isOutage)
+        let core: [Int] = [LossForecast.Finding.Kind.etcd, .api, .dns].map { kind in outages.count { $0.kind == kind } }
+        let lasting: Int = outages.count { $0.recoverySeconds == nil }
+        return core + [lasting, outages.count, findings.count, machines.count]
+    }
+}
