@@ -72,7 +72,7 @@ import Testing
             // Words are counted as `wc -w` counts them.
             let words: [Substring] = content.split(whereSeparator: { $0.isWhitespace })
             let count = words.count
-            let mentionsTests = words.joined(separator: " ").contains(/make test(?!-aws)/)
+            let mentionsTests = words.joined(separator: " ").contains(/make test(?!-aws|-hetzner)/)
             #expect(count <= 1500, "\(path) is too long: move edge cases to the reference")
             #expect(!mentionsTests, "\(path) mentions `make test`, which belongs in docs/dev")
         }

@@ -33,6 +33,18 @@ import Testing
           assets: {source: /mirror}
 
         """,
+        """
+        apiVersion: slipway.dev/v1alpha1
+        kind: Cluster
+        metadata: {name: demo}
+        spec:
+          kubernetesVersion: 1.36.3
+          cloud: {provider: hetzner}
+          access: {api: [10.0.0.0/8], ssh: [10.0.0.0/8]}
+          pools: [{name: nodes}]
+          assets: {source: /mirror}
+
+        """,
     ]
 
     @Test func everyCommandParses() throws {
