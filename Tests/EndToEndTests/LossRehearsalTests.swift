@@ -71,11 +71,23 @@ struct LossRehearsalTests {
 
     private func create(on harness: Harness) async throws -> HACluster {
         let store = harness.store("state")
-        let zones = HighAvailabilityTests.zones.joined(separator: ",")
-        try await store.slipway(
-            "create", "cluster", HACluster.name, "--cloud", "local", "--zones", zones, "--control-plane-count", "3", "--node-count",
-            "\(Self.workers)", "--assets", harness.mirror, "--yes"
-        ).expect(0)
+        let zones = HighAvailabilityTests.zones.joined(separator: ", ")
+        // Add-ons would only slow the create down.
+        let spec = """
+            apiVersion: slipway.dev/v1alpha1
+            kind: Cluster
+            metadata: {name: \(HACluster.name)}
+            spec:
+              cloud: {provider: local}
+              controlPlane: {zones: [\(zones)], instanceType: local.small}
+              pools: [{name: nodes, zones: [\(zones)], count: \(Self.workers), instanceType: local.small}]
+              addons: []
+              assets: {source: "\(harness.mirror)"}
+
+            """
+        let path = "\(harness.folder)/loss.yaml"
+        try Data(spec.utf8).write(to: URL(filePath: path))
+        try await store.slipway("create", "cluster", HACluster.name, "-f", path, "--yes").expect(0)
         return HACluster(store: store, machines: try await store.machines(HACluster.name))
     }
 
