@@ -5,9 +5,8 @@ import threading
 import traceback
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-import host
 import refusals
-from network import HOST_LINK
+from machines import host
 
 
 def serve(world, api):
@@ -131,7 +130,7 @@ def publish(world, api, body):
 
 def limit(world, api, body):
     """What the host sends into the world goes no faster than `rate`, as tc(8) has it."""
-    host.run("tc", "qdisc", "replace", "dev", HOST_LINK, "root", "tbf", "rate", body["rate"], "burst", "64kb", "latency", "200ms")
+    host.run("tc", "qdisc", "replace", "dev", world.edge.link, "root", "tbf", "rate", body["rate"], "burst", "64kb", "latency", "200ms")
 
 
 def targets(world, api, body):

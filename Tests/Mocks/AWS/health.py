@@ -6,7 +6,7 @@ import ssl
 import threading
 import time
 
-import host
+from machines import host
 
 # Seconds for which a balancer leads new connections to a target that it was told to let go, whatever the group's delay is. AWS
 # names none; its users measured two minutes (https://github.com/aws/containers-roadmap/issues/470).

@@ -1,36 +1,18 @@
-"""The world itself, in namespaces of processes and mounts that end with it: `inside.py IMAGE HOST-ADDRESS SCALE`. Started by
-main.py; ends with its standard input."""
+"""The world itself, in namespaces of processes and mounts that end with it: `inside.py PREFIX IMAGE HOST-ADDRESS SCALE`.
+Started by main.py; ends with its standard input."""
 
 import json
 import os
-import signal
 import sys
 import threading
 
-import host
+sys.path.append(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+from machines import host, lifetime  # noqa: E402
 
 
-def main():
-    # Process 1 of the namespace collects what machines leave; the world is its child.
-    child = os.fork()
-    if child:
-        signal.signal(signal.SIGTERM, signal.SIG_IGN)
-        signal.signal(signal.SIGINT, signal.SIG_IGN)
-        os.close(0)
-        while True:
-            pid, status = os.wait()
-            if pid == child:
-                os._exit(os.waitstatus_to_exitcode(status) & 0xFF)
-    # A terminal's Ctrl-C is for main.py, which then closes the input.
-    signal.signal(signal.SIGINT, signal.SIG_IGN)
-    serve(*sys.argv[1:])
-
-
-def serve(image, host_address, scale):
-    # Names of namespaces are seen in this namespace of mounts alone.
-    os.makedirs(host.NAMESPACES, exist_ok=True)
-    host.run("mount", "-n", "-t", "tmpfs", "-o", "mode=755", host.PREFIX, host.NAMESPACES)
-    host.run("mount", "-n", "--make-rshared", "/")
+def main(prefix, image, host_address, scale):
+    host.use_prefix(prefix)
+    lifetime.enter()
 
     import control
     import draining
@@ -57,4 +39,4 @@ def serve(image, host_address, scale):
     os._exit(0)
 
 
-main()
+main(*sys.argv[1:])

@@ -10,7 +10,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from moto.core import DEFAULT_ACCOUNT_ID
 from moto.sts.models import sts_backends
 
-import host
+from machines import host
 
 ADDRESS = ("127.0.0.1", 8254)
 URL = "http://%s:%d" % ADDRESS

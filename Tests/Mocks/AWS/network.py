@@ -5,71 +5,21 @@
 A machine's packets reach nobody but the router, also within its subnet: its only neighbour is the gateway.
 """
 
-import functools
 import ipaddress
-import threading
-from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 
-import host
 import routes
 import rules
 from addresses import PUBLIC_RANGE, PUBLISHER
-
-EDGE = "edge"
-HOST_LINK = f"{host.PREFIX}0"
-ROUTER_SETTINGS = ["net/ipv4/conf/all/rp_filter=0", "net/ipv4/conf/default/rp_filter=0", "net/ipv4/conf/all/send_redirects=0",
-                   "net/ipv4/conf/default/send_redirects=0", "net/ipv4/ip_forward=1"]
-# The host may begin connections, and so may a machine to another network's public address; none to the host.
-EDGE_FILTER = """\
-table ip world
-delete table ip world
-table ip world {
-  chain forward {
-    type filter hook forward priority 0; policy accept;
-    ct state established,related accept
-    oifname "host" drop
-  }
-}
-"""
+from machines import edge, host
+from machines.edge import EDGE, ROUTER_SETTINGS
 
 
-class QuietFiles(SimpleHTTPRequestHandler):
-    protocol_version = "HTTP/1.1"
-
-    def log_message(self, *_):
-        pass
-
-
-class Edge:
-    """What lies between all networks and the host: routes to public addresses, and no way anywhere else."""
+class Edge(edge.Edge):
+    """Adds the routes to the networks' public addresses."""
 
     def __init__(self, host_address):
-        self.host_address = host_address
-        network = ipaddress.ip_network(f"{host_address}/30", strict=False)
-        self.address = next(str(a) for a in network.hosts() if str(a) != host_address)
+        super().__init__(host_address, str(PUBLIC_RANGE), PUBLISHER)
         self.routes = {}
-
-    def up(self):
-        host.make_namespace(EDGE)
-        host.set_in(EDGE, ROUTER_SETTINGS)
-        host.run("nft", "-f", "-", text=EDGE_FILTER, namespace=EDGE)
-        host.run("ip", "link", "add", HOST_LINK, "type", "veth", "peer", "name", "host", "netns", f"{host.NAMESPACES}/{EDGE}")
-        host.ip_batch(EDGE, [
-            "link set lo up", f"address add {PUBLISHER}/32 dev lo", f"address add {self.address}/30 dev host", "link set host up"])
-        host.ip_batch(None, [
-            f"address add {self.host_address}/30 dev {HOST_LINK}", f"link set {HOST_LINK} up",
-            f"route add {PUBLIC_RANGE} via {self.address} dev {HOST_LINK} src {self.host_address}"])
-
-    def publish(self, folder):
-        handler = functools.partial(QuietFiles, directory=folder)
-        return self.serve(lambda address: ThreadingHTTPServer((address, 0), handler))
-
-    def serve(self, make):
-        """Runs the server that `make` gives for an address of the internet, which no machine gets. Gives its URL."""
-        server = host.in_namespace(EDGE, lambda: make(PUBLISHER))
-        server.daemon_threads = True
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        return f"http://{PUBLISHER}:{server.server_port}"
 
     def route(self, wanted):
         """`wanted`: the number of the network by public address."""

@@ -9,13 +9,14 @@ import traceback
 from werkzeug.serving import make_server
 
 import desired
-import host
 import metadata
 from addresses import Addresses
 from api import QuietHandler
 from health import Health
-from machine import REBOOT_STATUS, RealMachine
-from names import HostsFile, Resolver
+from machines import host
+from machines.machine import REBOOT_STATUS, RealMachine
+from machines.resolver import Resolver
+from names import HostsFile
 from network import Edge, Router
 
 PAUSE = 0.3
@@ -216,7 +217,9 @@ class RealWorld:
 
     def _start(self, real, machine):
         if not os.path.exists(real.folder):
-            real.lay_disk(machine, self.told, {"AWS_ENDPOINT_URL": self.api_url, "AWS_EC2_METADATA_SERVICE_ENDPOINT": metadata.URL})
+            keys = {machine.key_name: machine.public_key} if machine.public_key else {}
+            endpoints = {"AWS_ENDPOINT_URL": self.api_url, "AWS_EC2_METADATA_SERVICE_ENDPOINT": metadata.URL}
+            real.lay_disk(machine.hostname, machine.address, self.told.vpcs[machine.vpc].resolver, keys, machine.user_data, endpoints)
         real.start(machine)
 
     def _stop(self, real):
@@ -261,7 +264,7 @@ class RealWorld:
     def _resolver(self, vpc, router):
         if vpc not in self.resolvers:
             address = self.told.vpcs[vpc].resolver
-            self.resolvers[vpc] = Resolver(vpc, router.namespace, address, lambda: self.told)
+            self.resolvers[vpc] = Resolver(router.namespace, address, lambda name: desired.resolve(self.told, name, vpc))
 
     def _edge(self, told):
         publics = {}

@@ -8,7 +8,7 @@ import shutil
 import subprocess
 import sys
 
-import host
+from . import host
 
 # What the local cloud's recipe lacks.
 # Debian's cloud images have unattended-upgrades, which limits how long kubelet can delay a shutdown, and systemd-resolved,
@@ -32,7 +32,7 @@ def recipe():
         "/etc/systemd/system.conf.d/slipway.conf": host.template("local/system.conf"),
         "/etc/systemd/system/slipway-local-setup.service": host.template("local/setup.service"),
         "/usr/lib/slipway/local-setup": host.template("local/setup.sh"),
-        "/etc/cloud/cloud.cfg": host.read(f"{os.path.dirname(__file__)}/image/cloud.cfg"),
+        "/etc/cloud/cloud.cfg": host.read(f"{os.path.dirname(__file__)}/cloud.cfg"),
         # Spot instances ask their own loopback address for AWS' notice. A story that gives one listens there.
         "/etc/systemd/system/slipway-spot-notice.service.d/world.conf":
             "[Service]\nEnvironment=AWS_EC2_METADATA_SERVICE_ENDPOINT=http://127.0.0.1:8169\n",

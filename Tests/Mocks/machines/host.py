@@ -8,12 +8,17 @@ import threading
 import time
 
 REPOSITORY = os.path.dirname(os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)))))
-# Everything of ours that is not in a namespace of our own has this at the beginning of its name.
-PREFIX = "slipaws"
-FOLDER = f"/var/lib/{PREFIX}"
-# Of the network namespaces, as files. Not where ip(8) has its own: that folder would be left on the host.
-NAMESPACES = f"{FOLDER}/namespaces"
+# Set by use_prefix.
+PREFIX = FOLDER = NAMESPACES = None
 PATH = "/usr/sbin:/usr/bin:/sbin:/bin"
+
+
+def use_prefix(prefix):
+    """Names everything of a mock that the host can see, so that different mocks can run at the same time."""
+    global PREFIX, FOLDER, NAMESPACES
+    PREFIX, FOLDER = prefix, f"/var/lib/{prefix}"
+    # Network namespaces aren't kept where ip(8) has its own, because that folder would be left on the host.
+    NAMESPACES = f"{FOLDER}/namespaces"
 
 
 class Failure(Exception):

@@ -8,7 +8,7 @@ import subprocess
 import threading
 import time
 
-import host
+from . import host
 
 # Bound over the machine's folders of these names: an overlay cannot lie on an overlay.
 BOUND = ["containerd", "etcd", "kubelet"]
@@ -47,8 +47,8 @@ class RealMachine:
 
     # ---- disk
 
-    def lay_disk(self, machine, world, endpoints):
-        """Its disk as the instance's first boot finds it. `endpoints`: variables that say where AWS is in this world."""
+    def lay_disk(self, hostname, address, resolver, keys, user_data, endpoints, files=None):
+        """Writes its disk as the first boot finds it. `endpoints` are the variables that tell the keeper where the mock's API is."""
         os.makedirs(f"{self.folder}/root/upper")
         os.chmod(f"{self.folder}/root/upper", 0o755)
         os.makedirs(f"{self.folder}/root/work")
@@ -62,15 +62,13 @@ class RealMachine:
         # Local machines share a folder. Instances have none in common.
         os.makedirs(f"{self.folder}/volumes")
         seed = f"{self.folder}/root/upper/var/lib/cloud/seed/nocloud"
-        meta = {"instance-id": machine.id, "local-hostname": machine.hostname}
-        if machine.public_key:
-            meta["public-keys"] = {machine.key_name: machine.public_key}
-        files = {
-            "/etc/hostname": f"{machine.hostname}\n",
-            "/etc/hosts": f"127.0.0.1 localhost\n{machine.address} {machine.hostname}\n",
-            # On AWS, DHCP provides the resolver.
-            "/etc/systemd/resolved.conf.d/vpc.conf": f"[Resolve]\nDNS={world.vpcs[machine.vpc].resolver}\n",
-            "/etc/machine-id": hashlib.sha256(machine.id.encode()).hexdigest()[:32] + "\n",
+        meta = {"instance-id": self.id, "local-hostname": hostname} | ({"public-keys": keys} if keys else {})
+        files = (files or {}) | {
+            "/etc/hostname": f"{hostname}\n",
+            "/etc/hosts": f"127.0.0.1 localhost\n{address} {hostname}\n",
+            # In a real cloud, DHCP provides the resolver.
+            "/etc/systemd/resolved.conf.d/vpc.conf": f"[Resolve]\nDNS={resolver}\n",
+            "/etc/machine-id": hashlib.sha256(self.id.encode()).hexdigest()[:32] + "\n",
             "/etc/systemd/system/slipway-keeper.service.d/world.conf":
                 "[Service]\n" + "".join(f"Environment={name}={url}\n" for name, url in endpoints.items()),
         }
@@ -78,7 +76,7 @@ class RealMachine:
             host.write(f"{self.folder}/root/upper{path}", content)
         # YAML is a superset of JSON.
         host.write(f"{seed}/meta-data", json.dumps(meta) + "\n", 0o600)
-        host.write(f"{seed}/user-data", machine.user_data or b"#cloud-config\n{}\n", 0o600)
+        host.write(f"{seed}/user-data", user_data or b"#cloud-config\n{}\n", 0o600)
 
     def remove_disk(self):
         if os.path.exists(self.folder):
@@ -87,7 +85,7 @@ class RealMachine:
     # ---- life
 
     def start(self, machine):
-        """Boots it in its namespace, which has its link already."""
+        """Boots it in its namespace, which has its link already. `machine` gives its `cpus` and its `memory` in bytes."""
         self.state = "starting"
         self.began = time.monotonic()
         host.remove_cgroup(self.cgroup)

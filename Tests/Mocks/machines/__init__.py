@@ -1,0 +1,1 @@
+"""Boots real machines for the mocks of AWS and Hetzner Cloud."""
