@@ -12,11 +12,14 @@ struct Traffic: Sendable {
     let cluster: String
     /// The pool that runs the inside client, and whose node port the outside client uses. It must not be rolled meanwhile.
     let clients: String
+    /// Whether the outside client runs on this host, and uses a machine's public address.
+    var usesPublicAddress: Bool
 
     init(_ store: Store, cluster: String, clients: String = "other") {
         self.store = store
         self.cluster = cluster
         self.clients = clients
+        usesPublicAddress = store.mock != nil
     }
 
     private var harness: Harness { store.harness }
@@ -47,7 +50,7 @@ struct Traffic: Sendable {
     ) async throws -> (requests: [Request], fewestAvailable: Int) {
         let gate = try unwrap(
             try await store.machines(cluster).first { $0.name.contains("-\(clients)-") }, "the pool \(clients) has no machine")
-        guard store.mock == nil else {
+        guard !usesPublicAddress else {
             // Send from this host, which is outside all of the mock's networks.
             let address = try unwrap(gate.accessAddress, "\(gate.name) has no public address")
             return try await during(["env"], gate: address, loadBalancer: loadBalancer, body)

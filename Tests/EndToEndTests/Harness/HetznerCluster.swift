@@ -1,0 +1,144 @@
+import Foundation
+import TestSupport
+import Testing
+
+/// Drives a cluster on Hetzner's mock through its life. The mirror has no images of add-ons, so the cluster gets none.
+struct HetznerCluster: Sendable {
+    static let name = "demo"
+
+    let mock: HetznerMock
+    let store: Store
+
+    private var harness: Harness { store.harness }
+
+    /// Creates three control plane nodes in three locations, two workers, and a third one for the clients.
+    func create() async throws {
+        let spec = """
+            apiVersion: slipway.dev/v1alpha1
+            kind: Cluster
+            metadata: {name: \(Self.name)}
+            spec:
+              cloud: {provider: hetzner}
+              access: {api: [\(HetznerMock.hostRange)], ssh: [\(HetznerMock.hostRange)]}
+              controlPlane: {count: 3, zones: [fsn1, nbg1, hel1]}
+              pools:
+                - {name: nodes, zones: [fsn1, nbg1], count: 2, instanceType: cpx22, update: {maxSurge: 2}}
+                - {name: other, zones: [hel1], count: 1}
+              assets: {source: "\(harness.mirror)"}
+
+            """
+        let path = "\(harness.folder)/hetzner.yaml"
+        try Data(spec.utf8).write(to: URL(filePath: path))
+        let created = try await store.slipway("create", "cluster", Self.name, "-f", path, "--yes").expect(0)
+        let counts = try await mock.counts()
+        let requests = counts.values.reduce(0, +)
+        let kinds = counts.sorted { $0.key < $1.key }.map { "\($0.key) \($0.value)" }
+        harness.say("created with \(requests) requests: \(kinds.joined(separator: ", "))")
+        // Six machines on one host can take longer than real ones, and a longer run polls more often.
+        let most = 120 + Int(max(0, created.seconds - 180) / 10)
+        #expect(requests <= most, "the create made \(requests) requests")
+        try await store.expectHealthy(Self.name, wait: "5m")
+        let zones = try await store.machines(Self.name).filter { $0.role == "control-plane" }.map(\.zone).sorted()
+        try check(zones == ["fsn1", "hel1", "nbg1"], "the control plane is in \(zones)")
+    }
+
+    func expectNothingToDo() async throws {
+        let before = try await mock.changes().count
+        try await store.slipway("update", "cluster", Self.name, "--yes").expect(0)
+        let changes = try await mock.changes().dropFirst(before)
+        try check(changes.isEmpty, "a second update made changes: \(changes.joined(separator: ", "))")
+    }
+
+    /// Rolls the workers to another server type under continuous load.
+    func expectRollWithoutFailure() async throws {
+        let old = try await servers(of: "nodes")
+        let gate = try unwrap(try await servers(of: "other").first, "the clients' pool has no server")
+        let port = #""port": "\#(Traffic.nodePort)", "source_ips": ["\#(HetznerMock.hostRange)"]"#
+        let (rule, target) = (#"{"direction": "in", "protocol": "tcp", \#(port)}"#, #"{"type": "server", "server": {"id": \#(gate.id)}}"#)
+        try await mock.call("POST", "/firewalls", #"{"name": "users", "rules": [\#(rule)], "apply_to": [\#(target)]}"#)
+        var traffic = Traffic(store, cluster: Self.name)
+        traffic.usesPublicAddress = true
+        try await traffic.deploy()
+        try await store.slipway("set", "cluster", Self.name, "pools.nodes.instanceType=cpx32").expect(0)
+        var rolls: [ProgramResult] = []
+        let (all, fewest) = try await traffic.during {
+            rolls.append(
+                try await store.slipway("rolling-update", "cluster", Self.name, "--pool", "nodes", "--yes", "-o", "json").expect(0))
+        }
+        // The clients would slow down everything that follows.
+        try await store.kubectl(Self.name, "delete", "pod/client", "deployment/web", "--wait=false")
+        try RollReport.expectNoFailure(all, in: try RollReport.window(of: rolls), harness)
+        try check(fewest >= Traffic.replicas - 1, "only \(fewest) pods were available")
+        let new = try await servers(of: "nodes")
+        try check(new.map(\.type.name) == ["cpx32", "cpx32"], "the workers are \(new.map(\.type.name))")
+        try check(Set(new.map(\.id)).isDisjoint(with: old.map(\.id)), "a worker wasn't replaced")
+    }
+
+    /// Replaces the control plane node that has the floating IP, while a client with the exported kubeconfig probes the API.
+    func expectAPIAddressSurvivesRoll() async throws {
+        let before = try await addressHolder()
+        let probe = try await APIProbe.during(Self.name, on: harness, timeout: 15) {
+            try await store.slipway("rolling-update", "cluster", Self.name, "--machine", before, "--yes").expect(0)
+        }
+        let names = try await servers(of: "control-plane").map(\.name)
+        let after = try await addressHolder()
+        harness.say("the floating IP moved from \(before) to \(after)")
+        try check(names.count == 3 && !names.contains(before) && names.contains(after), "the control plane is now \(names)")
+        // A move cuts the request that is under way, and a change of etcd's leader can fail another.
+        try check(probe.failed <= 2, "\(probe.failed) requests to the API failed")
+    }
+
+    func expectStopAndStart() async throws {
+        let before = try await store.machines(Self.name).map(\.identity)
+        try await store.kubectl(Self.name, "create", "configmap", "kept")
+        try await store.slipway("stop", "cluster", Self.name, "--yes").expect(0)
+        let statuses = try await mock.servers().map(\.status)
+        try check(Set(statuses) == ["off"], "after the stop, the servers are \(statuses)")
+        try await store.slipway("start", "cluster", Self.name, "--yes").expect(0)
+        try await store.expectHealthy(Self.name, wait: "5m")
+        // This goes through the floating IP, which a server must configure again at each boot.
+        try await store.kubectl(Self.name, "get", "configmap", "kept")
+        let after = try await store.machines(Self.name).map(\.identity)
+        try check(after == before, "the machines have changed")
+    }
+
+    /// Searches the state, the run logs, all output, the kubeconfig, and the requests' bodies, which include the user data.
+    func expectTokenNowhere() async throws {
+        let requests = try await mock.requests()
+        try check(requests.contains { $0.body.contains("#cloud-config") }, "there is no user data to search")
+        var texts: [(place: String, bytes: Data)] = requests.map { ($0.operation, Data(($0.url + $0.body).utf8)) }
+        var paths = [harness.kubeconfig]
+        for folder in [store.path, harness.outputs, "\(harness.folder)/home"] {
+            paths += try FileManager.default.subpathsOfDirectory(atPath: folder).map { "\(folder)/\($0)" }
+        }
+        for path in paths {
+            if let bytes = try? Data(contentsOf: URL(filePath: path)) { texts.append((path, bytes)) }
+        }
+        try check(texts.contains { $0.place.contains("/runs/") }, "there is no run log to search")
+        let forms = SecretEncodings.of(Array(mock.token.utf8))
+        let places = texts.filter { text in forms.contains { text.bytes.range(of: $0) != nil } }.map(\.place)
+        try check(places.isEmpty, "the token is in \(places.joined(separator: ", "))")
+    }
+
+    func expectDeleted() async throws {
+        try await store.slipway("delete", "cluster", Self.name, "--yes").expect(0)
+        let left = try await mock.resources().filter { $0 != "firewalls/users" }
+        try check(left.isEmpty, "the project still has \(left)")
+        try await store.slipway("delete", "cluster", Self.name, "--cloud", "hetzner", "--yes").expect(66)
+    }
+
+    private func servers(of pool: String) async throws -> [HetznerMock.Server] {
+        try await mock.servers().filter { $0.name.hasPrefix("\(Self.name)-\(pool)-") }
+    }
+
+    private func addressHolder() async throws -> String {
+        struct FloatingIP: Decodable { var server: Int? }
+        struct Page: Decodable {
+            var all: [FloatingIP]
+
+            enum CodingKeys: String, CodingKey { case all = "floating_ips" }
+        }
+        let id = try JSONDecoder().decode(Page.self, from: try await mock.call("GET", "/floating_ips")).all.first?.server
+        return try unwrap(try await mock.servers().first { $0.id == id }, "no server has the floating IP").name
+    }
+}
