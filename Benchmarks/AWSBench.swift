@@ -56,7 +56,7 @@ enum AWSBench {
                 run: .live, store: store,
                 infrastructure: { _ in
                     Infrastructure(
-                        cloud: HybridCloud(aws: aws, simulator: simulator), hosts: simulator, assets: { _, _ in simulator.assets },
+                        cloud: HybridCloud(real: aws, simulator: simulator), hosts: simulator, assets: { _, _ in simulator.assets },
                         connect: { simulator.connect($0) })
                 })
             _ = try callsOnServer()
