@@ -47,7 +47,9 @@ struct AWSProofTests {
         try await withHarness { harness in
             try await AWSMock.with(harness) { mock in
                 var store = Store(harness: harness, name: "unused", mock: mock)
-                store.variables = ["SLIPWAY_TEST_BINARY": harness.binary, "AWS_REGION": "us-east-1"]
+                store.variables = [
+                    "SLIPWAY_TEST_BINARY": harness.binary, "SLIPWAY_TEST_S3_PYTHON": try AWSMock.python, "AWS_REGION": "us-east-1",
+                ]
                 let cluster = AWSCluster(store: store, mock: mock)
                 try await body(Proof(cluster: cluster, before: try await cluster.listing()))
             }

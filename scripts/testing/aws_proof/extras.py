@@ -1,12 +1,12 @@
-"""The steps that run only on request. They need more permissions than Slipway does, to create buckets, a key, a role and a repository."""
+"""The steps that run only on request. They need more permissions than Slipway does, to create buckets, a key, a role and more."""
 
 import json
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
-import workloads
-from commands import eventually, require, say
+from proof import workloads
+from proof.commands import eventually, require, say
 from steps import SMALL, Steps
 
 NAMES = ["spot", "ecr", "pod-role", "ingress", "backups", "keeper"]
@@ -112,11 +112,52 @@ class Extras:
         eventually(60, assume)
 
     def ingress(self) -> None:
+        """Serves the page through an application load balancer, reorders its rules, and attaches a web ACL."""
+        backend = {"service": {"name": "web", "port": {"number": 80}}}
+        annotations = {"alb.ingress.kubernetes.io/scheme": "internet-facing"}
+
+        def apply(*paths: str) -> None:
+            rule = {"http": {"paths": [{"path": path, "pathType": "Exact", "backend": backend} for path in paths]}}
+            spec: dict[str, Any] = {"ingressClassName": "alb", "defaultBackend": backend, "rules": [rule]}
+            self.commands.apply(workloads.named("networking.k8s.io/v1", "Ingress", "web", spec, annotations))
+
         self.install("load-balancer-controller")
-        spec: dict[str, Any] = {"ingressClassName": "alb", "defaultBackend": {"service": {"name": "web", "port": {"number": 80}}}}
-        self.commands.apply(
-            workloads.named("networking.k8s.io/v1", "Ingress", "web", spec, {"alb.ingress.kubernetes.io/scheme": "internet-facing"}))
-        self.steps.await_page("ingress/web")
+        apply("/a", "/b")
+        host = self.steps.await_host_name("ingress/web")
+        self.steps.await_page(host)
+        balancers = self.account.listed("elbv2", "describe_load_balancers", "LoadBalancers[]")
+        arn = next(balancer["LoadBalancerArn"] for balancer in balancers if balancer["DNSName"].lower() == host.lower())
+        listener = self.account.listed("elbv2", "describe_listeners", "Listeners[].ListenerArn", LoadBalancerArn=arn)[0]
+
+        def expect_order(*paths: str) -> None:
+            rules = self.account.listed("elbv2", "describe_rules", "Rules[?!IsDefault]", ListenerArn=listener)
+            rules.sort(key=lambda rule: int(rule["Priority"]))
+            found = [path for rule in rules for path in rule["Conditions"][0]["PathPatternConfig"]["Values"]]
+            require(found == list(paths), f"the load balancer's rules are for {', '.join(found)}, instead of {', '.join(paths)}")
+
+        eventually(120, lambda: expect_order("/a", "/b"))
+        acl, waf = self.web_acl(), self.account.client("wafv2")
+        annotations["alb.ingress.kubernetes.io/wafv2-acl-arn"] = acl
+        apply("/b", "/a")
+        eventually(120, lambda: expect_order("/b", "/a"))
+        eventually(600, lambda: require(
+            waf.get_web_acl_for_resource(ResourceArn=arn).get("WebACL", {}).get("ARN") == acl, "the web ACL isn't attached"))
+
+    def web_acl(self) -> str:
+        """Creates a web ACL that allows everything, and returns its ARN."""
+        waf, key = self.account.client("wafv2"), {"Name": self.commands.name, "Scope": "REGIONAL"}
+        metrics = {"SampledRequestsEnabled": False, "CloudWatchMetricsEnabled": False, "MetricName": self.commands.name}
+        acl = waf.create_web_acl(**key, DefaultAction={"Allow": {}}, VisibilityConfig=metrics)["Summary"]
+
+        def delete() -> None:
+            # WAF takes a while to notice that the load balancer is gone.
+            try:
+                waf.delete_web_acl(**key, Id=acl["Id"], LockToken=waf.get_web_acl(**key, Id=acl["Id"])["LockToken"])
+            except waf.exceptions.WAFAssociatedItemException as error:
+                require(False, str(error))
+
+        self.track(f"web ACL {self.commands.name}", lambda: eventually(300, delete))
+        return acl["ARN"]
 
     def backups(self) -> None:
         bucket, s3 = self.bucket("backups"), self.account.client("s3")

@@ -14,8 +14,8 @@ from typing import Any, TypeVar
 
 Value = TypeVar("Value")
 
-# Slipway's line about a request that AWS keeps refusing.
-REFUSAL = re.compile(r"AWS: (\S+) is refused for now \((\S+)\), next try in (\d+) s")
+# Slipway's line about a request that the cloud keeps refusing.
+REFUSAL = re.compile(r"(?:AWS|Hetzner): (\S+(?: /\S+)?) (?:is refused|has failed) for now \((\S+)\), next try in (\d+) s")
 
 
 class Failure(Exception):
@@ -99,7 +99,8 @@ class Commands:
         require(result.returncode == 0, f"{command} exited with {result.returncode}:\n{tail(result.stdout + result.stderr)}")
         return result.stdout
 
-    def slipway(self, *words: str, minutes: int = 40) -> str:
+    def slipway(self, *words: str, minutes: int = 90) -> str:
+        """The default time limit only catches a command that hangs. The run as a whole has a deadline."""
         return self.checked(self.run([self.binary, *words], minutes=minutes))
 
     def cluster(self, command: str, *words: str) -> str:

@@ -6,7 +6,7 @@ import textwrap
 from dataclasses import dataclass
 from pathlib import Path
 
-# The ranges of a VPC, its pods and its Services reveal nothing about the user.
+# The ranges of a network, its pods and its Services reveal nothing about the user.
 INTERNAL = [ipaddress.ip_network(text) for text in ("10.0.0.0/8", "172.16.0.0/12", "127.0.0.0/8", "0.0.0.0/32")]
 
 
@@ -43,10 +43,10 @@ def masked(text: str) -> str:
     return re.sub(r"(?<![\w.])[0-9]{1,3}(\.[0-9]{1,3}){3}(?!\w|\.[0-9])", address, text)
 
 
-def render(heading: list[str], results: list[Result], refusals: dict[tuple[str, str], int], diagnostics: str) -> str:
+def render(cloud: str, heading: list[str], results: list[Result], refusals: dict[tuple[str, str], int], diagnostics: str) -> str:
     counts = ", ".join(f"{sum(r.verdict == verdict for r in results)} {verdict.lower()}" for verdict in ("passed", "FAILED", "skipped"))
     lines = [*heading, "", *(result.line() for result in results), "", counts, ""]
-    lines.append("Requests that AWS refused for more than a few seconds:" + ("" if refusals else " none"))
+    lines.append(f"Requests that {cloud} refused for more than a few seconds:" + ("" if refusals else " none"))
     lines += [f"  {operation}: {code}, {seconds} s" for (operation, code), seconds in sorted(refusals.items())]
     for result in results:
         if result.verdict == "FAILED":

@@ -1,0 +1,1 @@
+"""The parts that `make test-aws` and `make test-hetzner` share."""
