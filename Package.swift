@@ -87,8 +87,9 @@ let package = Package(
         target(
             "SlipwayCommands", in: .cli,
             [
-                "Rehearsal", "Operations", "Engine", "Planning", "LocalCloud", "AWSCloud", "HostsCloud", "AWSAPI", "SSH", "KubernetesAPI",
-                "Assets", "StateStore", "PKI", "KopsImport", "SpecFormat", "Bootstrap", "Addons", "HostFiles", "ClusterModel",
+                "Rehearsal", "Operations", "Engine", "Planning", "LocalCloud", "AWSCloud", "HetznerCloud", "HostsCloud", "AWSAPI", "SSH",
+                "KubernetesAPI", "Assets", "StateStore", "PKI", "KopsImport", "SpecFormat", "Bootstrap", "Addons", "HostFiles",
+                "ClusterModel",
                 argumentParser, yams, "UnaryRPC", nioCore, nioPosix, nioHTTP1, subprocess, crypto,
             ]),
         // Separate from Operations, so that a change to the simulator doesn't rebuild it.
@@ -126,6 +127,7 @@ let package = Package(
         .systemLibrary(name: "CZlib", path: "Sources/IO/CZlib", providers: [.apt(["zlib1g-dev"])]),
         .systemLibrary(name: "CZstd", path: "Sources/IO/CZstd", providers: [.apt(["libzstd-dev"])]),
         target("AWSCloud", in: .providers, ["AWSAPI", "AWSRequests", "ClusterModel"]),
+        target("HetznerCloud", in: .providers, ["ProxiedHTTP", "ClusterModel", http, nioCore, nioPosix, nioHTTP1, crypto]),
         target("LocalCloud", in: .providers, ["HostFiles", "ClusterModel", "Templates", subprocess, systemPackage, mustache, crypto]),
         target("HostsCloud", in: .providers, ["Bootstrap", "ClusterModel", "HostFiles", "Templates", subprocess, systemPackage, crypto]),
         target("KopsImport", in: .core, ["SpecFormat", "Addons", "ClusterModel"]),
@@ -145,7 +147,7 @@ let package = Package(
             name: "slipway-bench",
             dependencies: [
                 "Operations", "Engine", "Planning", "SimulatedCloud", "AWSCloud", "AWSAPI", "StateStore", "PKI", "ClusterModel",
-                "Rehearsal", "SSH", "TestSupport",
+                "HetznerCloud", "Rehearsal", "SSH", "TestSupport",
             ], path: "Benchmarks", exclude: ["kubeadm", "scripts", "terraform"], swiftSettings: swiftSettings),
         tests("ClusterModel", []),
         tests("HostFiles", [subprocess]),
@@ -165,6 +167,7 @@ let package = Package(
         tests(
             "AWSCloud", ["AWSAPI", "AWSRequests", "Bootstrap", "PKI", "SpecFormat", crypto, subprocess, systemPackage],
             exclude: ["account.py", "company.py", "controller.py", "key_pair.py", "pod_role.py", "volume.py", "zones.py"]),
+        tests("HetznerCloud", [subprocess, systemPackage]),
         tests("LocalCloud", ["Bootstrap", "HostFiles", subprocess]),
         tests("HostsCloud", ["Bootstrap", "Templates", subprocess, systemPackage]),
         tests("Planning", ["Engine"]),

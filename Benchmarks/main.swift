@@ -18,6 +18,7 @@ do {
         case "calls": try await CallsBench.run()
         case "state": try await StateBench.run()
         case "aws": try await AWSBench.run()
+        case "hetzner": try await HetznerBench.run()
         case "hosts": try await HostsBench.run()
         default: throw BenchmarkError("no such part: \(part)")
         }
