@@ -1,12 +1,12 @@
 # The one entry point for people. The work itself is in scripts/.
 
 .DEFAULT_GOAL := help
-.PHONY: help install dist image package release man build assets demo check test test-unit test-long test-aws test-current bench lint golden clean
+.PHONY: help install dist image package release man build assets demo check test test-unit test-long test-aws test-hetzner test-current bench lint golden clean
 MAKEFLAGS += --no-print-directory
 PREFIX ?= /usr/local
 
 help: ## show this list
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-11s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-12s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 demo: ## create a cluster, validate it, resize its workers under load, delete it (as root)
 	@scripts/demo
@@ -58,6 +58,9 @@ test-long: ## the tests that take too long for every day (as root; SUITES="A B" 
 
 test-aws: ## test in your AWS account, for about 1 USD at most; asks first (OPTIONS=--help)
 	@scripts/testing/test-aws $(OPTIONS)
+
+test-hetzner: ## test in your Hetzner Cloud project, for less than 1 EUR; asks first (OPTIONS=--help)
+	@scripts/testing/test-hetzner $(OPTIONS)
 
 test-current: ## only the stories of a cluster's life, in their long form (as root; RELEASE=1.33.4 for another Kubernetes)
 	@scripts/test --current $(RELEASE)

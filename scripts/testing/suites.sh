@@ -11,13 +11,15 @@ readonly stories=(EndToEndTests HighAvailabilityTests AWSClusterTests HostsClust
 readonly lanes=2
 
 # The other benchmarks create, roll, grow and upgrade clusters, which the daily stories do too.
-readonly daily_benchmarks=(planning rolls growth validate calls state aws help hosts) long_benchmarks=(create add kubeadm)
+readonly daily_benchmarks=(planning rolls growth validate loss calls state aws hetzner help hosts)
+readonly long_benchmarks=(create add kubeadm)
 
 # What is left to --long.
 readonly long_suites=(RollingLongTests RepairTests LegacyKubernetesTests KeeperTests AutoscalerTests OlderVersionTests OrdinaryUserTests HomeLabTests
   SystemdHostTests PackageTests TarballTests CopiedClusterTests AWSMockSelfTests AWSPrivateTests AWSLongTests AWSKeeperTests AWSProofTests
   AWSAddonTests HostsLongTests HostsMaintenanceTests HostsKeeperTests HostsSystemsTests HostsSparesTests FrozenWorkerTests
-  HostsProxyTests NodeSettingsTests ApplicationGuardTests AddonRepairTests ChartTests VirtualMachineTests SmokeTests)
+  HostsProxyTests NodeSettingsTests ApplicationGuardTests AddonRepairTests ChartTests VirtualMachineTests SmokeTests LossRehearsalTests
+  RestoreDrillTests HetznerMockSelfTests HetznerClusterTests HetznerProofTests)
 readonly long_tests='onlyPodOverItsLimitIsKilled|stopAndStartKeepData|deadWorkersPodsAreRescheduled|clusterSurvivesLossOfZone|noRequestFailsDuringUpgrade|validateReportsStoppedEtcd|nodeThatStartsNoPodIsToldFromABrokenPod'
 long_stories="EndToEndTests[.]($(IFS='|' && echo "${long_suites[*]}"))/|$long_tests"
 # The variables that name the images of real programs, which no package provides.
