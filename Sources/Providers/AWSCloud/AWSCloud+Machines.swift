@@ -99,7 +99,13 @@ extension AWSCloud {
 
     private func end(_ instances: [EC2.Instance], _ cluster: ClusterIdentity) async throws {
         // Don't retry: if the response is lost, the next observation shows the outcome.
-        _ = try await aws.once(EC2.TerminateInstancesRequest(instanceIds: instances.compactMap(\.instanceId)))
+        let ids = instances.compactMap(\.instanceId)
+        do {
+            _ = try await aws.once(EC2.TerminateInstancesRequest(instanceIds: ids))
+        } catch let error as AWSError {
+            guard let explained = error.terminationError(of: ids, region: aws.region) else { throw error }
+            throw explained
+        }
         // Until the instance is terminated, its network interface blocks deleting the network.
         for instance in instances { try await wait(for: "terminated", instance, cluster) { $0.state?.name == "terminated" } }
     }
@@ -183,5 +189,18 @@ extension EC2.Instance {
     /// Returns true once the instance is running with its addresses. A public address appears shortly after it starts running.
     func hasStarted(isPublic: Bool) -> Bool {
         state?.name == "running" && privateIpAddress != nil && (publicIpAddress != nil || !isPublic)
+    }
+}
+
+extension AWSError {
+    /// Returns the error with the command that lifts termination protection, or nil if it has another cause.
+    func terminationError(of instances: [String], region: String) -> SlipwayError? {
+        guard code == "OperationNotPermitted", message.contains("disableApiTermination"),
+            let id = instances.first(where: { message.contains($0) }) ?? instances.first
+        else { return nil }
+        let command = "aws ec2 modify-instance-attribute --region \(region) --instance-id \(id.shellWord) --no-disable-api-termination"
+        return SlipwayError(
+            .refused, doing: "terminating the instance", cause: "\(id) has termination protection",
+            hint: "turn it off: \(command); then run the same command again")
     }
 }
