@@ -40,6 +40,7 @@ struct NetworkTests {
         #expect(try await project.observe().network?.parts?["firewall"] == "not on \(machine.name)")
 
         let changed = Project.spec { $0.access.ssh = [Fixtures.cidr("192.0.2.0/24")] }
+        try await project.mock.inject(.lostResponse, into: "POST /firewalls/{id}/actions/apply_to_resources")
         try await project.ensureNetwork(changed)
         #expect(try await project.differences(from: changed).isEmpty)
         #expect(try await project.differences() == ["access to SSH"])
@@ -73,7 +74,9 @@ struct NetworkTests {
         #expect(try await project.observe().routes == ["10.244.1.0/24": first.name])
         #expect(try await project.mock.counts()["POST /networks/{id}/actions/delete_route"] == nil)
         try await project.laterCloud().setRoute(Project.cluster, podCIDR: range, machine: second.name)
-        #expect(try await project.observe().routes == ["10.244.1.0/24": second.name])
+        #expect(try await project.all("networks").first?["routes"]?.elements.map { $0["gateway"]?.text } == ["\(second.address)"])
+        // The route of a deleted server looks like this once another server has its address.
+        #expect(try await project.observe().routes.isEmpty)
         for _ in 1...2 { try await project.cloud.deleteRoute(Project.cluster, podCIDR: range) }
         #expect(try await project.all("networks").first?["routes"]?.elements == [])
     }

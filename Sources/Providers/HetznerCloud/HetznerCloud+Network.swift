@@ -64,7 +64,16 @@ extension HetznerCloud {
             try await perform("set_rules", on: firewall, ["rules": .array(firewall.rules)])
         }
         let exposed: [JSONValue] = found.exposedServers.map { ["type": "server", "server": ["id": .int($0.id)]] }
-        if !exposed.isEmpty { try await perform("apply_to_resources", on: firewall, ["apply_to": .array(exposed)]) }
+        guard !exposed.isEmpty else { return firewall }
+        do {
+            try await perform("apply_to_resources", on: firewall, ["apply_to": .array(exposed)])
+        } catch let error as HetznerError {
+            // Hetzner refuses the repetition of a request whose response was lost.
+            var current = found
+            current.firewall = firewall
+            current.servers = try await api.list(Hetzner.Server.self, of: cluster)
+            guard current.exposedServers.isEmpty else { throw error }
+        }
         return firewall
     }
 

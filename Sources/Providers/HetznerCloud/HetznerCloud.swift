@@ -47,10 +47,7 @@ public final class HetznerCloud: CloudWithDefaults, FloatingAddressService, Volu
         self.say = say
     }
 
-    /// Returns the token, or nil if the environment has none.
-    public static func token(in environment: [String: String]) -> Secret? { HetznerAPI.token(in: environment) }
-
-    public static func isConfigured(_ environment: [String: String]) -> Bool { token(in: environment) != nil }
+    public static func isConfigured(_ environment: [String: String]) -> Bool { HetznerAPI.token(in: environment) != nil }
 
     public var calls: [String: Int]? { api.calls }
 

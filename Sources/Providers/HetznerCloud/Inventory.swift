@@ -47,8 +47,12 @@ struct Inventory: Sendable {
         observation.addressHolder = servers.holder(of: floatingIP)
         guard let network, let record else { return observation }
         observation.network = CloudObservation.Network(record: record, isUp: true, tags: network.tags, parts: parts)
-        let names = Dictionary(observation.machines.map { ("\($0.address)", $0.name) }) { first, _ in first }
-        for route in network.routes { observation.routes[route.destination] = names[route.gateway] }
+        let machines = Dictionary(observation.machines.map { ("\($0.address)", $0) }) { first, _ in first }
+        for route in network.routes {
+            // A route outlives its server, and Hetzner gives that server's address to the next one, which has other pods.
+            guard let machine = machines[route.gateway], machine.tags[Tag.podCIDR] == route.destination else { continue }
+            observation.routes[route.destination] = machine.name
+        }
         return observation
     }
 
