@@ -47,4 +47,16 @@ import Testing
         let errors: [String] = Specs.findings(Self.text(settings, lines)).filter { $0.severity == .error }.map(\.message)
         #expect(errors.contains { $0.contains(message) }, "\(errors)")
     }
+
+    @Test func aKeeperNeedsTheStoresCredentialsAndKey() {
+        func missing(_ paths: [String]) -> Int {
+            let files = paths.map { "{path: /etc/slipway-keeper/\($0), content: 'x', secret: true}" }.joined(separator: ", ")
+            let findings = Specs.findings(Self.text("{}", "keeper: {store: 's3://all/ours'}\ncontrolPlane: {files: [\(files)]}"))
+            #expect(findings.filter { $0.severity == .error }.map(\.message) == [])
+            return findings.filter { $0.message.contains("the keeper cannot start") }.count
+        }
+        #expect(missing(["other"]) == 2)
+        #expect(missing(["environment"]) == 1)
+        #expect(missing(["environment", ".config/slipway/key"]) == 0)
+    }
 }

@@ -33,6 +33,25 @@ extension SpecRules {
                 .keeper.field("kmsKey"), "machines of this cloud have no role that could use the key",
                 "leave it out, and set SLIPWAY_KMS_KEY in /etc/slipway-keeper/environment")
         }
+        if !cloud.credentialVariables.isEmpty { checkKeeperWithToken() }
+    }
+
+    /// Slipway gives the keeper only the cloud's token, and a new machine has nothing that was copied by hand. These are warnings, because
+    /// an image or a setup script can provide the rest.
+    private mutating func checkKeeperWithToken() {
+        let (environment, key) = ("/etc/slipway-keeper/environment", "/etc/slipway-keeper/.config/slipway/key")
+        let paths: [String] = (spec.controlPlane.files ?? []).map(\.path)
+        if !paths.contains(environment) {
+            warning(
+                .keeper, "the keeper cannot start without the bucket's credentials",
+                "add \(environment) to controlPlane.files, with secret: true")
+        }
+        if !paths.contains(key) {
+            warning(.keeper, "the keeper cannot start without the store's key", "add \(key) to controlPlane.files, with secret: true")
+        }
+        if spec.assets.isFolder {
+            warning(.keeper, "the keeper cannot read the folder of assets.source", "official, or a mirror's URL", related: [.assetsSource])
+        }
     }
 
     private mutating func checkRepair(_ repair: RepairSpec) {
