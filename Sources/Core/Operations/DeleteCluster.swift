@@ -102,7 +102,7 @@ public struct DeleteCluster: Sendable {
     }
 
     private func verifyNothingIsLeft(of cluster: ClusterIdentity, in cloud: any Cloud) async throws {
-        let left = try await context.observeUntilNone { () -> [String] in
+        let left = try await context.observeUntilNone(on: cloud.provider) { () -> [String] in
             let seen = try await cloud.observe(cluster)
             // Existing hosts have no network that could be deleted.
             let hasNetwork = seen.network != nil && !cloud.provider.traits.usesExistingHosts

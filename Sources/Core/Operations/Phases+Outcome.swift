@@ -49,7 +49,7 @@ extension Phases {
         }
         var gaps: [Gap] = []
         if !promises.isEmpty {
-            gaps = try await open.context.observeUntilNone { [open, promises] in
+            gaps = try await open.context.observeUntilNone(on: open.cloud.provider) { [open, promises] in
                 try await Self.gaps(in: promises, goal: goal, state: state, open: open)
             }
         }
@@ -128,10 +128,13 @@ extension Phases {
 extension OperationContext {
     /// Calls `find` until it finds nothing, for up to two minutes, because clouds lag and services restart. Returns its last findings.
     /// - Throws: `.tryAgain` after an interrupt.
-    func observeUntilNone<Finding: Sendable>(_ find: @Sendable () async throws -> [Finding]) async throws -> [Finding] {
+    func observeUntilNone<Finding: Sendable>(on provider: CloudProvider, _ find: @Sendable () async throws -> [Finding]) async throws
+        -> [Finding]
+    {
+        let pause = ObservationPace.pause(.seconds(2), on: provider)
         do {
             return try await Interrupt.$current.withValue(interrupt) {
-                let isSettled = try await run.poll(every: .seconds(2), for: .seconds(120), onTransientError: { _ in }) {
+                let isSettled = try await run.poll(every: pause, for: .seconds(120), onTransientError: { _ in }) {
                     try await find().isEmpty ? true : nil
                 }
                 return isSettled == nil ? try await RunContext.waiting(find) : []

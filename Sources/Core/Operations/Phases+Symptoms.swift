@@ -21,7 +21,7 @@ extension Phases {
     func verifyDNSReset() async throws {
         guard run.drain.resetsAddons?.contains(AddonSpec.dns) == true else { return }
         let state = try await open.session.known()
-        let failures = try await open.context.observeUntilNone { [open, prober] () -> [String] in
+        let failures = try await open.context.observeUntilNone(on: open.cloud.provider) { [open, prober] () -> [String] in
             let seen = try await open.clients.observe(state, .health)
             let probes = try await prober.probe(state, observation: seen)
             let rules = ProbeRules(state: state, probes: probes, pods: seen.cluster.workload?.pods ?? [])

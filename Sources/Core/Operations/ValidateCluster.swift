@@ -133,7 +133,8 @@ public struct ValidateCluster: Sendable {
         var rounds = 0
         let start = context.run.now()
         while true {
-            let report = try await self(name, spec: spec)
+            let inspection = try await inspect(name, spec: spec)
+            let (report, provider) = (inspection.report, inspection.state.desired.spec.cloud.provider)
             rounds = report.isHealthy ? rounds + 1 : 0
             let elapsed = context.run.now().timeIntervalSince(start)
             if report.isHealthy ? rounds >= count : elapsed >= timeout / .seconds(1) { return report }
@@ -143,7 +144,7 @@ public struct ValidateCluster: Sendable {
                 throw SlipwayError(
                     .tryAgain, at: Address(.cluster, name), doing: "waiting for the cluster to be healthy", cause: "interrupted")
             }
-            try await context.run.pause(report.isHealthy ? interval : .seconds(1))
+            try await context.run.pause(ObservationPace.pause(report.isHealthy ? interval : .seconds(1), on: provider))
         }
     }
 }

@@ -11,9 +11,6 @@ final class RecentObservation: Sendable {
         var isIdle = true
     }
 
-    /// The seconds for which an observation is reused, while there is nothing to do and otherwise.
-    private static let lifetime: (idle: TimeInterval, busy: TimeInterval) = (120, 30)
-
     private let memory = Mutex(Memory())
     private let now: @Sendable () -> Date
 
@@ -23,7 +20,8 @@ final class RecentObservation: Sendable {
         let time = now()
         let known = memory.withLock { memory -> CloudObservation? in
             guard let last = memory.last, last.cluster == cluster else { return nil }
-            return abs(time.timeIntervalSince(last.time)) < (memory.isIdle ? Self.lifetime.idle : Self.lifetime.busy) ? last.seen : nil
+            let lifetime = memory.isIdle ? ObservationPace.keeper.idle : ObservationPace.keeper.busy
+            return abs(time.timeIntervalSince(last.time)) < lifetime ? last.seen : nil
         }
         if let known { return known }
         let seen = try await read()
