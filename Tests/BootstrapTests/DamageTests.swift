@@ -62,6 +62,23 @@ import Testing
         #expect(try await observe().damagedFiles == [])
     }
 
+    @Test func liveSettingsAreReported() async throws {
+        defer { root.remove() }
+        try await install()
+        try root.write("", to: "var/lib/slipway-host/settings")
+        try root.write(
+            "a 10.0.0.2 control-plane\nb 10.0.0.3 worker\nc 10.0.0.4 control-plane\n", to: String(APIServerList.path.dropFirst()))
+        try root.write("", to: String(KeeperToken.unitPath.dropFirst()))
+        try root.write("", to: String(KeeperToken.path.dropFirst()))
+        try root.write("", to: "etc/systemd/system/kube-apiserver.service")
+        try root.write("#!/bin/sh\nprintf '1: lo    inet %s scope host lo\\n' 127.0.0.1/8 203.0.113.9/32\n", to: "bin/ip", mode: 0o755)
+        try await run("sha256sum /etc/systemd/system/kube-apiserver.service >>/etc/slipway/content.sha256")
+        let report = try JSONDecoder().decode(JSONValue.self, from: Data(try await run(ObservationScript.text).utf8))
+        #expect(report["apiServers"]?.elements.compactMap(\.text) == ["10.0.0.2", "10.0.0.4"])
+        #expect(report["loopback"]?.elements.compactMap(\.text) == ["127.0.0.1", "203.0.113.9"])
+        #expect(report["keeperToken"]?.text == "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855")
+    }
+
     @Test func everyMissingBinaryIsReported() async throws {
         defer { root.remove() }
         try await install()

@@ -9,8 +9,9 @@ struct RepairTests {
     /// How many items break on one machine at a time.
     private static let batch = 12
 
-    /// `AddonRepairTests` covers the images of add-ons, and no test may unload a module of the host's kernel. Test clusters have no egress.
-    @Test(arguments: DamagedItem.Kind.allCases.filter { ![.addonImage, .module, .egressRule].contains($0) })
+    /// `AddonRepairTests` covers the images of add-ons, and no test may unload a module of the host's kernel. Test clusters have no egress,
+    /// and local machines have no live settings.
+    @Test(arguments: DamagedItem.Kind.allCases.filter { ![.addonImage, .module, .egressRule, .outdated].contains($0) })
     func everyItemIsNamedAndRepaired(_ kind: DamagedItem.Kind) async throws {
         try await withHarness { harness in
             let store = harness.store("state")

@@ -131,4 +131,45 @@ import Testing
             try await shell.require("validate")
         }
     }
+
+    @Test func updateRepairsAWorkerThatMissedTheListOfAPIServers() async throws {
+        try await Self.one.withCopy { shell in
+            let worker = try #require(shell.machines(.worker).first).name
+            let current = shell.simulator.with { $0.machines[worker]?.files[APIServerList.path] }
+            shell.simulator.machine(worker) { $0.files[APIServerList.path] = SimulatedFile("10.244.9.0/24 10.240.0.99 control-plane\n") }
+            let report = await shell.run(Shell.arguments("validate -o json"))
+            #expect(report.code == 2 && report.output.contains("its list of API servers is outdated"), "\(report.output)")
+            try await shell.require("update --yes")
+            #expect(shell.simulator.with { $0.machines[worker]?.files[APIServerList.path] } == current)
+            try await shell.require("update --detailed-exit-code")
+        }
+    }
+
+    @Test func updateMakesTheControlPlaneAnswerOnAnotherAddress() async throws {
+        try await Self.three.withCopy { shell in
+            let names = shell.machines(.controlPlane).map(\.name)
+            func files(_ path: String) -> [String] {
+                names.map { name in shell.simulator.with { $0.machines[name]?.files[path]?.text } ?? "" }
+            }
+            let before = files("/etc/kubernetes/pki/apiserver.crt")
+            shell.simulator.network(try shell.uid) { network in
+                network.record.accessAddress = "203.0.113.99"
+                network.addressHolder = nil
+            }
+            try await shell.require("update --yes")
+            #expect(files(FloatingAddressUnit.path).allSatisfy { $0.contains(" 203.0.113.99/32 ") })
+            #expect(Set(files("/etc/kubernetes/pki/apiserver.crt")).isDisjoint(with: before))
+            try await shell.require("validate")
+            try await shell.require("update --detailed-exit-code")
+        }
+    }
+
+    @Test func waitingValidationObservesTheCloudThreeTimesAMinute() async throws {
+        try await Self.one.withCopy { shell in
+            shell.simulator.network(try shell.uid) { $0.addressHolder = nil }
+            #expect(await shell.run(Shell.arguments("validate --wait 2m")).code == 2)
+            let count: Int = shell.simulator.calls[.observe] ?? 0
+            #expect((2...8).contains(count))
+        }
+    }
 }

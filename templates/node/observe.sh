@@ -324,5 +324,19 @@ if [ -e /etc/slipway/content.json ] && is_delivered /etc/systemd/system/kubelet.
     } | while read -r item; do printf '"%s",' "$(json "$item")"; done)
 fi
 
-printf '{"specDigest":"%s","damagedFiles":[%s],"binaries":"%s","companions":[%s],"services":{%s},"hasEtcdData":%s,"isFormingEtcd":%s,"bootID":"%s","certificatesUntil":%s,"certificatesFrom":%s,"time":%s,"secrets":"%s","release":"%s","settings":"%s","recoveryKit":"%s","backupAge":%s,"unsentBackupAge":%s,"diskUsed":%s,"needsReboot":%s,"issuers":[%s],"etcd":%s}\n' \
-    "$spec" "${damaged%,}" "$version" "${companions%,}" "${services%,}" "$data" "$forming" "$(json "$boot")" "${until:-null}" "$from" "${now:-null}" "$secrets" "$release" "$settings" "$kit" "$backup" "$unsent" "$disk" "$reboot" "${issuers%,}" "$etcd"
+# Slipway compares these with the control plane, its own token and the floating address.
+live=
+if [ -e /var/lib/slipway-host/settings ]; then
+    servers=$(sed -n 's/^[^ ]* \([0-9.]*\) control-plane$/"\1",/p' /var/lib/slipway-host/peers 2>/dev/null | tr -d '\n')
+    live="$live\"apiServers\":[${servers%,}],"
+fi
+if [ -e /etc/systemd/system/slipway-keeper.service ]; then
+    live="$live\"keeperToken\":\"$(sha256sum /opt/slipway/keeper/token 2>/dev/null | cut -c 1-64)\","
+fi
+if is_delivered /etc/systemd/system/kube-apiserver.service; then
+    addresses=$(ip -4 -o address show dev lo 2>/dev/null | sed -n 's|.* inet \([0-9.]*\)/.*|"\1",|p' | tr -d '\n')
+    live="$live\"loopback\":[${addresses%,}],"
+fi
+
+printf '{%s"specDigest":"%s","damagedFiles":[%s],"binaries":"%s","companions":[%s],"services":{%s},"hasEtcdData":%s,"isFormingEtcd":%s,"bootID":"%s","certificatesUntil":%s,"certificatesFrom":%s,"time":%s,"secrets":"%s","release":"%s","settings":"%s","recoveryKit":"%s","backupAge":%s,"unsentBackupAge":%s,"diskUsed":%s,"needsReboot":%s,"issuers":[%s],"etcd":%s}\n' \
+    "$live" "$spec" "${damaged%,}" "$version" "${companions%,}" "${services%,}" "$data" "$forming" "$(json "$boot")" "${until:-null}" "$from" "${now:-null}" "$secrets" "$release" "$settings" "$kit" "$backup" "$unsent" "$disk" "$reboot" "${issuers%,}" "$etcd"

@@ -26,7 +26,7 @@ extension ClusterDriver {
             return .unchanged
         }
         let isUpgrade = before?.wasInstalled ?? false
-        if isUpgrade, lacksToken { try await checkThatTokenCanWrite(state, now: context.run.now()) }
+        if isUpgrade, lacksToken { try await cloud?.checkThatTokenCanWrite(state, now: context.run.now()) }
         let all = try addon.objects(input)
         let objects = all.filter { ChartHook($0)?.isFor(upgrade: isUpgrade) != false }
         let ownership = AddonOwnership(name: name, state: state, access: access, run: context.run)

@@ -20,11 +20,13 @@ extension ClusterDriver {
         let revision = CloudTokenSecret.revision(of: cloudToken, in: live) ?? cluster.run.randomHex(16)
         return objects.map { secret.filling($0, with: cloudToken, revision: revision) }
     }
+}
 
+extension Cloud {
     /// Throws the cloud's error if the token is read-only. Such a token must not replace one that works, and only a write reveals it.
     /// The tag holds the time, because a cloud may skip a write that changes nothing.
     func checkThatTokenCanWrite(_ state: ClusterState, now: Date) async throws {
         let seconds = Int(now.timeIntervalSince1970)
-        try await cloud?.tagNetwork(state.identity, tags: ["slipway.dev/controllers-changed": "\(seconds)"])
+        try await tagNetwork(state.identity, tags: ["slipway.dev/controllers-changed": "\(seconds)"])
     }
 }

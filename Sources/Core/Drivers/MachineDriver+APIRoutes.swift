@@ -63,7 +63,7 @@ extension MachineDriver {
                 + "if a node stays not ready, check it with: slipway validate cluster \(state.name)")
     }
 
-    private func sendAPIServers(to worker: String, state: ClusterState) async throws {
+    func sendAPIServers(to worker: String, state: ClusterState) async throws {
         try await login.hosts.upload(
             .bytes(Array(APIServerList.text(of: state).utf8)), to: APIServerList.path, mode: 0o644,
             on: login.endpoint(worker, state: state), timeout: Self.responseTimeout)

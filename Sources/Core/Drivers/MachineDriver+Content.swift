@@ -51,8 +51,12 @@ extension MachineDriver {
         let facts = try ObservationScript.facts(from: observed.text, role: input.role)
         let isDue = CertificateRenewal.isDue(
             facts.certificatesUntil, authorityUntil: secrets.caExpiry, now: context.run.now())
-        if facts.specDigest == content.specDigest, facts.damagedFiles.isEmpty, !isDue, facts.certificatesFrom == nil { return .unchanged }
         let answered = context.run.now()
+        let outdated = try await refreshLiveSettings(on: machine, report: observed.text, state: state, context: context)
+        let lacksAddress = outdated.contains(.floatingAddress)
+        if facts.specDigest == content.specDigest, facts.damagedFiles.isEmpty, !isDue, facts.certificatesFrom == nil, !lacksAddress {
+            return outdated.isEmpty ? .unchanged : .changed
+        }
         // Repeat the planner's checks, because the machine may have been unreachable during planning.
         try await checkMark(secrets.mark, on: machine, report: observed.text, state: state)
         try RollbackGuard.checkRelease(of: facts, on: machine)
@@ -72,6 +76,7 @@ extension MachineDriver {
             guard change != nil else { throw error }
             throw await revert(input, after: error, delivery, context: context)
         }
+        if lacksAddress { try await acceptFloatingAddress(on: machine, state: state) }
         return .changed
     }
 

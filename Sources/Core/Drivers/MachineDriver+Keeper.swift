@@ -2,24 +2,13 @@ import Bootstrap
 import ClusterModel
 
 extension MachineDriver {
-    /// Gives the keeper the token that this command uses, because a cloud without roles has no other way to let it make repairs.
-    private func copyKeeperToken(for input: NodeContentInput, state: ClusterState) async throws {
-        guard input.role == .controlPlane, input.keeper != nil, let variable = input.provider.traits.credentialVariables.first,
-            let cloudToken
-        else {
-            return
-        }
-        let line: [UInt8] = Array("\(variable)=".utf8) + cloudToken.reveal() + Array("\n".utf8)
-        try await login.hosts.upload(
-            .bytes(line), to: KeeperToken.path, mode: 0o600, on: login.endpoint(input.machine, state: state), timeout: .seconds(30))
-    }
-
     /// Copies the running Slipway to a control plane machine, if its keeper has no package.
     ///
     /// A copy that can't run there is only a warning, because it must not block a repair of the control plane.
     func copyKeeperProgram(for input: NodeContentInput, state: ClusterState, context: StepContext) async throws {
-        try await copyKeeperToken(for: input, state: state)
-        guard input.role == .controlPlane, let keeper = input.keeper, keeper.package == nil else { return }
+        guard input.role == .controlPlane, let keeper = input.keeper else { return }
+        try await copyKeeperToken(to: input.machine, state: state)
+        guard keeper.package == nil else { return }
         let files = try await program().enumerated().map { index, file in
             (
                 file: file,

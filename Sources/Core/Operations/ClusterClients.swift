@@ -35,7 +35,7 @@ package struct ClusterClients: Sendable {
     {
         let observer = Observer(
             cloud: infrastructure.cloud, hosts: infrastructure.hosts, login: login, api: api, workload: workload, machines: machines,
-            cloudToken: infrastructure.cloudToken)
+            cloudToken: infrastructure.cloudToken, isInside: infrastructure.isInside)
         let secrets = try await secretsCache.existing()
         // Only a validation compares objects with their manifests. If they can't be read, the commands that apply them say so.
         let loaded = workload == .health ? try? await objects.loading(into: state) : nil

@@ -17,6 +17,8 @@ package struct Observer: Sendable {
     /// If set, only these machines and their nodes are read, and none of their pods.
     var machines: Set<String>?
     var cloudToken: Secret?
+    /// Whether this process is a keeper on the control plane, which leaves the keepers' tokens alone.
+    var isInside = false
 
     /// How much of the workload to read.
     package enum Reading {
@@ -69,7 +71,11 @@ package struct Observer: Sendable {
     }
 
     private func allHosts(_ cloud: CloudObservation, state: ClusterState) async -> [String: HostObservation] {
-        await withTaskGroup(of: (String, HostObservation).self) { group in
+        var copy = state
+        // The cloud may have lost or replaced the floating address.
+        if let network = cloud.network, state.desired.spec.cloud.provider.traits.hasFloatingAddress { copy.network = network.record }
+        let state = copy
+        return await withTaskGroup(of: (String, HostObservation).self) { group in
             // Skip machines without an address in the state: their creation was never confirmed.
             for machine in cloud.machines where machine.status == .running && state.machines[machine.name]?.address != nil {
                 guard machines?.contains(machine.name) ?? true else { continue }
@@ -86,7 +92,12 @@ package struct Observer: Sendable {
             let endpoint = try await login.endpoint(name, state: state)
             let result = try await hosts.run(ObservationScript.script, on: endpoint, timeout: timeout)
             guard result.exitStatus == 0 else { return .unreachable(reason: "its facts could not be read: \(result.errorText)") }
-            return .reached(try ObservationScript.facts(from: result.text, role: state.machines[name]?.role))
+            var facts = try ObservationScript.facts(from: result.text, role: state.machines[name]?.role)
+            // Only a plan compares tokens, so that anyone can validate with a read-only one.
+            let token: Secret? = workload == .dnsPlacement && !isInside ? cloudToken : nil
+            let outdated = LiveSetting.outdated(in: result.text, on: name, state: state, token: token)
+            if !outdated.isEmpty { facts.damagedFiles = Set(facts.damagedFiles + outdated.map(\.damage.description)).sorted() }
+            return .reached(facts)
         } catch {
             return .unreachable(reason: SlipwayError(wrapping: error, doing: "observing").cause)
         }

@@ -30,6 +30,7 @@ extension DamagedItem.Kind {
         case .bridge: "the pod bridge \(names) was deleted or changed, so pods are cut off"
         case .generatedFile: "\(names) is missing or has no name server, so new pods don't start or can't look up names"
         case .egressRule: "the \(names) rule for its pods is missing, so they can't reach anything outside the cluster"
+        case .outdated: "its \(names) is outdated"
         }
     }
 }

@@ -25,6 +25,8 @@ public struct DamagedItem: Sendable, Equatable, CustomStringConvertible {
         case generatedFile = "generated"
         /// The rule that gives pods' outgoing packets the machine's address. Kubelet's unit adds it when it starts.
         case egressRule = "egress"
+        /// A `LiveSetting` that is no longer current.
+        case outdated
     }
 
     public let kind: Kind

@@ -26,9 +26,7 @@ extension HetznerCloud {
         let created = try await create(Hetzner.FloatingIP.self, named: HetznerCloudSpec.resourceName(cluster), of: cluster, fields)
         try await actions.wait(for: created.actions ?? [])
         if found.servers.contains(where: { $0.tags[Tag.role] == MachineRole.controlPlane.rawValue }) {
-            say(
-                "the floating IP was gone, and is now \(created.item.ip): a control plane server responds there only after it has been "
-                    + "replaced, and kubeconfigs have to be exported again")
+            say("the floating IP was gone, and is now \(created.item.ip): export your kubeconfigs again")
         }
         return created.item
     }

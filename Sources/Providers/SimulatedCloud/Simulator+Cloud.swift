@@ -134,6 +134,12 @@ extension Simulator: CloudWithDefaults, LoadBalancerService, FloatingAddressServ
             machine.bootedAt = moment.end(of: .boot, request.name)
             machine.files[NodePaths.authorizedKeys] = SimulatedFile(
                 Array(request.authorizedKeys.map { $0 + "\n" }.joined().utf8), keepsText: true)
+            // A real machine gets its first floating address from the user data.
+            if provider.traits.hasFloatingAddress, request.role == .controlPlane,
+                let floating = IPv4Address(network.record.accessAddress ?? "")
+            {
+                machine.files[FloatingAddressUnit.path] = SimulatedFile(Array(FloatingAddressUnit.text(floating).utf8), keepsText: true)
+            }
             contents.machines[key] = machine
             contents.touch(key)
             contents.made.append(request.name)

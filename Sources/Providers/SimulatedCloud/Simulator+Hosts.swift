@@ -26,7 +26,9 @@ extension Simulator: HostAccess {
             try contents.login(host, moment)
             contents.machines[host.machine]?.files[path] =
                 switch content {
-                case .bytes(let bytes): SimulatedFile(bytes, keepsText: path == NodePaths.binariesVersion || path == APIServerList.path)
+                case .bytes(let bytes):
+                    SimulatedFile(
+                        bytes, keepsText: [NodePaths.binariesVersion, APIServerList.path, FloatingAddressUnit.path].contains(path))
                 case .file(_, let sha256), .verifiedFile(_, let sha256): SimulatedFile(sha256: sha256)
                 }
         }

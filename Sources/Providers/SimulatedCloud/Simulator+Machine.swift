@@ -38,6 +38,9 @@ extension Simulator.Machine {
             var recoveryKit: String?
             var issuers: [String]
             var etcd: Etcd?
+            var apiServers: [String]?
+            var keeperToken: String?
+            var loopback: [String]?
         }
         struct Etcd: Encodable {
             var status: [[String: Status]]
@@ -58,7 +61,7 @@ extension Simulator.Machine {
         if specDigest != nil, !hasPauseImage, services[.kubelet] == "active", services[.containerd] == "active" {
             damaged.insert(DamagedItem(.image, NodeImages.pause).description)
         }
-        let facts = Facts(
+        var facts = Facts(
             specDigest: specDigest ?? "", damagedFiles: damaged.sorted(),
             binaries: binariesVersion, companions: Array(installed.dropFirst()),
             services: Dictionary(services.map { ($0.key.unit, status(of: $0.key, moment) ?? $0.value) }, uniquingKeysWith: { $1 }),
@@ -67,6 +70,14 @@ extension Simulator.Machine {
             certificatesUntil: hasOldKubeletClient == true ? Int(moment.now.timeIntervalSince1970) : certificatesUntil, secrets: secrets,
             release: release, settings: settingsSummary, recoveryKit: recoveryDigest, issuers: issuers,
             etcd: etcd)
+        // A machine that was created from an observation has none of these files, and reports nothing.
+        if let list = files[APIServerList.path] {
+            facts.apiServers = list.text.words(between: "\n").compactMap { $0.words(between: " ").dropFirst().first }
+        }
+        if files[KeeperToken.unitPath] != nil { facts.keeperToken = files[KeeperToken.path]?.sha256 ?? "" }
+        if specDigest != nil, let rest = text(FloatingAddressUnit.path).text(after: " replace ") {
+            facts.loopback = [rest.text(beforeAnyOf: "/")]
+        }
         guard let json = try? JSONEncoder().encode(facts) else { preconditionFailure("facts are encodable") }
         return String(decoding: json, as: UTF8.self) + "\n"
     }

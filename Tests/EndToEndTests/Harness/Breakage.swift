@@ -64,6 +64,7 @@ extension Store {
             return scripts.map { Breakage(item: DamagedItem(kind, "cni0"), script: $0) }
         case .generatedFile:
             return try await each("sed -n 's/^Environment=POD_RESOLV_CONF=//p' \(NodePaths.units)/kubelet.service") { "rm \($0)" }
+        case .outdated: return []
         case .egressRule:
             return try await each("grep -o MASQUERADE /run/slipway/egress") { _ in "iptables -w -t nat -D $(cat /run/slipway/egress)" }
         }

@@ -1,4 +1,4 @@
-import ClusterModel
+public import ClusterModel
 import Templates
 
 /// `slipway serve` on a control plane machine.
@@ -25,6 +25,17 @@ enum NodeKeeper {
 public enum KeeperToken {
     /// An environment file that only root can read. It isn't node content, so no digest depends on it, and it goes with the keeper.
     public static let path = "\(NodeKeeper.folder)/token"
+    /// The keeper reads the file only when it starts.
+    public static let stopScript = HostScript(.repair, "systemctl stop \(NodeKeeper.unit)")
+    public static let startScript = HostScript(.repair, "systemctl start --no-block \(NodeKeeper.unit)")
+    /// The unit of a machine that has a keeper.
+    public static let unitPath = NodePaths.unit(NodeKeeper.unit)
+
+    /// Returns the file's content, or nil if there is no token or the cloud needs none.
+    public static func file(_ token: Secret?, on provider: CloudProvider) -> [UInt8]? {
+        guard let token, let variable = provider.traits.credentialVariables.first else { return nil }
+        return Array("\(variable)=".utf8) + token.reveal() + Array("\n".utf8)
+    }
 }
 
 extension NodeRenderer {

@@ -21,7 +21,7 @@ public enum RepairScript {
             case .strayNetwork: "[ ! -e \(name) ] || mv -fT \(name) \((item.name + disabledSuffix).shellWord)"
             case .disabledUnit: "systemctl enable --no-reload --quiet \(name)"
             case .bridge: bridgeRepair
-            case .file, .binary, .image, .addonImage, .certificate, .stoppedUnit, .generatedFile, .egressRule: nil
+            case .file, .binary, .image, .addonImage, .certificate, .stoppedUnit, .generatedFile, .egressRule, .outdated: nil
             }
         }
         return lines.isEmpty ? nil : HostScript(.repair, prefix + lines.joined(separator: "\n"))
