@@ -14,6 +14,7 @@ import Testing
         var seen = Observation(cloud: CloudObservation(), cluster: ClusterObservation(api: APIHealth(status: .ready)))
         var workload = ClusterObservation.Workload(pods: [], budgets: [], boundVolumes: [])
         var presence = LossAnalysis.KeeperPresence.running
+        var templateNodes: [Application: String] = [:]
 
         init(workers: [String] = ["a1", "b1", "c1"], controlPlane: [String] = ["a", "b", "c"]) {
             state.desired.spec.controlPlane = ControlPlaneSpec(count: controlPlane.count, zones: controlPlane, instanceType: "local.small")
@@ -75,6 +76,7 @@ import Testing
             whole.cluster.workload = workload
             let keeper = KeeperObservation(state, seen: whole, isRotating: false, recoveryDigest: "")
             var analysis = LossAnalysis(state, seen: whole, keeper: keeper, presence: presence)
+            analysis.templateNodes = templateNodes
             return try analysis.forecast(losing: target)
         }
 
@@ -117,6 +119,36 @@ import Testing
                 "StatefulSet shop/db loses its last ready pod, and stays down",
                 "ReplicaSet shop/web loses its last ready pod, and is rescheduled within 6m10s",
             ])
+    }
+
+    @Test func podWhoseTemplateNamesItsNodeStaysDown() throws {
+        var scene = Scene()
+        scene.deploy("web", on: ["a1"])
+        let application = try #require(scene.workload.pods.first?.application)
+        scene.templateNodes[application] = "a1"
+        #expect(try scene.fate(of: "web-a1", losing: "a1") == "pending: its template names the lost node")
+        let outage = try #require(try scene.lose("a1").findings.first)
+        #expect(outage.effect.hasSuffix("stays down") && outage.remedy.contains("without nodeName"))
+    }
+
+    @Test func jobLimitsAndVolumesWithoutAffinityAreNamedAsIgnored() throws {
+        var scene = Scene()
+        scene.deploy("import", on: ["a1"], kind: "Job")
+        scene.deploy("wiki", on: ["a1"], claim: "folder")
+        let ignored: [String] = try scene.forecast("a1").ignored
+        #expect(ignored.contains { $0.contains("backoffLimit") && $0.hasSuffix("(shop/import-a1)") })
+        #expect(ignored.contains { $0.contains("hostPath") && $0.hasSuffix("(shop/wiki-a1)") })
+    }
+
+    @Test func remediesAreChangesThatTakeEffect() throws {
+        var scene = Scene()
+        scene.deploy("old", on: ["a1"], kind: "ReplicationController")
+        scene.deploy("patient", on: ["b1"], toleration: nil)
+        #expect(try scene.lose("a1").findings.first?.remedy.contains("annotate its pods with") == true)
+        let remedies: [String] = try scene.lose("b1").findings.map(\.remedy)
+        #expect(remedies.contains { $0.contains("annotate it with") })
+        // The API server rejects tolerationSeconds with any other effect.
+        #expect(remedies.contains { $0.contains("effect: NoExecute and tolerationSeconds") })
     }
 
     @Test func podsShareTheRemainingRoom() throws {

@@ -46,10 +46,12 @@ public struct ForecastLoss: Sendable {
             let atRisk = try analysis.applicationsAtRisk(losing: target)
             let controllers = try await atRisk.concurrentMap { application -> JSONValue? in
                 guard let path = application.path else { return nil }
-                return try await access.get(path: path)?["metadata"]
+                return try await access.get(path: path)
             }
             let addons = Set((state.desired.spec.addons ?? []).map(\.name))
-            for (application, metadata) in zip(atRisk, controllers) {
+            for (application, controller) in zip(atRisk, controllers) {
+                let metadata: JSONValue? = controller?["metadata"]
+                analysis.templateNodes[application] = controller?["spec"]?["template"]?["spec"]?["nodeName"]?.text
                 if metadata?["annotations"]?[Application.exemptionAnnotation]?.text == "true" { analysis.exempt.insert(application) }
                 if addons.contains(metadata?["labels"]?[Addon.label]?.text ?? "") { analysis.builtIn.insert(application) }
             }

@@ -32,7 +32,7 @@ extension LossAnalysis {
 
     /// The reason that a pod has no running replacement.
     enum Cause: Hashable {
-        case noAPI, evictionsPaused, toleration, identity, operatorOwned, noController, strandedVolume, attachedVolume
+        case noAPI, evictionsPaused, toleration, identity, operatorOwned, noController, namedNode, strandedVolume, attachedVolume
         case unschedulable(Rescheduler.Obstacle)
     }
 
@@ -78,6 +78,8 @@ extension LossAnalysis {
                 } else if !Self.replacingKinds.contains(kind ?? "") {
                     fate.cause = isStranded ? .strandedVolume : kind == "StatefulSet" ? .identity : .operatorOwned
                     if kind != "StatefulSet" { ignored["how an operator replaces its pods", default: []].insert(number) }
+                } else if let application = pod.application, templateNodes[application] == nodes[node].name {
+                    (fate.outcome, fate.cause) = (.pending, .namedNode)
                 } else if isStranded {
                     (fate.outcome, fate.cause) = (.pending, .strandedVolume)
                 } else {
@@ -86,8 +88,10 @@ extension LossAnalysis {
                     fate.cause = reaches.isEmpty ? nil : .attachedVolume
                     requests.append(Rescheduler.Request(pod: number, volumes: reaches))
                     for rule in pod.traits?.rules?.ignored ?? [] { ignored[rule, default: []].insert(number) }
+                    if kind == "Job" { ignored["whether a Job's backoffLimit and policies allow another pod", default: []].insert(number) }
                     if reaches.count < pod.claims?.count ?? 0 {
-                        ignored["access modes and attachment limits of volumes without node affinity", default: []].insert(number)
+                        ignored["whether a volume without node affinity, such as a hostPath, can follow its pod", default: []].insert(
+                            number)
                     }
                 }
                 fates.append(fate)
@@ -142,6 +146,8 @@ extension LossAnalysis {
             let isAccepted = isExempt || !isDNS && seconds != nil && builtIn.contains(application)
             let duration = seconds.map { "is rescheduled within \(Seconds($0))" } ?? "stays down"
             let object = "\(application.kind.lowercased())/\(application.name)"
+            // Slipway reads the annotations of only those controllers that have a path.
+            let annotated = application.path == nil ? "its pods" : "it"
             let advice: String =
                 if isAccepted {
                     isExempt ? "nothing to do: it allows downtime" : "nothing to do: it is a built-in add-on, and returns by itself"
@@ -150,7 +156,7 @@ extension LossAnalysis {
                         + "\(command: "\(state.kubectl) rollout restart --namespace kube-system \(object)")"
                 } else {
                     "\(spreadingAdvice(for: application, readyPods: last.count, loss: loss)); "
-                        + "to accept the downtime, annotate it with \(Application.exemptionAnnotation)=true"
+                        + "to accept the downtime, annotate \(annotated) with \(Application.exemptionAnnotation)=true"
                 }
             return Finding(
                 kind: isDNS ? .dns : .application, isOutage: !isAccepted, subject: isDNS ? "DNS (\(application))" : "\(application)",
@@ -160,6 +166,7 @@ extension LossAnalysis {
 
     private func spreadingAdvice(for application: Application, readyPods: Int, loss: Loss) -> String {
         if application.isDaemonSet { return "let it run on nodes in other zones too" }
+        if templateNodes[application] != nil { return "run at least two replicas in different zones, without nodeName" }
         if readyPods == 1 { return "keep at least two replicas ready, in different zones" }
         let key = loss.kind == .zone ? DesiredNodes.zoneLabel : "kubernetes.io/hostname"
         return "spread its pods with a topology spread constraint on \(key)"
@@ -227,10 +234,12 @@ extension LossAnalysis.Cause {
         return switch self {
         case .noAPI: ("the API is down", "keep the control plane available")
         case .evictionsPaused: ("most of the zone is down, so Kubernetes stops evicting", "repair the zone's other nodes first")
-        case .toleration: ("it tolerates an unreachable node without a time limit", "set tolerationSeconds in that toleration")
+        case .toleration:
+            ("it tolerates an unreachable node without a time limit", "set effect: NoExecute and tolerationSeconds in that toleration")
         case .identity: ("a StatefulSet waits until the node is deleted", elsewhere)
         case .operatorOwned: ("its operator may wait until the node is deleted", elsewhere)
         case .noController: ("it has no controller", "run it in a Deployment or a Job")
+        case .namedNode: ("its template names the lost node", "use a node selector or affinity instead of nodeName")
         case .strandedVolume: ("no remaining node can mount its volume", "run replicas with their own volumes in other zones")
         case .attachedVolume: ("its volume stays attached until the node is deleted", elsewhere)
         case .unschedulable(.selection):

@@ -21,6 +21,8 @@ public struct LossAnalysis {
     public var exempt: Set<Application> = []
     /// The applications of built-in add-ons. Users don't choose their replicas, so only a lasting outage counts, except for DNS.
     public var builtIn: Set<Application> = []
+    /// The `nodeName` in each application's pod template. A pod doesn't show whether its template or the scheduler chose its node.
+    public var templateNodes: [Application: String] = [:]
 
     let state: ClusterState
     let keeper: KeeperObservation
