@@ -77,6 +77,21 @@ extension ValidateBackup {
         }
     }
 
+    @Test func messagesUseTheArgumentsOfTheCommand() async throws {
+        try await Harness.withCluster { harness in
+            let folder = try await expectError(.usage) { _ = try await drill(harness, "\(harness.folder)") }
+            #expect(folder.hint?.contains("--backup") == false)
+            let unknown = try await expectError(.notFound) { _ = try await drill(harness, "20200101T000000Z-1") }
+            #expect(unknown.hint == "create one first: slipway backup cluster demo")
+            let file = "\(harness.folder)/snapshot.db"
+            let absent = try await expectError(.notFound) { _ = try await drill(harness, file) }
+            #expect(absent.hint == "list the backups: slipway get backups demo")
+            try Data("from a file".utf8).write(to: URL(filePath: file))
+            let damaged = try await expectError(.no) { _ = try await drill(harness, file, unlisted: ["Pod": "unexpected EOF"]) }
+            #expect(damaged.doing == "validating backup \(file)")
+        }
+    }
+
     @Test func missingKeyFails() async throws {
         try await Harness.withCluster { harness in
             _ = try await backUp(harness)
@@ -84,7 +99,7 @@ extension ValidateBackup {
             context.store = FileStateStore(root: harness.store.root, keyFile: KeyFile(path: "\(harness.folder)/none"))
             let drill = ValidateBackup.simulated(context)
             let error = try await expectError(.no) { _ = try await drill("demo") }
-            #expect(error.hint?.contains("--key-file") == true)
+            #expect(error.hint?.contains("--key-file") == true && error.hint?.contains("secrets.enc") == false)
         }
     }
 

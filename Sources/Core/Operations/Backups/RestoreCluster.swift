@@ -25,7 +25,7 @@ public struct RestoreCluster: Sendable {
         preview: @Sendable (Plan) -> Void
     ) async throws -> [OperationResult] {
         let original: Original? = if let source { try await original(source, wanted) } else { try await begunOriginal(of: name, wanted) }
-        let brought = try original == nil ? wanted.flatMap { BackupID.date($0) == nil ? try Self.file($0) : nil } : nil
+        let brought = try original == nil ? wanted.flatMap { BackupID.date($0) == nil ? try Self.file($0, of: name) : nil } : nil
         if context.recovery == nil, original == nil, try await context.isOnlyPreviewed(try await context.store.readState(name)) {
             try await recreate(name, wanted, yes: yes)
         } else if context.recovery == nil, try await context.store.readState(name) == nil {
@@ -184,17 +184,17 @@ public struct RestoreCluster: Sendable {
         return LocatedBackup(id: id, file: file, temporary: temporary)
     }
 
-    static func file(_ path: String) throws -> LocatedBackup {
+    static func file(_ path: String, of name: String) throws -> LocatedBackup {
         // A snapshot is read twice, which a pipe doesn't allow, and a device may never end.
         if let status = FileSystem().status(path, followsLinks: true), status.kind != .file {
             throw SlipwayError(
                 .usage, doing: "looking for the backup", cause: "'\(path)' is \(status.isFolder ? "a folder" : "not a regular file")",
-                hint: "--backup takes the id of a backup, or a file created by etcdctl snapshot save")
+                hint: "give the id of a backup, or a file created by etcdctl snapshot save")
         }
         guard let handle = FileHandle(forReadingAtPath: path) else {
             throw SlipwayError(
                 .notFound, doing: "looking for the backup", cause: "'\(path)' is neither the id of a backup nor a file that can be read",
-                hint: "slipway get backups NAME lists them")
+                hint: "list the backups: slipway get backups \(name)")
         }
         var (hash, size) = (SHA256(), 0)
         while let bytes = try handle.read(upToCount: 1 << 20), !bytes.isEmpty {

@@ -33,7 +33,8 @@ public struct ValidateBackup: Sendable {
         let state = try await self.state(of: name)
         let opened = try await open(wanted, of: name, state: state)
         defer { withExtendedLifetime(opened) {} }
-        let id = opened.backup.id
+        // A file's generated id means nothing to the user, so messages name its path.
+        let id = wanted ?? opened.backup.id
         guard let file = opened.backup.file, let version = opened.spec.kubernetesVersion else {
             throw SlipwayError(.bug, doing: "opening backup \(id)", cause: "it has no file or no Kubernetes release")
         }
@@ -134,7 +135,7 @@ extension ValidateBackup {
             throw Self.failure(id, of: name, "its \(BackupStore.recordName) is damaged, or was written by a newer Slipway")
         }
         let own = records.filter { $0.cluster.uid == state?.uid }
-        let file = try wanted.flatMap { BackupID.date($0) == nil ? try RestoreCluster.file($0) : nil }
+        let file = try wanted.flatMap { BackupID.date($0) == nil ? try RestoreCluster.file($0, of: name) : nil }
         let current = try await state == nil ? nil : secrets(in: context.store.sealedSecrets(name), of: name)
         // A restore uses the cluster's current secrets. The copies beside the backups serve once those are gone.
         func stored(_ record: BackupRecord) async throws -> Opened {
@@ -167,11 +168,12 @@ extension ValidateBackup {
         let (machines, holders) = try await snapshotsOnMachines(of: state, secrets: current)
         let ids: Set<String> = Set(own.map(\.id)).union(sent.sizes.keys).union(holders.keys)
         let known = ids.filter { BackupID.date($0) != nil }.sorted { BackupID.isOlder($0, than: $1) }
-        guard let id = wanted ?? known.last else {
-            var error = restore.missing(nil, of: name, known: [])
+        guard let newest = known.last else {
+            var error = restore.missing(wanted, of: name, known: [])
             error.hint = "create one first: slipway backup cluster \(name)"
             throw error
         }
+        let id = wanted ?? newest
         if let record = own.chosen(id) { return try await stored(record) }
         if sent.sizes[id] != nil {
             let backup = try await reportingDamage {
@@ -207,6 +209,8 @@ extension ValidateBackup {
             return try await work()
         } catch var error as SlipwayError where [.notFound, .refused].contains(error.code) {
             error.code = .no
+            // The usual advice for a lost key changes the store, which a drill is no reason for.
+            error.hint = error.hint.map { String($0.split(separator: "; if no copy is left").first ?? "") }
             throw error
         }
     }
@@ -217,7 +221,7 @@ extension ValidateBackup {
             return try await RunContext.waiting(work)
         } catch var error as SlipwayError where error.code == .failed && error.doing.hasPrefix("reading backup ") {
             error.code = .no
-            error.cause += ": it is truncated or damaged, or its key is missing"
+            error.cause = "the backup is truncated or damaged, or was encrypted with another key (\(error.cause))"
             throw error
         }
     }
