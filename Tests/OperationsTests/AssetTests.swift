@@ -146,7 +146,8 @@ import Testing
 
     @Test func mirrorOfOlderReleaseMustBeRequested() async throws {
         let error = try await expectError(.unreachable) { _ = try await chosen(["1.20.2"]) }
-        #expect(error.hint?.hasSuffix("slipway create cluster demo --assets /mirrors/1.20.2") == true)
+        // A whole command would lack the user's other flags, and so describe another cluster.
+        #expect(error.hint?.hasSuffix("run the same command with --assets /mirrors/1.20.2") == true)
         #expect(try await expectError(.unreachable) { _ = try await chosen([]) }.hint?.contains("--assets") != true)
     }
 }

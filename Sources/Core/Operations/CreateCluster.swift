@@ -143,8 +143,7 @@ public struct CreateCluster: Sendable {
             guard isNewest(version) else {
                 throw SlipwayError(
                     .unreachable, doing: "choosing the Kubernetes release", cause: error.cause,
-                    hint:
-                        "this host has a mirror of Kubernetes \(version): \(command: "slipway create cluster \(cluster.name) --assets \(folder)")",
+                    hint: "this host has a mirror of Kubernetes \(version): run the same command with \(command: "--assets \(folder)")",
                     retry: error.retry)
             }
             context.say("the official releases are unreachable: using Kubernetes \(version) from \(folder)")
