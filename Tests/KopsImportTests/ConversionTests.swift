@@ -182,6 +182,7 @@ import Testing
     @Test func eachNetworkPluginIsMapped() throws {
         for (key, outcome, wanted) in Self.networks {
             let new = try Sample(cluster: "networking: {\(key): {}}").imported()
+            #expect(!new.notes("until you install a pod network"), "\(key)")
             var words: [String] = new.spec.network.connectsPods ? [] : ["none"]
             for manifest in new.spec.manifests ?? [] { words.append(manifest.name) }
             #expect(words.joined(separator: " ") == wanted, "\(key)")

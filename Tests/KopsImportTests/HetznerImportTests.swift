@@ -42,6 +42,17 @@ import Testing
         #expect(result.notes("no longer sold") && result.notes("in one location"))
     }
 
+    @Test func firstCPXTypesRemainOnlyInTheUnitedStates() throws {
+        for (location, wanted) in [("fsn1", "cpx32"), ("ash", "cpx31")] {
+            var sample = sample(more: [Sample.group("old", "role: Node, machineType: cpx31, subnets: [\(location)]")])
+            sample.master = "machineType: ccx13, minSize: 1, maxSize: 1, subnets: [\(location)]"
+            sample.nodes = "machineType: ccx13, subnets: [\(location)]"
+            let result = try sample.imported()
+            #expect(result.spec.pools.first { $0.name == "old" }?.instanceType == wanted)
+            #expect(result.notes("no longer sold") == (wanted != "cpx31"))
+        }
+    }
+
     @Test func settingsCarryOverExceptThoseOfAWS() throws {
         let nodes = "subnets: [fsn1], nodeLabels: {team: shop}, kubelet: {maxPods: 50}, rootVolumeSize: 200, maxPrice: '0.1'"
         let result = try sample(cluster: "cloudLabels: {team: a}, networkID: '4711'", nodes: nodes).imported()

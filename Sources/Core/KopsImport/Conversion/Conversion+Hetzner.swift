@@ -9,8 +9,16 @@ extension Conversion {
         "cx51": "cpx62", "cx52": "cpx62",
     ]
 
+    /// The same for the types that are still sold in the United States, which doesn't have their successors.
+    private static let successorsOutsideUS = ["cpx11": "cpx22", "cpx21": "cpx32", "cpx31": "cpx32", "cpx41": "cpx42", "cpx51": "cpx62"]
+    private static let locationsInUS: Set<String> = ["ash", "hil"]
+
     /// Returns the type that the new cluster uses in place of a group's first one, or nil if the group names none.
-    func currentType(of group: KopsObject) -> String? { Self.instanceTypes(of: group).first.map { Self.successors[$0] ?? $0 } }
+    func currentType(of group: KopsObject) -> String? {
+        guard let type = Self.instanceTypes(of: group).first else { return nil }
+        let isInUS = Self.locationsInUS.contains(group.spec["subnets"].children.first?.text ?? "")
+        return Self.successors[type] ?? (isInUS ? nil : Self.successorsOutsideUS[type]) ?? type
+    }
 
     /// kops creates a group's servers in the location that its first subnet is named after.
     mutating func convertLocation(of group: KopsObject, to place: String) throws -> String {

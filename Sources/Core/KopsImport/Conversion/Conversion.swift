@@ -104,6 +104,8 @@ struct Conversion {
                     .refused, "the spec would be invalid: \(diagnostic.path): \(Self.text(diagnostic))",
                     hint: "change that in a copy of the kops files, and import the copy")
             }
+            // The pod network seems to be missing if it is among the manifests that were left out above.
+            if diagnostic.path == "spec.network.provider", cluster.spec.manifests?.isEmpty == false { continue }
             notes.append("\(diagnostic.path): \(Self.text(diagnostic))")
         }
     }
