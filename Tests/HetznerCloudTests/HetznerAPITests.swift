@@ -21,6 +21,13 @@ struct HetznerAPITests {
         #expect(try await mock.counts() == ["GET /locations": 1])
     }
 
+    @Test func `An endpoint without its version is named as the cause`() async throws {
+        let mock = try await HetznerMock()
+        let cloud = try Project.cloud(["HCLOUD_ENDPOINT": String(mock.endpoint.dropLast("/v1".count)), "HCLOUD_TOKEN": mock.token])
+        let error = try await failure { try await cloud.preflight(Project.spec()) }
+        #expect(error.code == .unreachable && error.hint?.contains("HCLOUD_ENDPOINT") == true)
+    }
+
     @Test func `Lists follow their pages`() async throws {
         let project = try await Project()
         try await project.mock.set(["pageSize": 3])

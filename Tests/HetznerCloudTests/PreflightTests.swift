@@ -24,6 +24,20 @@ struct PreflightTests {
         #expect(try await project.mock.changes().isEmpty)
     }
 
+    @Test func `A refusal points to the field that is wrong, and to a type that the location has`() async throws {
+        let project = try await Project()
+        let location = try await failure { try await project.cloud.preflight(Project.spec { $0.pools[0].zones = ["fsn9"] }) }
+        #expect(location.hint?.contains("zones") == true)
+        let image = try await failure { try await project.cloud.preflight(Project.spec { $0.cloud.hetzner?.image = "debian-3" }) }
+        #expect(image.hint?.contains("cloud.hetzner.image") == true)
+        let inAshburn = Project.spec { spec in
+            spec.controlPlane.zones = ["ash"]
+            spec.pools[0].zones = ["ash"]
+        }
+        let type = try await failure { try await project.cloud.preflight(inAshburn) }
+        #expect(type.cause == "ash has no cpx22 (it has ccx13)")
+    }
+
     @Test func `The plan shows the monthly price, and the locations where a group's types are all sold out`() async throws {
         let project = try await Project()
         try await project.mock.sellOut("cpx22", in: "nbg1")
@@ -31,6 +45,6 @@ struct PreflightTests {
         try #require(warnings.count == 2)
         // Six servers at 19.49 and their addresses at 0.50, and a floating IP at 3.
         #expect(warnings[0].contains("6 servers") && warnings[0].hasSuffix("about 123 EUR a month, without VAT, volumes, load balancers"))
-        #expect(warnings[1].hasPrefix("control-plane: cpx22 is sold out in nbg1,"))
+        #expect(warnings[1].hasPrefix("control-plane: cpx22 is sold out in nbg1,") && warnings[1].hasSuffix("such as ccx13"))
     }
 }

@@ -29,7 +29,14 @@ extension HetznerCloud {
             let locations = try await api.list(Hetzner.Location.self)
             let types = try await serverTypes()
             var problems = Self.locationProblems(Set(groups.flatMap(\.zones)), among: locations)
-            if problems.isEmpty { problems = groups.flatMap { Self.typeProblems($0, among: types) } }
+            var hint = "change the zones of the control plane and the pools"
+            if problems.isEmpty {
+                problems = groups.flatMap { Self.typeProblems($0, among: types) }
+                hint =
+                    problems.isEmpty
+                    ? "set cloud.hetzner.image to a Debian or Ubuntu image, such as \(HetznerCloudSpec.defaultImage), or to a snapshot's ID"
+                    : "change the spec; to list the server types: slipway get instance-types --cloud hetzner"
+            }
             let used = Set(groups.flatMap(\.types))
             let image = spec.spec.cloud.hetzner?.image ?? HetznerCloudSpec.defaultImage
             for architecture in Set(types.filter { used.contains($0.name) }.map(\.architecture)).sorted() {
@@ -38,9 +45,7 @@ extension HetznerCloud {
                 }
             }
             guard problems.isEmpty else {
-                throw SlipwayError(
-                    .refused, doing: doing, cause: Set(problems).sorted().joined(separator: "; "),
-                    hint: "change the spec; to list the server types: slipway get instance-types --cloud hetzner")
+                throw SlipwayError(.refused, doing: doing, cause: Set(problems).sorted().joined(separator: "; "), hint: hint)
             }
         }
     }
@@ -60,13 +65,26 @@ extension HetznerCloud {
         let used = types.filter { group.types.contains($0.name) }
         var problems = Set(group.types).subtracting(used.map(\.name)).map { "there is no server type \($0)" }
         for type in used {
-            problems += Set(group.zones).subtracting(type.locations.map(\.name)).map { "\($0) has no \(type.name)" }
+            for zone in Set(group.zones).subtracting(type.locations.map(\.name)) {
+                let other = substitute(for: type, in: [zone], among: types).map { " (it has \($0))" } ?? ""
+                problems.append("\(zone) has no \(type.name)\(other)")
+            }
         }
         if Set(used.map(\.architecture)).count > 1 {
             let list = used.map { "\($0.name) is \($0.architecture)" }.joined(separator: ", ")
             problems.append("pool '\(group.name)' needs types of one architecture: \(list)")
         }
         return problems
+    }
+
+    /// Returns the name of the smallest type that is at least as large as `type`, and in stock in all of the locations. The list of instance
+    /// types doesn't tell a user that, because it has no locations.
+    private static func substitute(for type: Hetzner.ServerType, in zones: [String], among types: [Hetzner.ServerType]) -> String? {
+        let fitting = types.filter { other -> Bool in
+            let isAsLarge = other.cores >= type.cores && other.memory >= type.memory
+            return isAsLarge && other.architecture == type.architecture && zones.allSatisfy { other.isAvailable(in: $0) }
+        }
+        return fitting.min { ($0.cores, $0.memory, $0.name) < ($1.cores, $1.memory, $1.name) }?.name
     }
 
     private func hasImage(_ image: String, for architecture: String) async throws -> Bool {
@@ -83,8 +101,10 @@ extension HetznerCloud {
             let own = types.filter { group.types.contains($0.name) }
             let soldOut = group.zones.filter { zone in !own.contains { $0.isAvailable(in: zone) } }
             guard !soldOut.isEmpty else { return nil }
+            let other = own.first { $0.name == group.type }.flatMap { Self.substitute(for: $0, in: group.zones, among: types) }
+            let example: String = other.map { ", such as \($0)" } ?? ""
             return "\(group.name): \(group.types.joined(separator: ", ")) is sold out in \(soldOut.joined(separator: ", ")), "
-                + "so new servers there will fail; choose another type"
+                + "so new servers there will fail; choose another type\(example)"
         }
     }
 

@@ -43,6 +43,10 @@ struct HetznerError: Error, Sendable {
         case Self.invalidResponse:
             error.code = .unreachable
             error.hint = "check HCLOUD_ENDPOINT, which ends in /v1"
+        case "not_found" where operation.hasPrefix("GET /") && !operation.contains("/ID"):
+            // A list always exists, so the URL is wrong.
+            error.code = .unreachable
+            error.hint = "check HCLOUD_ENDPOINT, which ends in /v1"
         case _ where lacksCapacity:
             error.lacksCapacity = true
             error.hint = "try again later, choose another instanceType or zone, or give the pool otherInstanceTypes"
