@@ -82,6 +82,24 @@ struct MachineTests {
         #expect(try await project.observe().machines == [machine])
     }
 
+    @Test func `A running server is not stopped for a type that is sold out`() async throws {
+        let project = try await Project.withNetwork()
+        let machine = try await project.create(1)
+        try await project.mock.sellOut("cpx32", in: "fsn1")
+        let cloud = try project.laterCloud()
+        let (resized, new) = (Project.request(1, type: "cpx32").design, Project.request(2, type: "cpx32").design)
+        let early = try await failure { try await cloud.preflight([resized], of: Project.spec()) }
+        #expect(early.code == .refused && early.cause.contains("cpx32 is sold out in fsn1") && early.hint?.hasSuffix("ccx23") == true)
+        // Neither a new machine nor one that has its fallback type is about to stop.
+        try await cloud.preflight([new], of: Project.spec())
+        try await cloud.preflight([resized], of: Project.spec { $0.pools[0].otherInstanceTypes = ["cpx22"] })
+
+        try await cloud.stopMachine(Project.cluster, name: machine.name)
+        try await cloud.preflight([resized], of: Project.spec())
+        let late = try await failure { try await cloud.resizeMachine(Project.cluster, name: machine.name, instanceType: "cpx32") }
+        #expect(late.hint?.hasSuffix("slipway update cluster demo --yes") == true)
+    }
+
     @Test func `No placement group gets more than ten of a hundred workers`() {
         let groups = Dictionary(grouping: 0..<100) { HetznerCloud.placementGroup(of: Project.request($0).design) }
         #expect(groups.count == 13 && groups.values.allSatisfy { $0.count <= 10 })

@@ -220,7 +220,10 @@ struct Phases {
     private func apply(_ plan: Plan) async throws -> OperationResult {
         let audited = try await open.audit(plan, towards: desired, permissions: command.permissions)
         try await open.refuseLosses(plan, accepting: commandAcceptingLosses)
-        if command.checksCloud { try await open.cloud.preflight(plan.newMachines, of: desired) }
+        if command.checksCloud {
+            let resized = plan.resizedMachines(of: try await session.known())
+            try await open.cloud.preflight(plan.newMachines + resized, of: desired)
+        }
         if audited.newRelease != nil { try await open.prepareUpgrade(to: desired, for: plan, run: run) }
         try await open.prepareEtcdUpgrade(to: desired, for: plan)
         try await open.recordCreator(of: plan)

@@ -30,7 +30,15 @@ extension HetznerCloud {
                 }
                 // A server with a larger disk could never go back to the smaller type.
                 let change: JSONValue = ["server_type": .string(instanceType), "upgrade_disk": false]
-                try await perform("change_type", on: try await settled(server), change, unless: { $0.type.name == instanceType })
+                do {
+                    try await perform("change_type", on: try await settled(server), change, unless: { $0.type.name == instanceType })
+                } catch let error as HetznerError where error.lacksCapacity {
+                    var reported = error.reported(doing: doing)
+                    reported.hint =
+                        "try again later, or choose another instanceType; the server is off, and to start it as it was: "
+                        + "\(command: "slipway update cluster \(cluster.name) --yes")"
+                    throw reported
+                }
             }
             // Hetzner starts a server after it has changed its type.
             try await stop(try await existingServer(name, of: cluster))

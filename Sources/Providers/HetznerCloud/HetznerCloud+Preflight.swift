@@ -50,6 +50,31 @@ extension HetznerCloud {
         }
     }
 
+    /// Refuses to resize a running server to a sold-out type. Hetzner would refuse too, but only after the server has stopped.
+    public func preflight(_ machines: [DesiredMachine], of spec: Cluster) async throws {
+        guard !machines.isEmpty else { return }
+        let doing = "checking what Hetzner Cloud has to offer"
+        try await at(Address(.cluster, spec.name), doing: doing) { () async throws -> Void in
+            let types = try await serverTypes()
+            let groups = ServerGroup.all(of: spec.spec)
+            for machine in machines {
+                guard let type = types.first(where: { $0.name == machine.instanceType }), !type.isAvailable(in: machine.zone) else {
+                    continue
+                }
+                // An interrupted run may have created a new machine's server already, with any of its pool's types.
+                let accepted: [String] = [type.name] + (groups.first { $0.name == machine.pool }?.fallbackTypes ?? [])
+                guard let server = try await api.find(Hetzner.Server.self, named: machine.name), server.machineStatus == .running,
+                    server.tags[Tag.cluster] == spec.name, !accepted.contains(server.type.name)
+                else { continue }
+                let example: String = Self.substitute(for: type, in: [machine.zone], among: types).map { ", such as \($0)" } ?? ""
+                throw SlipwayError(
+                    .refused, doing: doing,
+                    cause: "\(type.name) is sold out in \(machine.zone), so \(machine.name) can't change to it, and keeps running",
+                    hint: "try again later, or choose another instanceType\(example)")
+            }
+        }
+    }
+
     private static func locationProblems(_ zones: Set<String>, among locations: [Hetzner.Location]) -> [String] {
         let names = locations.map(\.name).sorted()
         var problems = zones.subtracting(names).map { "there is no location \($0) (there are \(names.joined(separator: ", ")))" }

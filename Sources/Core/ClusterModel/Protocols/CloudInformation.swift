@@ -3,7 +3,7 @@ public protocol CloudChecks: Sendable {
     /// Checks that the cloud is usable from here: permissions, tools, disk space, images and the spec's instance types.
     /// Throws `.refused` or `.unreachable`, listing everything that is missing.
     func preflight(_ spec: Cluster) async throws
-    /// Checks the machines that a plan is about to create, on a cloud where each machine can have its own problems.
+    /// Checks the machines that a plan is about to create or resize, on a cloud where each machine can have its own problems.
     func preflight(_ machines: [DesiredMachine], of spec: Cluster) async throws
     /// Checks that the caller has the permissions to create a new cluster.
     /// - Returns: warnings about permissions that couldn't be confirmed.
