@@ -81,6 +81,21 @@ import Testing
         }
     }
 
+    /// On Hetzner the keeper reuses its observations, and these must not hide a change of size.
+    @Test func poolGrowsOnACloudThatLimitsRequests() async throws {
+        var spec = Self.spec()
+        spec.spec.cloud = CloudSpec(provider: .hetzner, hetzner: HetznerCloudSpec())
+        try await CreatedCluster(spec, provider: .hetzner).copy { harness in
+            let keeper = harness.keeper()
+            try await harness.runRound(keeper, after: 3600)
+            try keeper.scaler.requestChange("nodes") { try $0.grow(by: 1) }
+            #expect(try await harness.runRound(keeper, after: 0) == .watching, "\(keeper.status.detail)")
+            #expect(try await ordinals(harness) == [1, 2])
+            #expect(try keeper.scaler.pool("nodes").instances.map(\.status) == [.running, .running])
+            #expect(try await harness.validate() == [:])
+        }
+    }
+
     @Test func updateAfterFailedRollKeepsSize() async throws {
         try await Self.created.copy { harness in
             var spec = Self.spec()

@@ -74,6 +74,15 @@ import Testing
         }
     }
 
+    @Test func upgradeKeepsTheAddressOnARunningServer() async throws {
+        try await Self.three.withCopy { shell in
+            try await expectNoOutage(in: shell, during: "upgrade --yes")
+            let machines = await shell.run("get", "machines", "demo").output
+            #expect(machines.contains("\(MatrixCluster.releases[1])") && !machines.contains("\(MatrixCluster.releases[0])"), "\(machines)")
+            try await shell.require("validate")
+        }
+    }
+
     @Test func validateReportsAnUnassignedAddressAndUpdateAssignsIt() async throws {
         try await Self.one.withCopy { shell in
             shell.simulator.network(try shell.uid) { $0.addressHolder = nil }
