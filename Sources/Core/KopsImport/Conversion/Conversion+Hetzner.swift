@@ -9,7 +9,7 @@ extension Conversion {
         "cx51": "cpx62", "cx52": "cpx62",
     ]
 
-    /// The same for the types that are still sold in the United States, which doesn't have their successors.
+    /// Replacements for the types that Hetzner now sells only in the United States. Locations there don't offer the newer types.
     private static let successorsOutsideUS = ["cpx11": "cpx22", "cpx21": "cpx32", "cpx31": "cpx32", "cpx41": "cpx42", "cpx51": "cpx62"]
     private static let locationsInUS: Set<String> = ["ash", "hil"]
 
