@@ -76,8 +76,16 @@ extension SSHTests {
             }
         }
 
-        @Test(arguments: [true, false])
-        func `After a failure, either the copy or the host is given up`(hasDecompressor: Bool) async throws {
+        /// Each case breaks the host's decompressor, except the first, which damages the copy.
+        @Test(arguments: [
+            String?.none,
+            // Without the link, apt can't stand in for zstd.
+            "command() { return 1; }; ln() { return 1; }",
+            // An apt that doesn't know a format prints the file unchanged, and succeeds.
+            "zstd() { cat; }",
+            "zstd() { return 1; }",
+        ])
+        func `After a failure, either the copy or the host is given up`(hostFault: String?) async throws {
             try await TestServer.with { server, _ in
                 let bytes = binary(seed: 1)
                 let first = try verified(bytes, at: "\(server.folder)/first")
@@ -85,11 +93,10 @@ extension SSHTests {
                 _ = try await upload(first, to: server)
                 let stored = copies(of: server)
                 var endpoint = server.endpoint
-                if hasDecompressor {
-                    for copy in stored { try Data().write(to: URL(fileURLWithPath: copy)) }
+                if let hostFault {
+                    endpoint.precondition = hostFault
                 } else {
-                    // Without the link, apt can't stand in for zstd.
-                    endpoint.precondition = "command() { return 1; }; ln() { return 1; }"
+                    for copy in stored { try Data().write(to: URL(fileURLWithPath: copy)) }
                 }
 
                 let hosts = SSHHosts(options: .longTimeouts(), cacheFolder: "\(server.folder)/cache")
@@ -100,7 +107,7 @@ extension SSHTests {
                 // The second binary is in the cache only if it was sent compressed.
                 let left = copies(of: server)
                 #expect(stored.count == 1 && left.count == 1)
-                #expect((left != stored) == hasDecompressor)
+                #expect((left == stored) == (hostFault != nil))
                 #expect(contents(of: "\(server.folder)/up/first") == bytes)
             }
         }

@@ -9,17 +9,42 @@ internal import Synchronization
 /// Zstandard's fastest regular level shrinks Go binaries to less than a third, and takes less time than SSH needs to send the rest. It
 /// therefore pays off on fast links too, which gzip doesn't.
 final class CompressedFiles: Sendable {
-    struct File: Sendable {
-        fileprivate let descriptor: Descriptor
+    final class File: Sendable {
         let originalSize: Int
-        let isFromEarlierRun: Bool
-        fileprivate let cache: CompressionCache?
+        private let descriptor: Descriptor
+        /// The cache, if an earlier run stored this copy there.
+        private let source: CompressionCache?
+        private let damageCheck = Mutex<Task<Bool, Never>?>(nil)
+
+        fileprivate init(_ descriptor: Descriptor, originalSize: Int, foundIn source: CompressionCache? = nil) {
+            self.descriptor = descriptor
+            self.originalSize = originalSize
+            self.source = source
+        }
 
         /// Opening this path gives each reader its own position.
         var path: String { descriptor.openPath }
 
-        /// Keeps later runs from using this copy.
-        func removeFromCache() { cache?.remove() }
+        /// Removes the copy from the cache if it was damaged there. A host's failure doesn't prove that, because its apt may not know
+        /// the format or its disk may be full, so the copy is decompressed here, once for all hosts.
+        /// - Returns: Whether the copy is damaged.
+        func discardIfDamaged() async -> Bool {
+            guard let source else { return false }
+            return await damageCheck.withLock { check in
+                let task = check ?? Task { await self.checkCopy(in: source) }
+                check = task
+                return task
+            }.value
+        }
+
+        private func checkCopy(in cache: CompressionCache) async -> Bool {
+            let isDamaged = try? await BlockingWork.run { () -> Bool in
+                guard CompressedFiles.decompressedSize(of: self.descriptor) != self.originalSize else { return false }
+                cache.remove()
+                return true
+            }
+            return isDamaged == true
+        }
     }
 
     /// Smaller files aren't worth another process on the host.
@@ -65,13 +90,11 @@ final class CompressedFiles: Sendable {
         }
         if let folder {
             let cache = CompressionCache(in: folder, original: path, status: status, sha256: sha256)
-            let found = cache.find()
-            if let copy = found ?? cache.store({ compress(path, to: $0) }) {
-                return File(descriptor: copy, originalSize: status.size, isFromEarlierRun: found != nil, cache: cache)
-            }
+            if let copy = cache.find() { return File(copy, originalSize: status.size, foundIn: cache) }
+            if let copy = cache.store({ compress(path, to: $0) }) { return File(copy, originalSize: status.size) }
         }
         guard let copy = try? Descriptor.temporary(), compress(path, to: copy) else { return nil }
-        return File(descriptor: copy, originalSize: status.size, isFromEarlierRun: false, cache: nil)
+        return File(copy, originalSize: status.size)
     }
 
     /// Writes one frame with a checksum for each chunk. Decoders read consecutive frames as a single stream.
@@ -98,6 +121,33 @@ final class CompressedFiles: Sendable {
             original += count
             compressed += size
             guard compressed < original / 10 * 9, write(copy.number, output.baseAddress, size) == size else { return false }
+        }
+    }
+
+    /// Returns the size of a copy's content, or nil if a frame is incomplete or fails its checksum.
+    private static func decompressedSize(of copy: Descriptor) -> Int? {
+        guard let context = ZSTD_createDCtx() else { return nil }
+        let input = UnsafeMutableRawBufferPointer.allocate(byteCount: ZSTD_DStreamInSize(), alignment: 16)
+        let output = UnsafeMutableRawBufferPointer.allocate(byteCount: ZSTD_DStreamOutSize(), alignment: 16)
+        defer {
+            withExtendedLifetime(copy) {}
+            ZSTD_freeDCtx(context)
+            input.deallocate()
+            output.deallocate()
+        }
+        var (offset, size, isInFrame) = (0, 0, false)
+        while true {
+            let count = pread(copy.number, input.baseAddress, input.count, off_t(offset))
+            guard count > 0 else { return count == 0 && !isInFrame ? size : nil }
+            offset += count
+            var piece = ZSTD_inBuffer(src: input.baseAddress, size: count, pos: 0)
+            while piece.pos < piece.size {
+                var target = ZSTD_outBuffer(dst: output.baseAddress, size: output.count, pos: 0)
+                let result = ZSTD_decompressStream(context, &target, &piece)
+                guard ZSTD_isError(result) == 0 else { return nil }
+                size += target.pos
+                isInFrame = result != 0
+            }
         }
     }
 }

@@ -5,10 +5,8 @@ internal import Crypto
 struct FileUpload {
     /// The script's exit status for a checksum mismatch.
     private static let corrupted: Int32 = 86
-    /// The script's exit status if decompressing the file fails.
+    /// The script's exit status if the host has no decompressor, or if that fails.
     private static let cannotDecompress: Int32 = 87
-    /// The script's exit status if the host has no decompressor that it can use.
-    private static let noDecompressor: Int32 = 88
     /// Files up to this size are synced to disk before the rename. They are configuration, which a power failure must not leave empty.
     /// Larger files are binaries, whose digests are checked later.
     private static let flushLimit = 1 << 20
@@ -25,7 +23,7 @@ struct FileUpload {
         if command -v zstd >/dev/null; then
             zstd -dcq
         else
-            [ -x $apt ] && ln -s /dev/stdin "$new.zst" || exit \(noDecompressor)
+            [ -x $apt ] && ln -s /dev/stdin "$new.zst" || exit \(cannotDecompress)
             cat | $apt cat-file "$new.zst"
         fi > "$new" 2>/dev/null || exit \(cannotDecompress)
         [ "$(stat -c %s -- "$new")" = \(file.originalSize) ] || exit \(cannotDecompress)
@@ -106,10 +104,8 @@ struct FileUpload {
 
     /// Returns whether the host failed to restore the original from a compressed file.
     static func needsOriginal(after result: HostResult) -> Bool {
-        [noDecompressor, cannotDecompress, corrupted].contains(result.exitStatus)
+        [cannotDecompress, corrupted].contains(result.exitStatus)
     }
-
-    static func lacksDecompressor(after result: HostResult) -> Bool { result.exitStatus == noDecompressor }
 
     /// - Throws: `SlipwayError` if the script failed.
     func check(_ result: HostResult) throws {

@@ -58,12 +58,7 @@ public final class SSHHosts: HostAccess {
             let compressed = try FileUpload(content, compressed: file, to: path, mode: mode, on: host)
             let result = try await perform(compressed.command(timeout: timeout))
             guard FileUpload.needsOriginal(after: result) else { return try compressed.check(result) }
-            if file.isFromEarlierRun, !FileUpload.lacksDecompressor(after: result) {
-                // The copy may have been damaged since it was stored.
-                file.removeFromCache()
-            } else {
-                hostsWithoutDecompression.withLock { _ = $0.insert(HostWorker.Key(host)) }
-            }
+            if await !file.discardIfDamaged() { hostsWithoutDecompression.withLock { _ = $0.insert(HostWorker.Key(host)) } }
         }
         let result = try await perform(upload.command(timeout: timeout))
         try upload.check(result)
