@@ -75,8 +75,7 @@ public struct OperationContext: Sendable {
             if let holder = try await store.lockHolder(cluster) {
                 throw SlipwayError(
                     .tryAgain, at: Address(.cluster, cluster), doing: "planning the \(operation)",
-                    cause: TerminalText.clean("'\(holder.operation)' is running, started by \(holder.user)@\(holder.host)")
-                        + ", and may be the cause of this: \(error.cause)",
+                    cause: "\(holder.activity), and may be the cause of this: \(error.cause)",
                     hint: "wait for the running command, then run the same command again")
             }
             guard try await store.readState(cluster)?.serial != state.serial else { throw error }

@@ -76,7 +76,7 @@ public struct ValidateCluster: Sendable {
             }
             report = try await storeError(seeing: observation, name, in: clients.infrastructure.cloud).map(report.prefixed) ?? report
             if let holder = try await context.store.lockHolder(name) ?? (report.isHealthy ? nil : earlierHolder) {
-                report = report.during(holder.operation, startedBy: "\(holder.user)@\(holder.host)")
+                report = report.during(holder.activity)
             } else if !report.isHealthy, try metadata.hasUnfinishedPlan(for: state) {
                 report = report.after(unfinished: "apply")
             } else if !report.isHealthy, let last = try? await context.recentRuns(name, limit: 1).first,

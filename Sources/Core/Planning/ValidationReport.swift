@@ -127,7 +127,8 @@ extension ValidationReport {
 
     /// Returns the report for a cluster that a command is changing. The usual remedies, such as uncordoning a node, would interfere with
     /// it.
-    public func during(_ command: String, startedBy user: String) -> ValidationReport {
+    /// - Parameter activity: A clause that names the command.
+    public func during(_ activity: String) -> ValidationReport {
         let remedy = "wait for the running command: slipway validate cluster \(cluster) --wait 10m"
         var report = replacingRemedies(with: remedy)
         // A rolling update waits for these conditions and can't repair them, so their own remedies must stay visible.
@@ -137,9 +138,7 @@ extension ValidationReport {
                 report.conditions[index].problems[number].remedy = "the running command may cause this; if it lasts, \(problem.remedy)"
             }
         }
-        let running = Warning(
-            name: "running", address: "\(Address(.cluster, cluster))",
-            cause: TerminalText.clean("'\(command)' is running, started by \(user)"), remedy: remedy)
+        let running = Warning(name: "running", address: "\(Address(.cluster, cluster))", cause: activity, remedy: remedy)
         report.warnings = [running] + warnings.filter { !["unfinished", "pending-roll"].contains($0.name) }
         return report
     }

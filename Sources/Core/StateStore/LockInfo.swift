@@ -34,6 +34,9 @@ public struct LockInfo: Codable, Sendable, Equatable {
     /// The holder as `user@host`.
     public var who: String { "\(user)@\(host)" }
 
+    /// A clause that names the holder's command and user, safe to print on a terminal.
+    public var activity: String { TerminalText.clean("'\(operation)' is running, started by \(who)") }
+
     /// True if the holder ran on this host and has exited.
     public var isHolderDead: Bool {
         host == LockInfo.hostName() && kill(pid, 0) != 0 && errno == ESRCH
