@@ -7,7 +7,7 @@ public enum ObservationScript {
     /// A script that prints one JSON document. It exits with 0 even if nothing is installed.
     public static let script = HostScript(.observe, text)
     /// The same, but it reports no damage other than changed files. The other checks for damage start most of the script's programs.
-    public static let briefScript = HostScript(.observe, "BRIEF=yes\n" + text)
+    public static let briefScript = script.prefixed(with: "BRIEF=yes\n")
     public static let text =
         "set -- \(NodeService.allCases.map(\.unit).shellWords)\nETCDCTL=\(Etcdctl.observing.shellWord)\n"
         + installed + NodeTemplates.observeScript
