@@ -55,12 +55,13 @@ import Testing
         let result = try await Shell.run(
             script.replacing("/opt/slipway", with: "\(folder.path)/opt/slipway").replacing(#"$("$@""#, with: #"$(sh "$@""#))
         #expect(FileManager.default.fileExists(atPath: "\(folder.path)/opt/slipway/bin/kubelet.next") == (failing == nil))
+        let calls = try String(contentsOfFile: "\(folder.path)/calls", encoding: .utf8).split(separator: "\n")
+        #expect(calls.count == 8)
         if let failing {
             #expect(result.status == BinaryCheck.rejected && result.output == "\(failing)\nError: unknown flag: --old\n")
             return
         }
-        let calls = try String(contentsOfFile: "\(folder.path)/calls", encoding: .utf8).split(separator: "\n")
-        #expect(result.status == 0 && calls.count == 8 && calls.allSatisfy { $0.hasSuffix(" --version") })
+        #expect(result.status == 0 && calls.allSatisfy { $0.hasSuffix(" --version") })
         #expect(calls.contains { $0.hasPrefix("kubelet ") && $0.contains("--config-dir=") })
         #expect(calls.contains { $0.hasPrefix("etcd --name=") })
     }

@@ -19,9 +19,9 @@ public enum BinaryCheck {
             return [staged.contains(binary) ? binary.stagedPath : binary.path] + (command?.dropFirst() ?? [])
         }
         var lines: [String] = ["staged=\(staged.map(\.stagedPath).joined(separator: " ").shellQuoted)"]
+        lines.append("failures=$(")
         lines += checks.map { "start \($0.shellWords)" }
-        lines.append("if all_pass; then exit 0; fi")
-        lines += checks.map { "check \($0.shellWords)" }
+        lines += ["all_pass", ") || reject"]
         let text = NodeTemplates.binaryCheckScript + lines.joined(separator: "\n") + "\n"
         return HostScript(.checkBinaries(paths: checks.compactMap(\.first)), text)
     }
