@@ -48,11 +48,11 @@ enum AWSBench {
                         cloud: HybridCloud(real: aws, simulator: simulator), hosts: simulator, assets: { _, _ in simulator.assets },
                         connect: { simulator.connect($0) })
                 })
-            _ = try callsOnServer()
+            _ = try await callsOnServer()
             let start = ContinuousClock.now
             let plan = try await work(context)
             let took = (ContinuousClock.now - start) / .milliseconds(1)
-            let calls = try callsOnServer()
+            let calls = try await callsOnServer()
             guard plan.isEmpty == (name == "again") else { throw BenchmarkError("\(name) planned \(plan.steps.count) steps") }
             let own = (aws.calls ?? [:]).values.reduce(0, +)
             let all = calls.values.reduce(0, +)
@@ -69,17 +69,12 @@ enum AWSBench {
     }
 
     /// Returns the number of calls per operation since this function was last called.
-    private static func callsOnServer() throws -> [String: Int] {
-        guard let address = ProcessInfo.processInfo.environment["AWS_ENDPOINT_URL"] else {
-            throw BenchmarkError("AWS_ENDPOINT_URL is not set: run Benchmarks/scripts/bench aws")
+    private static func callsOnServer() async throws -> [String: Int] {
+        let address = ProcessInfo.processInfo.environment["AWS_ENDPOINT_URL"].flatMap { URL(string: $0) }
+        guard let address, address.host() == "127.0.0.1", let port = address.port.flatMap({ UInt16(exactly: $0) }) else {
+            throw BenchmarkError("AWS_ENDPOINT_URL doesn't name a mock on 127.0.0.1: run Benchmarks/scripts/bench aws")
         }
-        // FoundationNetworking would need libcurl's development files in a release build.
-        let (curl, output) = (Process(), Pipe())
-        curl.executableURL = URL(filePath: "/usr/bin/env")
-        curl.arguments = ["curl", "--silent", "--show-error", "--fail", "\(address)/.calls"]
-        curl.standardOutput = output
-        try curl.run()
-        defer { curl.waitUntilExit() }
-        return try JSONDecoder().decode([String: Int].self, from: output.fileHandleForReading.readDataToEndOfFile())
+        let counts = try await LoopbackConnection.request("GET", "/.calls", port: port)
+        return try JSONDecoder().decode([String: Int].self, from: counts)
     }
 }

@@ -1,5 +1,4 @@
 public import Foundation
-import HostFiles
 
 /// The Hetzner Cloud mock (Tests/Mocks/Hetzner), with one empty project on 127.0.0.1. It exits when it is released.
 public final class HetznerMock: Sendable {
@@ -125,16 +124,6 @@ public final class HetznerMock: Sendable {
     /// - Parameter body: A JSON object.
     @discardableResult
     public func control(_ verb: String, _ body: String = "{}") async throws -> Data {
-        let port = ready.port
-        return try await BlockingWork.run {
-            let connection = try LoopbackConnection(port: port)
-            // The connection adds a newline, which belongs to the body.
-            try connection.write(line: "POST /mock/\(verb) HTTP/1.0\r\nContent-Length: \(body.utf8.count + 1)\r\n\r\n\(body)")
-            let status = try connection.line()
-            while try connection.line() != "\r" {}
-            let response = try connection.line()
-            guard status.contains(" 200 ") else { throw Failure(description: "the Hetzner mock refused \(verb): \(response)") }
-            return Data(response.utf8)
-        }
+        try await LoopbackConnection.request("POST", "/mock/\(verb)", body: body, port: ready.port)
     }
 }

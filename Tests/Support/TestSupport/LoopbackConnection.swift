@@ -1,8 +1,9 @@
-import Foundation
+public import Foundation
 import Glibc
+import HostFiles
 
 /// A blocking connection to a server on 127.0.0.1. It stays open until this object is released.
-final class LoopbackConnection: Sendable {
+public final class LoopbackConnection: Sendable {
     private let socket: Int32
 
     struct Failure: Error, CustomStringConvertible {
@@ -23,6 +24,22 @@ final class LoopbackConnection: Sendable {
     }
 
     deinit { close(socket) }
+
+    /// Sends an HTTP request to a mock. FoundationNetworking would need libcurl's development files in a release build.
+    /// - Returns: The response's body, which must be one line that ends with a newline.
+    /// - Throws: An error with that body if the status isn't 200.
+    public static func request(_ method: String, _ path: String, body: String = "", port: UInt16) async throws -> Data {
+        try await BlockingWork.run {
+            let connection = try LoopbackConnection(port: port)
+            // The connection adds a newline, which belongs to the body.
+            try connection.write(line: "\(method) \(path) HTTP/1.0\r\nContent-Length: \(body.utf8.count + 1)\r\n\r\n\(body)")
+            let status = try connection.line()
+            while try connection.line() != "\r" {}
+            let response = try connection.line()
+            guard status.contains(" 200 ") else { throw Failure(description: "the mock refused \(path): \(response)") }
+            return Data(response.utf8)
+        }
+    }
 
     /// Writes a line, and adds its newline.
     func write(line: String) throws {
