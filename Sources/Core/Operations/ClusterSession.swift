@@ -159,7 +159,7 @@ struct ClusterSession: Sendable {
                 desired: sized, state: state, observation: facts, hasSecrets: version != nil, content: content,
                 now: context.run.now(), drain: drain)
             input.fullZones = full
-            return Planner.rewritingPolicies(after: Planner.spreadingDNS(after: try planner(input), input), input)
+            return Planner.addingLastSteps(to: try planner(input), input)
         }
         let seen = made.seen
         var plan = made.plan

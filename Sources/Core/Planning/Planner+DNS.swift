@@ -12,13 +12,9 @@ extension Planner {
         let addsNode = placement.sharedNode != nil && !actions.isDisjoint(with: [.admitNode, .uncordonNode])
         let isDue = placement.canSpread && [.create, .update].contains(plan.intent)
         guard isDue || (movesPods || addsNode) && input.desired.spec.nodesForDNS > 1 else { return plan }
-        let awaited = Set(plan.steps.flatMap(\.after))
-        var plan = plan
-        plan.steps.append(
-            Step(
-                address, .cluster(.spreadDNS), after: plan.steps.map(\.id).filter { !awaited.contains($0) },
-                reason: Reason("DNS pods", old: placement.sharedNode.map { "all on \($0)" }, new: "on several nodes")))
-        return plan
+        return plan.ending(
+            with: .cluster(.spreadDNS), at: address,
+            reason: Reason("DNS pods", old: placement.sharedNode.map { "all on \($0)" }, new: "on several nodes"))
     }
 }
 

@@ -91,6 +91,8 @@ public struct CloudTraits: Sendable {
     public var limitsRequests = false
     /// The environment variables that may hold the cloud's API token. Empty if the cloud uses none.
     public var credentialVariables: [String] = []
+    /// The network parts that the cloud reports only while something is outdated but still works, each with the reason to rewrite it.
+    var outdatedNetworkParts: [String: Reason] = [:]
 
     /// Whether a new machine can be created beside the running ones. Hosts are upgraded and restarted in place instead.
     public var createsMachines: Bool { !usesExistingHosts }

@@ -8,6 +8,11 @@ public enum NetworkDifference {
         }
     }
 
+    /// Returns the differences that only an update removes. Unlike those of `reasons`, they don't fail validation or block repairs.
+    public static func outdated(on cloud: CloudProvider, observed: [String: String]) -> [Reason] {
+        cloud.traits.outdatedNetworkParts.filter { observed[$0.key] != nil }.values.sorted { $0.field < $1.field }
+    }
+
     /// Combines the reasons into a single one for a step.
     public static func summary(_ reasons: [Reason]) -> Reason? {
         guard let first = reasons.first else { return nil }

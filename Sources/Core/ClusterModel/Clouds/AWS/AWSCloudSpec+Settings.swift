@@ -65,5 +65,8 @@ extension CloudTraits {
             guard AWSNetworkPart.isRule(name) else { return desired != nil || AWSNetworkPart.isRecord(name) }
             // A rule works whatever its description says. Rules that others added are left alone.
             return observed == nil || (desired == nil && observed != AWSNetworkPart.foreignRule)
-        }, title: "AWS", hasAccounts: true, hasPoolLaunchSettings: true, hasSubnetTopology: true, metadataAddress: "169.254.169.254")
+        }, title: "AWS", hasAccounts: true, hasPoolLaunchSettings: true, hasSubnetTopology: true, metadataAddress: "169.254.169.254",
+        outdatedNetworkParts: [
+            AWSNetworkPart.outdatedPolicies: Reason("IAM policies of the control plane", old: "another release's", new: "this release's")
+        ])
 }
