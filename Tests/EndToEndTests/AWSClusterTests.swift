@@ -16,14 +16,19 @@ struct AWSClusterTests {
         try await withHarness { harness in
             try await AWSMock.with(harness) { mock in
                 let store = Store(harness: harness, name: "state-aws", mock: mock)
-                let cluster = AWSCluster(store: store, mock: mock, controlPlaneCount: TestDepth.isLong ? 3 : 1)
+                let cluster = AWSCluster(store: store, mock: mock)
                 let before = try await cluster.listing()
                 try await cluster.create()
-                try await cluster.expectInitialHostKeysReplaced()
+                let machines = try await store.machines(Self.name)
+                let zones = machines.filter { $0.role == "control-plane" }.map(\.zone).sorted()
+                try check(zones == Self.zones, "the control plane nodes are in \(zones)")
+                // Machines of one role get their keys in the same way.
+                let sample: [Store.Machine] = [try machines.control, try machines.worker]
+                try await cluster.expectInitialHostKeysReplaced(on: TestDepth.isLong ? machines : sample)
                 try await cluster.expectNothingToDo()
                 try await cluster.addPool()
                 try await cluster.expectRollWithoutFailure()
-                // In regular runs, `AWSCloudTests.LaunchTests` terminates an instance, and the rolling suites replace lost machines.
+                // In regular runs, `AWSCloudTests.LaunchTests` terminates an instance, and the local stories replace lost machines.
                 if TestDepth.isLong { try await cluster.expectReplaced() }
                 try await cluster.expectLossesReported(every: 15)
                 try await cluster.delete()

@@ -5,7 +5,7 @@ import TestSupport
 import Testing
 
 /// Three control plane nodes in three zones and two pools, on real machines. The tests run in source order and share one cluster, which
-/// each gets in a healthy state.
+/// each gets in a healthy state. In regular runs, the control plane shrinks before the tests of workers, which makes those cheaper.
 @Suite(
     "HighAvailabilityTests", .serialized, .harness("high-availability"),
     .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
@@ -202,6 +202,27 @@ struct HighAvailabilityTests {
         }
     }
 
+    @Test("a lost control plane node is removed from etcd and replaced by one with a new name")
+    func lostControlPlaneNodeIsReplaced() async throws {
+        try await withHACluster { cluster in
+            let expected = ["a-4", "b-2", "c-3"].map { "\(Self.name)-control-plane-\($0)" }
+            try await cluster.controlPlane.expectReplaced("\(Self.name)-control-plane-a-1", leaving: expected)
+        }
+    }
+
+    @Test("three control plane nodes shrink to one, keeping the API and its data")
+    func controlPlaneShrinksFromThreeToOne() async throws {
+        try await withHACluster { cluster in
+            let left = try await cluster.controlPlane.scale(to: 1)
+            try check(cluster.machines.map(\.name).contains(left[0]), "\(left[0]) is a new machine")
+            // In regular runs, `HostsClusterTests` grows a control plane.
+            guard TestDepth.isLong else { return }
+            let before = try await cluster.uptimes(of: left)
+            _ = try await cluster.controlPlane.scale(to: 3)
+            try check(try await cluster.uptimes(of: left) == before, "something on \(left) was restarted")
+        }
+    }
+
     @Test("pods select a pool by its label, and pending pods start on a worker that update adds")
     func podsAreScheduledByLabelAndOnNewWorker() async throws {
         try await withHACluster { cluster in
@@ -262,7 +283,7 @@ struct HighAvailabilityTests {
         }
     }
 
-    @Test("a pool moves to another instance type, and no request fails")
+    @Test("a pool moves to another instance type, two workers at once, and no request fails")
     func noRequestFailsDuringRoll() async throws {
         try await withHACluster { cluster in
             _ = try await cluster.kubectl("delete", "deployment", "spread", "heavy", "--ignore-not-found")

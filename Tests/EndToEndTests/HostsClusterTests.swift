@@ -7,24 +7,24 @@ import Testing
 /// The main scenario on existing hosts: behind a jump host, on two networks, with sudo and a firewall.
 @Suite("HostsClusterTests", .serialized, .harness("hosts"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct HostsClusterTests {
+    /// The control plane at the create. In regular runs it grows to three hosts later, and `AWSClusterTests` creates three nodes at once.
     private static let controlPlane: [HostsMock.Host] = TestDepth.isLong ? HostsMock.Host.controlPlane : [.cp1]
 
-    @Test("hosts are checked and claimed, one is released without a failed request, and all end up unchanged")
+    @Test("hosts are checked and claimed, three run etcd, one is released without a failed request, and all end up unchanged")
     func clusterLifecycleLeavesHostsUnchanged() async throws {
         try await withHarness { harness in
-            try await HostsMock.with(harness, hosts: Self.controlPlane + [.w1, .w2, .w3]) { mock in
+            try await HostsMock.with(harness) { mock in
                 let cluster = HostsCluster(mock: mock)
                 let found = try await HostsBaseline(mock)
                 try await expectFaultsReported(cluster)
                 try await found.expectUnchanged(mock.hosts)
 
                 try await createWithAKill(cluster)
-                try await expectClaimedInOrder(cluster)
+                let machine = try await expectClaimedInOrder(cluster)
                 try await found.expectUnchanged([.w3])
                 try await cluster.expectNothingToDo()
                 try await expectOthersRefused(cluster)
 
-                let machine = try await cluster.machine(on: .w1)
                 let user = try await cluster.slipway("ssh", cluster.name, machine, "--", "id", "-u").expect(0).output
                 try check(user.trimmingCharacters(in: .whitespacesAndNewlines) == "0", "ssh runs commands as user \(user)")
 
@@ -32,15 +32,16 @@ struct HostsClusterTests {
                 try await traffic.deploy()
                 try await traffic.expectPodsReachEachOther(on: .w1, .w2)
                 try await expectTunnelDropsForeignPackets(mock)
-                try await expectPodNetworkWatched(cluster)
+                try await expectPodNetworkWatched(cluster, at: machine)
                 try await expectOwnUnitsRepaired(cluster)
                 try await cluster.slipway("validate", "cluster", cluster.name, "--wait", "2m").expect(0)
+                if !TestDepth.isLong { try await cluster.expectControlPlaneGrows(workers: [.w1, .w2], spares: [.w3]) }
                 // The kernel's WireGuard does this, and the release has to undo it.
                 try await mock.on(.w1, "sysctl -qw net.ipv4.conf.all.send_redirects=0")
 
-                try writeSpec(of: cluster, workers: [.w2, .w3])
+                try cluster.writeSpec(workers: [.w2, .w3])
                 try await traffic.expectNoFailure(through: .w2) { _ = try await cluster.update().expect(0) }
-                try await cluster.expectHealthy(controlPlane: Self.controlPlane, workers: [.w2, .w3])
+                try await cluster.expectHealthy(workers: [.w2, .w3])
                 try await found.expectUnchanged([.w1])
 
                 try await cluster.slipway("delete", "cluster", cluster.name, "--yes").expect(0)
@@ -87,10 +88,14 @@ struct HostsClusterTests {
         try await cluster.expectFinding("owner", at: .w3)
         _ = try await mock.on(.w3, "ip link delete cni0")
 
+        // With three control plane hosts, this also tests etcd's ports between them.
+        try cluster.writeSpec(workers: [.w1, .w2, .w3])
         try await cluster.slipway("validate", "hosts", "-f", cluster.specFile).expect(0)
+        try writeSpec(of: cluster, workers: [.w1, .w2, .w3])
     }
 
-    private func expectPodNetworkWatched(_ cluster: HostsCluster) async throws {
+    /// - Parameter machine: The machine on `w1`.
+    private func expectPodNetworkWatched(_ cluster: HostsCluster, at machine: String) async throws {
         let mock = cluster.mock
         let forwarding = try await mock.on(
             .w1,
@@ -109,7 +114,6 @@ struct HostsClusterTests {
         _ = try await mock.on(.w1, "iptables -w -I \(rule)")
         let output = try await cluster.slipway("validate", "cluster", cluster.name).expect(2).output
         _ = try await mock.on(.w1, "iptables -w -D \(rule)")
-        let machine = try await cluster.machine(on: .w1)
         try check(output.contains("node/\(machine): no other node reaches its pods"), "validate says: \(output)")
     }
 
@@ -133,13 +137,15 @@ struct HostsClusterTests {
         try await cluster.expectHealthy(controlPlane: Self.controlPlane, workers: [.w1, .w2])
     }
 
-    private func expectClaimedInOrder(_ cluster: HostsCluster) async throws {
+    /// - Returns: The machine on `w1`.
+    private func expectClaimedInOrder(_ cluster: HostsCluster) async throws -> String {
         let machines = try await cluster.machines().sorted { $0.name < $1.name }
         let pools: [(String, [HostsMock.Host])] = [("control-plane", Self.controlPlane), ("nodes", [.w1, .w2])]
         for (pool, hosts) in pools {
             let addresses = machines.filter { $0.name.hasPrefix("\(cluster.name)-\(pool)-a-") }.compactMap(\.address)
             try check(addresses == hosts.map(\.address), "the machines of \(pool) are on \(addresses)")
         }
+        return try unwrap(machines.first { $0.address == HostsMock.Host.w1.address }, "no machine is on w1").name
     }
 
     /// Checks that a cluster from another store can't claim the same hosts.

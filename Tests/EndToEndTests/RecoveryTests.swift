@@ -4,13 +4,18 @@ import Glibc
 import TestSupport
 import Testing
 
-/// Recovery after all or part of the store is lost, while the cluster keeps running on real machines.
+/// Recovery from a lost store, lost machines and failed rolls, on real machines. The tests run in source order and share one cluster, so
+/// the rolls also show that a recovered cluster can get new machines.
 @Suite("RecoveryTests", .serialized, .harness("recovery"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct RecoveryTests {
+    private static let name = TwoZoneCluster.name
+
+    // MARK: Lost data
+
     @Test("a new SSH key in the spec reaches existing machines, and restarts nothing")
     func newSSHKeyReachesExistingMachines() async throws {
         try await withHarness { harness in
-            let lost = try await RecoveryCluster(harness, name: "found")
+            let lost = try await RecoveryCluster(harness, name: Self.name)
             try await lost.create()
             let before = try await lost.starts()
             try await lost.installOperatorKey()
@@ -26,7 +31,7 @@ struct RecoveryTests {
     @Test("a lost state is rebuilt unchanged from tags and control plane nodes")
     func lostStateIsRebuilt() async throws {
         try await withHarness { harness in
-            let lost = try await RecoveryCluster(harness, name: "found")
+            let lost = try await RecoveryCluster(harness, name: Self.name)
             try await lost.create()
             let before = try await lost.describe()
             for file in ["state.json", "journal.jsonl", "backups"] {
@@ -34,10 +39,10 @@ struct RecoveryTests {
             }
             try await lost.store.slipway("update", "cluster", lost.name, "--yes").expect(66).expectErrors(contain: "--recover")
             let recovered = try await lost.store.slipway("update", "cluster", lost.name, "--recover", "--yes").expect(0)
-            try recovered.expectErrors(contain: "rebuilt the state of cluster found: 2 machines by their tags", "no changes")
+            try recovered.expectErrors(contain: "rebuilt the state of cluster \(lost.name): 2 machines by their tags", "no changes")
             try await lost.expectDescription(before)
             try await lost.store.expectHealthy(lost.name, wait: "8m")
-            // Regular runs already grow a cluster that lost its whole store.
+            // Regular runs already add machines to a cluster that lost its whole store.
             if TestDepth.isLong { try await lost.grow() }
         }
     }
@@ -45,7 +50,7 @@ struct RecoveryTests {
     @Test("a cluster that lost its only control plane node is restored from a backup, without restarting its pods")
     func lostControlPlaneIsRestored() async throws {
         try await withHarness { harness in
-            let lost = try await RecoveryCluster(harness, name: "found")
+            let lost = try await RecoveryCluster(harness, name: Self.name)
             try await lost.create()
             let store = lost.store
             _ = try await store.kubectl(lost.name, "create", "configmap", "before")
@@ -92,16 +97,14 @@ struct RecoveryTests {
             try await store.kubectl(
                 lost.name, "run", "later", "--image=slipway.invalid/pause:1", "--image-pull-policy=Never", "--restart=Never")
             try await store.kubectl(lost.name, "wait", "pod/later", "--for=condition=Ready", "--timeout=5m")
-            try await store.kubectl(lost.name, "delete", "pod", "later", "--wait=false")
+            try await store.kubectl(lost.name, "delete", "pod", "later", "--grace-period=1")
         }
     }
 
-    @Test(
-        "a lost store is rebuilt with the operator's key, even if the control plane is off; the cluster then scales and is deleted"
-    )
+    @Test("a lost store is rebuilt with the operator's key, even if the control plane is off")
     func lostStoreIsRebuilt() async throws {
         try await withHarness { harness in
-            let lost = try await RecoveryCluster(harness, name: "found")
+            let lost = try await RecoveryCluster(harness, name: Self.name)
             try await lost.create()
             try await lost.installOperatorKey()
             let before = try await lost.describe()
@@ -122,9 +125,47 @@ struct RecoveryTests {
             let recovered = try await lost.recover("--yes").expect(0)
             try recovered.expectErrors(contain: "the spec and the secrets from its control plane", "created the key")
             try await lost.expectDescription(before)
-            try await lost.grow()
-            try await lost.store.slipway("delete", "cluster", lost.name, "--yes").expect(0)
-            try await EndToEndTests.expectNothing(host, harness)
+            try await lost.store.expectHealthy(lost.name, wait: "8m")
+            try await lost.store.slipway("export", "kubeconfig", lost.name).expect(0)
+            if TestDepth.isLong {
+                try await lost.grow()
+                try await lost.scale(to: 1)
+            }
+        }
+    }
+
+    // MARK: Failed rolls and lost workers
+
+    @Test("a roll that a budget blocks exits 77, names the pod and the budget, and leaves no node cordoned")
+    func disruptionBudgetBlocksRoll() async throws {
+        try await withCluster { try await $0.expectBudgetBlocksRoll() }
+    }
+
+    @Test("a roll stops with the old machine still serving if the new one fails to boot, and converges once that is fixed")
+    func rollStopsWhenNewMachineFailsToBoot() async throws {
+        try await withCluster { try await $0.expectRollStopsWhenNewMachineFailsToBoot() }
+    }
+
+    @Test("reconcile replaces a lost worker, and its pods run again")
+    func reconcileReplacesLostWorker() async throws {
+        try await withCluster { try await $0.expectLostWorkerReplaced() }
+    }
+
+    @Test("the only control plane node is resized in place, keeping its name and data")
+    func singleControlPlaneNodeIsResizedInPlace() async throws {
+        try await withCluster { cluster in
+            try await LocalControlPlane(store: cluster.store, cluster: Self.name).expectResizedInPlace(to: "local.medium")
+        }
+    }
+
+    // MARK: Deleting
+
+    @Test("delete removes everything of a recovered cluster")
+    func recoveredClusterIsDeleted() async throws {
+        try await withCluster { cluster in
+            let host = try await HostMachines(Self.name, of: cluster.store)
+            try await cluster.store.slipway("delete", "cluster", Self.name, "--yes").expect(0)
+            try await EndToEndTests.expectNothing(host, cluster.harness)
         }
     }
 
@@ -144,6 +185,14 @@ struct RecoveryTests {
             let uid = try unwrap(refused.errors.firstMatch(of: /--uid ([0-9a-f]+)/), "the error does not give the cluster's uid").1
             try await lost.store.slipway("delete", "cluster", lost.name, "--uid", String(uid), "--yes").expect(0)
             try await EndToEndTests.expectNothing(host, harness)
+        }
+    }
+
+    private func withCluster(_ test: String = #function, _ body: (TwoZoneCluster) async throws -> Void) async throws {
+        try await withHarness(test) { harness in
+            let shared = try await RecoveryCluster(harness, name: Self.name)
+            try await shared.create()
+            try await body(TwoZoneCluster(store: shared.store))
         }
     }
 }
@@ -247,13 +296,18 @@ private struct RecoveryCluster: Sendable {
         return result
     }
 
+    /// Changes the number of workers, and checks that the cluster is healthy.
+    func scale(to count: Int) async throws {
+        try await store.slipway("set", "cluster", name, "spec.pools[nodes].count=\(count)").expect(0)
+        try await store.slipway("update", "cluster", name, "--yes").expect(0)
+        try await store.expectHealthy(name, wait: "8m")
+    }
+
     /// Adds a worker, and checks that it gets an unused name and that the cluster is healthy.
     func grow() async throws {
         let known = try await store.machines(name).filter { $0.role == "worker" }
         let count = known.count + 1
-        try await store.slipway("set", "cluster", name, "spec.pools[nodes].count=\(count)").expect(0)
-        try await store.slipway("update", "cluster", name, "--yes").expect(0)
-        try await store.expectHealthy(name, wait: "8m")
+        try await scale(to: count)
         let workers = try await store.machines(name).filter { $0.role == "worker" }.map(\.name).sorted()
         try check(workers == (1...count).map { "\(name)-nodes-a-\($0)" }, "the workers are \(workers)")
         try await store.slipway("export", "kubeconfig", name).expect(0)

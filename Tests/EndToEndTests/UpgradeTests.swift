@@ -143,7 +143,7 @@ struct UpgradeTests {
         harness.say(
             "\(releases.old) to \(releases.new): \(rolls.map { text($0.seconds) }.joined(separator: " and ")); the API was unavailable for \(text(gap)) at most"
         )
-        try check(gap < RollingControlPlaneTests.longestGap, "the API was unavailable for \(gap) s")
+        try check(gap < HighAvailabilityTests.longestGap, "the API was unavailable for \(gap) s")
         try check(fewest >= Traffic.replicas - 1, "only \(fewest) pods were available")
         return rolls
     }

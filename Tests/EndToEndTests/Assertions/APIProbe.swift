@@ -15,6 +15,17 @@ struct APIProbe: Decodable, Sendable {
     static func during(
         _ cluster: String, on harness: Harness, in mock: AWSMock? = nil, timeout: Int = 1, _ body: () async throws -> Void
     ) async throws -> APIProbe {
+        try await during(cluster, on: harness, aws: mock, hosts: nil, timeout: timeout, body)
+    }
+
+    /// Probes a cluster on the mock hosts from their router while `body` runs.
+    static func during(_ cluster: String, amongHosts mock: HostsMock, _ body: () async throws -> Void) async throws -> APIProbe {
+        try await during(cluster, on: mock.harness, aws: nil, hosts: mock, timeout: 1, body)
+    }
+
+    private static func during(
+        _ cluster: String, on harness: Harness, aws: AWSMock?, hosts: HostsMock?, timeout: Int, _ body: () async throws -> Void
+    ) async throws -> APIProbe {
         let stop = "\(harness.folder)/probe-\(UUID().uuidString)"
         func meanwhile(_ probe: RunningProgram) async throws {
             _ = try await until("the probe has its first answer") { probe.errors.contains("began") ? true : nil }
@@ -28,8 +39,10 @@ struct APIProbe: Decodable, Sendable {
         }
         let arguments = ["-c", script, cluster, stop, "\(timeout)"]
         let result: ProgramResult
-        if let mock {
-            result = try await mock.run("python3", arguments) { try await meanwhile($0) }
+        if let aws {
+            result = try await aws.run("python3", arguments) { try await meanwhile($0) }
+        } else if let hosts {
+            result = try await hosts.run(at: .router, "python3", arguments) { try await meanwhile($0) }
         } else {
             result = try await harness.run("python3", arguments) { try await meanwhile($0) }
         }

@@ -10,18 +10,17 @@ struct AWSCluster: Sendable {
 
     let store: Store
     let mock: AWSMock
-    var controlPlaneCount = 3
 
     var harness: Harness { store.harness }
 
     // MARK: Lifecycle steps
 
-    /// Creates the cluster with flags, as a user would: the pool `nodes` and the control plane.
+    /// Creates the cluster with flags, as a user would: the pool `nodes` and three control plane nodes.
     func create(assets: String? = nil) async throws {
         let calls = try await self.calls()
         let created = try await store.slipway(
             "create", "cluster", Self.name, "--cloud", "aws", "--zones", AWSClusterTests.zones.joined(separator: ","), "--access",
-            "10.0.0.0/8", "--control-plane-count", "\(controlPlaneCount)", "--node-count", "\(Self.workers)",
+            "10.0.0.0/8", "--node-count", "\(Self.workers)",
             "--assets", assets ?? harness.mirror, "--yes"
         ).expect(0)
         let made = try await self.calls() - calls
@@ -56,8 +55,8 @@ struct AWSCluster: Sendable {
     }
 
     /// Checks that the initial host keys in user data can no longer be used to impersonate a machine.
-    func expectInitialHostKeysReplaced() async throws {
-        for machine in try await store.machines(Self.name) {
+    func expectInitialHostKeysReplaced(on machines: [Store.Machine]) async throws {
+        for machine in machines {
             let address = try unwrap(machine.accessAddress, "\(machine.name) has no public address")
             let scanned = try await harness.run(
                 "sh", ["-c", "ssh-keyscan -T 60 -t ed25519 \"$0\" 2>/dev/null | ssh-keygen -lf -", address]
@@ -92,13 +91,12 @@ struct AWSCluster: Sendable {
         }
     }
 
-    /// Adds a second pool for the clients, which must not be rolled.
+    /// Adds a second pool for the clients, which must not be rolled. The roll's checks then prove that its node works.
     func addPool() async throws {
         let path = "\(harness.folder)/aws.yaml"
         try Data(specification(type: "t3.medium").utf8).write(to: URL(filePath: path))
         try await store.slipway("replace", "-f", path).expect(0)
         try await store.slipway("update", "cluster", Self.name, "--yes").expect(0)
-        try await store.expectHealthy(Self.name, wait: "8m")
     }
 
     /// Rolls the pool to another instance type under continuous load.
@@ -260,7 +258,7 @@ struct AWSCluster: Sendable {
             spec:
               cloud: {provider: aws}
               access: {api: [10.0.0.0/8], ssh: [10.0.0.0/8]}
-              controlPlane: {count: \(controlPlaneCount), zones: [\(zones)]}
+              controlPlane: {zones: [\(zones)]}
               pools:
                 - {name: nodes, zones: [\(zones)], count: \(Self.workers), instanceType: \(type), update: {maxSurge: 2}}
                 - {name: other, zones: [us-east-1b], count: 1}

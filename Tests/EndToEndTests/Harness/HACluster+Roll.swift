@@ -9,8 +9,8 @@ extension HACluster {
     /// How long the route to a new machine's pods is missing, in seconds.
     private static let routeDelay = 20.0
 
-    /// Rolls the workers under continuous load, with one route delayed. Long runs then resize the three control plane nodes. In regular
-    /// runs, `UpgradeTests` replaces the holder of the API's address under load, and `RollingControlPlaneTests` changes etcd's members.
+    /// Rolls the workers under continuous load, with one route delayed and two drains at once. Long runs then resize the three control
+    /// plane nodes. In regular runs, `UpgradeTests` replaces the holder of the API's address under load.
     func expectRollWithoutFailure() async throws {
         // An earlier test has usually added the last worker.
         let count = Self.workers.count
@@ -35,7 +35,12 @@ extension HACluster {
             let pool = try await store.slipway(
                 "rolling-update", "cluster", Self.name, "--pool", "nodes", "--yes", "-o", "json"
             ) { program in
-                guard Self.breaksDrains else { return try await delayRoute(program, besides: known, by: Self.routeDelay) }
+                guard Self.breaksDrains else {
+                    try await delayRoute(program, besides: known, by: Self.routeDelay) {
+                        try await requireAvailable(Traffic.replicas)
+                    }
+                    return try await releaseDrains(of: Array(old.prefix(2)), in: program, poolSize: count)
+                }
                 try await program.reach(Moment("a drain begins") { $0.kind == .stepStarted && $0.action == .drainNode })
                 let kills = "for pid in $(pidof traffic); do kill -9 $pid; done"
                 for machine in old { try await store.on(machine, of: Self.name, kills) }
@@ -43,10 +48,10 @@ extension HACluster {
             rolls.append(pool)
             guard TestDepth.isLong else { return }
             let probe = try await APIProbe.during(Self.name, on: harness) {
-                let controlPlane = try await store.slipway(
+                let rolled = try await store.slipway(
                     "rolling-update", "cluster", Self.name, "--pool", "control-plane", "--yes", "-o", "json"
                 ).expect(0)
-                rolls.append(controlPlane)
+                rolls.append(rolled)
             }
             try check(probe.longestGap < HighAvailabilityTests.longestGap, "the API was unavailable for \(probe.longestGap) s")
         }
@@ -68,6 +73,25 @@ extension HACluster {
         try check(counted.contains { moved.contains($0.pod) }, "no request was answered by a pod on a new machine")
         try await store.expectSettled(Self.name)
         try await expectLarger()
+    }
+
+    /// Changes the disruption budget of the traffic's server.
+    private func requireAvailable(_ pods: Int) async throws {
+        try await store.kubectl(
+            Self.name, "patch", "poddisruptionbudget", "web", "--type=merge", "-p", #"{"spec":{"minAvailable":\#(pods)}}"#)
+    }
+
+    /// Waits until these nodes are both being drained, and then lets them compete for a budget of one pod. Until then, the budget must
+    /// allow no eviction, because the first drain would usually end before the second machine has joined.
+    private func releaseDrains(of nodes: [String], in program: RunningProgram, poolSize: Int) async throws {
+        for node in nodes { try await program.reach(Moment("\(node) is drained", .stepStarted, "node/\(node)", "drain-node")) }
+        let lines = try await store.kubectl(
+            Self.name, "get", "nodes", "-l", "slipway.dev/pool=nodes", "-o",
+            #"jsonpath={range .items[*]}{.metadata.name} {.spec.unschedulable}{"\n"}{end}"#
+        ).split(separator: "\n")
+        let cordoned: [String] = lines.filter { $0.hasSuffix(" true") }.map { String($0.dropLast(" true".count)) }
+        try await requireAvailable(Traffic.replicas - 1)
+        try check(cordoned == nodes && lines.count == poolSize + 2, "two workers are not replaced at once: \(lines)")
     }
 
     /// Checks that a pod stays pending if it requests more memory than any node has.
@@ -118,14 +142,20 @@ extension HACluster {
     private func routes() async throws -> Set<String> { Set(try await route(["show"]).split(separator: "\n").map(String.init)) }
 
     /// Simulates an eventually consistent cloud: removes the first route that the run sets, and restores it after a delay.
-    /// - Parameter known: The routes that existed before the run.
-    private func delayRoute(_ program: RunningProgram, besides known: Set<String>, by seconds: Double) async throws {
+    /// - Parameters:
+    ///   - known: The routes that existed before the run.
+    ///   - meanwhile: Runs while the route is missing, when no drain can have started.
+    private func delayRoute(
+        _ program: RunningProgram, besides known: Set<String>, by seconds: Double, meanwhile: () async throws -> Void
+    ) async throws {
         try await program.reach(Moment("a route is set") { $0.kind == .stepDone && $0.action == .setRoute })
         let late = try unwrap(try await routes().subtracting(known).first, "there is no new route")
         let words = late.split(separator: " ").map(String.init)
         _ = try await route(["del"] + words)
         harness.say("removed for \(text(seconds)): route \(late)")
-        try await Task.sleep(for: .seconds(seconds))
+        let end = ContinuousClock.now + .seconds(seconds)
+        try await meanwhile()
+        try await Task.sleep(until: end, clock: .continuous)
         _ = try await route(["add"] + words)
     }
 }

@@ -12,6 +12,7 @@ struct HACluster: Sendable {
     var machines: [Store.Machine]
 
     var harness: Harness { store.harness }
+    var controlPlane: LocalControlPlane { LocalControlPlane(store: store, cluster: Self.name) }
 
     /// Returns the cluster in a healthy state, whatever the previous test did to it.
     static func sharedCluster(on harness: Harness) async throws -> HACluster {
@@ -35,17 +36,18 @@ struct HACluster: Sendable {
         return ["create", "cluster", name, "-f", file, "--yes"]
     }
 
-    /// Writes the spec, and returns its path. `workers` and `type` apply to the first pool.
+    /// Writes the spec, and returns its path. `workers` and `type` apply to the first pool. A control plane that has shrunk keeps its size.
     func specFile(workers: Int, type: String = "local.small", controlPlaneType: String = "local.small") throws -> String {
         let path = "\(harness.folder)/ha-\(workers).yaml"
         let zones = HighAvailabilityTests.zones.joined(separator: ", ")
+        let size: String = machines.count(where: { $0.role == "control-plane" }) == 1 ? "count: 1, " : ""
         let text = """
             apiVersion: slipway.dev/v1alpha1
             kind: Cluster
             metadata: {name: \(Self.name)}
             spec:
               cloud: {provider: local}
-              controlPlane: {zones: [\(zones)], instanceType: \(controlPlaneType)}
+              controlPlane: {\(size)zones: [\(zones)], instanceType: \(controlPlaneType)}
               pools:
                 - {name: nodes, zones: [\(zones)], count: \(workers), instanceType: \(type), update: {maxSurge: 2}}
                 - name: heavy
