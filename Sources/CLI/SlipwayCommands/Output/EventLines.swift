@@ -9,25 +9,31 @@ struct EventLines: Sendable {
     var level = LogLevel.info
     /// Whether interrupt messages mention Ctrl-C. False for a keeper, whose runs are also interrupted by commands and pauses.
     var mentionsCtrlC = true
+    /// The source of the times in text lines, or nil to show each event's own.
+    var clock: ProgressClock?
 
     func show(_ event: RunEvent) {
         guard LogLevel(of: event) <= level else { return }
         let event = event.completed(by: console.invocation)
-        if json {
-            console.emit(JSONLines.encoded(event))
-        } else if let line = EventLines.text(event, page: console.messages, reasons: level == .debug, mentionsCtrlC: mentionsCtrlC) {
-            console.quote(line)
+        guard !json else { return console.emit(JSONLines.encoded(event)) }
+        func write(at seconds: Double) {
+            let line = EventLines.text(event, at: seconds, page: console.messages, reasons: level == .debug, mentionsCtrlC: mentionsCtrlC)
+            if let line { console.quote(line) }
         }
+        if let clock { clock.stamp(write) } else { write(at: event.elapsed) }
     }
 
     /// Returns the event's line, or nil if the event isn't shown.
-    /// - Parameter reasons: Whether a step's start line includes the reason for the step.
-    static func text(_ event: RunEvent, page: Page, reasons: Bool = false, mentionsCtrlC: Bool = true) -> String? {
+    /// - Parameters:
+    ///   - seconds: The time to show instead of the event's own.
+    ///   - reasons: Whether a step's start line includes the reason for the step.
+    static func text(_ event: RunEvent, at seconds: Double? = nil, page: Page, reasons: Bool = false, mentionsCtrlC: Bool = true) -> String?
+    {
         let what = [event.action?.rawValue, event.address?.description].compactMap { $0 }.joined(separator: " ")
         let message = event.message.replacing("\n", with: " ")
         func line(_ label: String, _ style: Page.Style, _ text: String) -> String {
             let padding = String(repeating: " ", count: max(0, 6 - label.count))
-            return "\(page.styled(elapsed(event.elapsed), .dim))  \(page.styled(label, style))\(padding)  \(text)"
+            return "\(page.styled(elapsed(seconds ?? event.elapsed), .dim))  \(page.styled(label, style))\(padding)  \(text)"
         }
         switch event.kind {
         case .runStarted: return nil
@@ -55,7 +61,7 @@ struct EventLines: Sendable {
         }
     }
 
-    /// Formats the time since the run began as minutes and seconds.
+    /// Formats an elapsed time as minutes and seconds.
     static func elapsed(_ seconds: Double) -> String {
         let tenths = Int((max(0, seconds) * 10).rounded(.down))
         return String(format: "%02d:%02d.%d", tenths / 600, tenths / 10 % 60, tenths % 10)

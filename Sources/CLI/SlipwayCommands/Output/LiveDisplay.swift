@@ -14,13 +14,15 @@ final class LiveDisplay: Sendable {
 
     private let console: Console
     private let page: @Sendable () -> Page
+    private let clock: ProgressClock
     private let state = Mutex(State())
 
     /// Returns nil if standard error isn't a terminal that supports redrawing.
-    init?(_ console: Console, page: @escaping @Sendable () -> Page) {
+    init?(_ console: Console, clock: ProgressClock, page: @escaping @Sendable () -> Page) {
         guard page().height != nil else { return nil }
         self.console = console
         self.page = page
+        self.clock = clock
     }
 
     /// Starts drawing the run of this plan.
@@ -49,7 +51,8 @@ final class LiveDisplay: Sendable {
             switch event.kind {
             case .runFinished: end(&state)
             case .message, .interrupted, .stepFailed:
-                draw(&state, above: EventLines.text(event.completed(by: console.invocation), page: page()) ?? "")
+                let line = clock.stamp { EventLines.text(event.completed(by: console.invocation), at: $0, page: page()) }
+                draw(&state, above: line ?? "")
             default: draw(&state, above: "")
             }
             return true

@@ -14,11 +14,12 @@ enum CommandContext {
         let store = try options.store(successor: successor)
         let commandEnvironment = CommandEnvironment.current
         let console = commandEnvironment.console
-        let lines = EventLines(console: console, json: run?.output == .json, level: options.logLevel)
+        let clock = ProgressClock(commandEnvironment.run)
+        let lines = EventLines(console: console, json: run?.output == .json, level: options.logLevel, clock: clock)
         // Use the live tree if the terminal supports it, but plain lines if the user has to answer prompts.
         let live =
             run?.output == .table && options.logLevel == .info && !interactive
-            ? LiveDisplay(console, page: commandEnvironment.terminal) : nil
+            ? LiveDisplay(console, clock: clock, page: commandEnvironment.terminal) : nil
         defer { live?.stop() }
         let reminder = WaitReminder()
         // The live tree has its own clock, and a reminder would bury a prompt.
