@@ -200,6 +200,17 @@ import Testing
         #expect(text().contains("worker, t3.medium spot, zone"))
     }
 
+    @Test func repairOfTheNetworkIsAChange() {
+        let action = Action.cloud(.ensureNetwork(cidr: nil, podCIDR: Fixtures.podCIDR, serviceCIDR: Fixtures.serviceCIDR))
+        let reason = Reason(HostsCloudSpec.peersPart, old: "broken on 192.0.2.1 (the tunnel is down)", new: HostsCloudSpec.peersAreCurrent)
+        let step = Step(Address(.network, "demo"), action, reason: reason)
+        let plan = Plan(intent: .update, cluster: Fixtures.state.identity, steps: [step])
+        let page = Page(width: 200, color: false)
+        for text in [PlanText(plan: plan, page: page).text, PlanOutline(plan: plan, page: page).text] {
+            #expect(text.contains("  ~  network") && text.contains("the tunnel is down") && text.contains("1 step: 1 to change"), "\(text)")
+        }
+    }
+
     /// Every action needs a description, a symbol and a section, and must not show its name from the code.
     @Test func everyActionHasADescription() {
         let machine = Fixtures.machine(.worker)
@@ -237,8 +248,8 @@ import Testing
             let lines = text.split(separator: "\n").map(String.init)
             #expect(lines.count >= 4, "\(text)")
             #expect(!text.contains(action.name.rawValue) || action.name == .connect, "\(text)")
-            #expect(lines.last?.hasPrefix("1 step: 1 to \(PlanVerb(of: action).rawValue)") == true)
-            #expect(lines[2].hasPrefix("  \(PlanVerb(of: action).symbol)\(action.isIrreversible ? "!" : " ") "))
+            #expect(lines.last?.hasPrefix("1 step: 1 to \(PlanVerb(of: step).rawValue)") == true)
+            #expect(lines[2].hasPrefix("  \(PlanVerb(of: step).symbol)\(action.isIrreversible ? "!" : " ") "))
             let outline = PlanOutline(
                 plan: Plan(intent: .update, cluster: Fixtures.state.identity, steps: [step]), page: Page(width: 80, color: false)
             ).text.split(separator: "\n")

@@ -9,7 +9,7 @@ enum PlanGraph {
             "  node [shape=box, style=rounded, fontname=\"sans-serif\", fontsize=10];",
         ]
         for step in plan.steps {
-            let verb = PlanVerb(of: step.action)
+            let verb = PlanVerb(of: step)
             let text = "\(verb.symbol) \(StepText.text(step, in: plan))"
             let label = wrap(text, width: 36) + "\n\(step.address)"
             let color = step.isIrreversible ? "red" : verb == .make ? "darkgreen" : "goldenrod"

@@ -59,7 +59,7 @@ struct PlanOutline {
 
     private func line(_ step: Step) -> String {
         let text = names.shortened(StepText.text(step, in: plan)) + (StepText.note(step) ?? "")
-        return PlanText(plan: plan, page: page).entry(PlanVerb(of: step.action), isIrreversible: step.action.isIrreversible, text)
+        return PlanText(plan: plan, page: page).entry(PlanVerb(of: step), isIrreversible: step.action.isIrreversible, text)
     }
 
     /// Returns false for routine steps, which the outline omits.
@@ -133,7 +133,7 @@ private struct MachineChange: Equatable {
             text = "\(Self.place)\(StepText.loss(in: plan))\(drains)\(StepText.note(delete) ?? "")"
             return
         }
-        verb = steps.map { PlanVerb(of: $0.action) }.contains(.remove) ? .remove : .change
+        verb = steps.map { PlanVerb(of: $0) }.contains(.remove) ? .remove : .change
         if actions.contains(.startMachine) || actions.contains(.stopMachine) {
             let size = steps.lazy.compactMap { step -> String? in
                 guard case .cloud(.resizeMachine(let type)) = step.action else { return nil }

@@ -78,7 +78,7 @@ struct PlanText {
 
     /// - Parameter more: Text to append to the summary.
     func summary(_ more: String = "") -> String {
-        let verbs = plan.steps.map { PlanVerb(of: $0.action) }
+        let verbs = plan.steps.map { PlanVerb(of: $0) }
         let counts = PlanVerb.allCases.map { verb in (verb, verbs.count { $0 == verb }) }.filter { $0.1 > 0 }
         let irreversible = plan.steps.count(where: \.isIrreversible)
         let tail = irreversible == 0 ? "" : "; \(irreversible) can't be undone (marked !)"
@@ -91,7 +91,7 @@ struct PlanText {
 
     private func line(_ step: Step) -> String {
         let text = StepText.text(step, in: plan) + (StepText.note(step) ?? "")
-        return entry(PlanVerb(of: step.action), isIrreversible: step.action.isIrreversible, text)
+        return entry(PlanVerb(of: step), isIrreversible: step.action.isIrreversible, text)
     }
 
     /// Lists what a step does with Kubernetes objects. Changed ones get a line each, with their fields.
@@ -156,9 +156,11 @@ enum PlanVerb: String, CaseIterable {
     case make = "create"
     case change, remove
 
-    init(of action: Action) {
-        switch action.name {
-        case .createMachine, .ensureNetwork, .setRoute, .ensureSecrets, .formEtcd, .joinEtcd, .admitNode, .applyAddon: self = .make
+    init(of step: Step) {
+        switch step.action.name {
+        // The step also repairs and updates an existing network, and its reason then says what it found.
+        case .ensureNetwork: self = step.reason.old == nil ? .make : .change
+        case .createMachine, .setRoute, .ensureSecrets, .formEtcd, .joinEtcd, .admitNode, .applyAddon: self = .make
         case .deleteMachine, .deleteRoute, .deleteNetwork, .deleteVolume, .deleteNode, .leaveEtcd, .removeAddon, .forgetCluster,
             .withdrawIssuers:
             self = .remove
