@@ -102,7 +102,7 @@ import Testing
             harness, _ in
             harness.simulator.machine(Harness.worker) { $0.files["/opt/slipway/bin/.version"] = SimulatedFile("1.20.1\n") }
         },
-        Damage(testDescription: "a changed file", wanted: ["content": "changed since they were delivered: /etc/hosts.allow"]) {
+        Damage(testDescription: "a changed file", wanted: ["content": "files are missing or were changed: /etc/hosts.allow"]) {
             harness, _ in
             harness.simulator.machine(Harness.worker) { $0.damagedFiles = ["/etc/hosts.allow"] }
         },

@@ -116,7 +116,8 @@ extension Converge {
                 ? !differs && renewal != nil
                     ? renewal ?? Reason("certificates")
                     : Reason("content", old: unseen ? "not known" : facts?.specDigest.map(short), new: short(digest))
-                : Reason("content", old: "changed on the machine: \(damaged.joined(separator: ", "))\(rerun)", new: short(digest))
+                : Reason(
+                    "content", old: "missing or changed on the machine: \(damaged.joined(separator: ", "))\(rerun)", new: short(digest))
             done.append(
                 builder.add(
                     host, .machine(.installContent(specDigest: digest)), after: (isNew ? [connected] : done) + turn,

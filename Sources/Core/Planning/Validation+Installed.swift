@@ -17,7 +17,7 @@ extension Validation.View {
 extension DamagedItem.Kind {
     fileprivate func cause(_ names: String) -> String {
         switch self {
-        case .file: "changed since they were delivered: \(names)"
+        case .file: "files are missing or were changed: \(names)"
         case .binary: "binaries are missing or were changed: \(names)"
         case .image: "the pause image \(names) is missing, so no pod can start"
         case .addonImage: "images that Slipway imported are missing: \(names)"

@@ -90,7 +90,7 @@ enum StepText {
             return Bool(old) == nil ? " (\(old))" : " (\(step.reason))"
         case .installBinaries, .installContent:
             if old == StepText.unknownValue { return " (compared once the machine is reachable)" }
-            return old.hasPrefix("changed on the machine") ? " (\(old))" : " (\(step.reason))"
+            return old.contains("changed on the machine") ? " (\(old))" : " (\(step.reason))"
         case .keepRecoveryKit: return old == StepText.unknownValue ? " (compared once the machine is reachable)" : nil
         case .ensureNetwork, .createMachine, .resizeMachine, .setRoute, .connect, .startServices, .stopServices, .applyManifests,
             .applyAddon,
