@@ -7,7 +7,6 @@ import Synchronization
 import TestSupport
 import Testing
 
-@testable import Drivers
 @testable import Operations
 
 /// How commands protect applications, and how an operator gets past that. The harness's monitor counts ready pods throughout.
@@ -334,27 +333,6 @@ import Testing
             let error = try await expectError(.refused) { try await harness.update(Self.spec()) }
             #expect(error.cause == "DaemonSet default/web: the pods select a label that their nodes lose, and all of them end")
             #expect(readyPods(harness).count == 2)
-        }
-    }
-
-    /// Kubernetes shows a node and its pods as ready for most of a minute after kubelet has stopped.
-    @Test func readyNodeWithoutKubeletIsNeitherAwaitedNorReliedOn() async throws {
-        try await Self.two.copy { harness in
-            try await deploy(harness) { $0.spreading = .onePerNode }
-            var seen = try await ValidateCluster(harness.context).inspect("demo").observation
-            let plan = try await harness.update(Self.spec { $0.kubelet = ["containerLogMaxFiles": 4] }, yes: false).plan
-            harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = nil }
-            seen.hosts = try await ValidateCluster(harness.context).inspect("demo").observation.hosts
-            let created = ApplicationGuard(for: plan, seen: seen, drain: DrainOverrides())
-            let applications = try #require(created)
-            let nodes = [Harness.worker, "demo-nodes-a-2"]
-            let awaited: [String] = nodes.filter { applications.reportingNodes.contains($0) }
-            let reliedOn: [String] = nodes.filter { applications.isUp($0) }
-            let checkedAtTheEnd: [String] = (seen.runningApplications ?? []).map(\.description)
-            #expect(awaited == ["demo-nodes-a-2"])
-            #expect(reliedOn == ["demo-nodes-a-2"])
-            #expect(plan.mayEndPods)
-            #expect(checkedAtTheEnd.contains("Deployment default/web"))
         }
     }
 

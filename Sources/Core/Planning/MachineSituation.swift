@@ -1,4 +1,4 @@
-import ClusterModel
+public import ClusterModel
 
 /// A desired machine together with its recorded and observed state.
 struct MachineSituation {
@@ -38,6 +38,9 @@ struct MachineSituation {
     /// Whether the node is ready and admitted.
     var isReady: Bool { node?.isServing == true }
 
+    /// Whether the machine runs without kubelet. Its node shows as ready for most of a minute, but neither starts nor stops pods.
+    var lacksKubelet: Bool { facts?.lacksKubelet == true }
+
     var takesPods: Bool { record?.status == .running && isReady && node?.unschedulable == false }
 
     /// Whether the node accepts pods, or will once an earlier run's cordon is removed.
@@ -48,10 +51,25 @@ struct MachineSituation {
     func isActive(_ service: NodeService) -> Bool { facts?.services[service] == "active" }
 }
 
+extension HostFacts {
+    public var lacksKubelet: Bool { services[.kubelet] != "active" }
+}
+
 extension MachineEntry {
     /// Returns whether the machine was created but the cloud no longer has it.
     /// - Parameter record: The cloud's machine with this name, if any.
     func isLost(seen record: MachineRecord?) -> Bool { self.providerID != nil && (record == nil || record?.status == .terminated) }
+
+    /// Returns the words for the machine's loss. An existing host has no cloud that could lose it.
+    /// - Parameter inCloud: The words for a machine that a cloud provided.
+    public func loss(inCloud: String) -> String { self.host == nil ? inCloud : "its host is gone or was wiped" }
+}
+
+extension ClusterState {
+    /// The words that introduce a list of lost machines.
+    public var lossHeading: String {
+        desired.spec.cloud.provider.traits.usesExistingHosts ? "lost with their hosts" : "gone from the cloud"
+    }
 }
 
 extension [MachineRecord] {

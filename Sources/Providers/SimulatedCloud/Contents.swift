@@ -126,6 +126,9 @@ extension Simulator {
         public var healthyAt: [NodeService: Date] = [:]
         /// When its node becomes ready.
         public var joinedAt: Date?
+        /// When Kubernetes notices that kubelet isn't running, or nil if it does so immediately. Until then, the node and its pods keep
+        /// their status, and the pods serve.
+        public var seemsReadyUntil: Date?
     }
 
     /// A value that isn't saved to the simulator's file, so it is lost when the process exits.

@@ -30,7 +30,7 @@ extension SafetyMonitor.Effect {
     private func serves(_ pod: PodObservation, in contents: Simulator.Contents) -> Bool {
         // A backup from another cluster has pods on that cluster's machines.
         guard pod.isServing, let machine = contents.machines[pod.node ?? ""], machine.cluster == plan.cluster else { return false }
-        return machine.runsPods(moment)
+        return machine.runsPods(moment) || machine.seemsReady(moment)
     }
 
     /// Returns the nodes that could run the pod once they are admitted and uncordoned.

@@ -339,7 +339,7 @@ extension Simulator.Contents {
     private mutating func register(_ uid: String, _ moment: Moment) {
         for key in index.unsettled {
             if let machine = machines[key] {
-                guard machine.cluster.uid == uid else { continue }
+                guard machine.cluster.uid == uid, !machine.seemsReady(moment) else { continue }
                 if networks[uid]?.register(machine, moment) == true { index.nodeLog[uid, default: []].append(machine.record.name) }
                 // A starting kubelet stays unsettled, because its node changes as time passes.
                 let isReady = machine.isHealthy(.kubelet, moment) && moment.isPast(machine.joinedAt)

@@ -5,6 +5,7 @@ import Foundation
 struct PodHost {
     var isUp = true
     var maxPods = Int.max
+    var seemsReady = false
 }
 
 /// What the kubelets know about pods beyond their status, by UID.
@@ -16,12 +17,19 @@ struct PodRuntime: Codable, Sendable, Equatable {
 
 extension Simulator.Machine {
     func runsPods(_ moment: Moment) -> Bool { record.status == .running && isHealthy(.kubelet, moment) && isHealthy(.containerd, moment) }
+
+    /// Returns whether kubelet has stopped, and Kubernetes has yet to notice.
+    func seemsReady(_ moment: Moment) -> Bool {
+        !moment.isPast(seemsReadyUntil) && record.status == .running && !isHealthy(.kubelet, moment)
+    }
 }
 
 extension Simulator.Contents {
     /// Returns a function that looks up a node's machine.
     func podHosts(_ moment: Moment) -> (String) -> PodHost {
-        { [machines] name in machines[name].map { PodHost(isUp: $0.runsPods(moment), maxPods: $0.maxPods ?? .max) } ?? PodHost(isUp: false)
+        { [machines] name in
+            guard let machine = machines[name] else { return PodHost(isUp: false) }
+            return PodHost(isUp: machine.runsPods(moment), maxPods: machine.maxPods ?? .max, seemsReady: machine.seemsReady(moment))
         }
     }
 
@@ -63,7 +71,7 @@ extension Simulator.Network {
         for (index, pod) in pods.enumerated() {
             let node = pod.node.flatMap { self.node($0) }
             if pod.isEnding {
-                if pod.node == nil || node?.isReady == true, isDue(pod, moment) { gone.append(pod) }
+                if pod.node == nil || node?.isReady == true && !host(pod.node ?? "").seemsReady, isDue(pod, moment) { gone.append(pod) }
                 continue
             }
             guard let name = pod.node, !pod.isFinished else { continue }
@@ -75,7 +83,7 @@ extension Simulator.Network {
             } else if machine.isUp, counts[name, default: 0] > machine.maxPods {
                 rejected.append(pod)
             } else {
-                if !machine.isUp || rebooted.contains(name) { interrupt(index) }
+                if !machine.isUp && !machine.seemsReady || rebooted.contains(name) { interrupt(index) }
                 if machine.isUp { advance(index, isNodeReady: node?.isReady == true, moment) }
             }
         }

@@ -25,21 +25,21 @@ package final class ApplicationGuard: Sendable {
         var ledger: PodLedger
         /// Nodes whose reservation ends within the step that made it.
         var inStep: Set<String> = []
+        /// The applications on each node whose services are restarting right now.
+        var restarting: [String: Set<Application>] = [:]
         /// Nodes that won't finish in this run.
         var failed: Set<String> = []
         /// The node that needs another one to stay open, because it has all pods of an application and adds no machine first.
         var needsRoom: String?
         /// Applications that have been checked for pods that don't start.
         var checked: Set<Application> = []
-        /// Requested, and replaced, whenever a reservation ends.
+        /// Requested, and replaced, whenever a reservation or a restart ends.
         var change = Interrupt()
     }
 
     let returnPoints: ReturnPoints
-    /// The nodes that were running pods and reporting on them when the plan was created.
-    let reportingNodes: Set<String>
-    /// The nodes that still showed as ready although kubelet wasn't active. Their pods don't count as ready until it has started.
-    let silentNodes: Set<String>
+    /// The nodes that were running pods when the plan was created.
+    let servingNodes: Set<String>
     private let isForced: Bool
     /// The outages that can't be avoided. The preview has shown them.
     private let announced: [Application: Outage]
@@ -52,21 +52,17 @@ package final class ApplicationGuard: Sendable {
         let running = Set((seen?.cloud.machines ?? []).filter { $0.status == .running }.map(\.name))
         let nodes = seen?.cluster.api.status == .ready ? seen?.cluster.nodes ?? [] : []
         returnPoints = ReturnPoints(plan)
-        let serving = running.intersection(nodes.filter(\.isServing).map(\.name))
-        let silent = serving.filter { name in
-            guard let facts = seen?.hosts[name]?.facts else { return false }
-            return facts.services[.kubelet] != "active"
-        }
-        reportingNodes = serving.subtracting(silent)
-        silentNodes = silent
+        servingNodes = running.intersection(nodes.filter(\.isServing).map(\.name))
         isForced = drain.isForced == true
         announced = Dictionary(
             (plan.outages ?? []).filter { [.noOtherNode, .nowhereToGo].contains($0.cause) && !$0.needsConsent }
                 .map { ($0.application, $0) },
             uniquingKeysWith: { first, _ in first })
         let known = Set((seen?.cloud.machines ?? []).map(\.name)).union(plan.targets(of: .deleteMachine))
-        let stopped = known.subtracting(running).union(silent)
-        state = Mutex(State(ledger: PodLedger(stoppedNodes: stopped, pods: seen?.cluster.workload?.pods ?? [])))
+        let withoutKubelet = servingNodes.filter { seen?.hosts[$0]?.facts?.lacksKubelet == true }
+        let ledger = PodLedger(
+            stoppedNodes: known.subtracting(running), nodesWithoutKubelet: withoutKubelet, pods: seen?.cluster.workload?.pods ?? [])
+        state = Mutex(State(ledger: ledger))
     }
 
     /// Follows the engine's events, so that no step waits for a node whose remaining steps won't run.
@@ -84,12 +80,19 @@ package final class ApplicationGuard: Sendable {
 
     func recordUp(_ node: String) { state.withLock { _ = $0.ledger.stoppedNodes.remove(node) } }
 
+    func recordKubeletStarted(on node: String) { state.withLock { _ = $0.ledger.nodesWithoutKubelet.remove(node) } }
+
+    func recordRestarted(_ node: String) { change { $0.restarting[node] = nil } }
+
     // MARK: Before pods end
 
     /// Waits until the node's pods may be ended, and reserves them all at once, so that two nodes never wait for each other.
     func reserve(_ pods: [PodObservation], for action: Action, _ wait: ApplicationWait) async throws {
         let node = wait.node
-        let groups = state.withLock { state in pods.filter(state.ledger.isUp) }.guarded
+        // A node without kubelet is cordoned at once, because its pods are about to be lost. Their evictions are still checked.
+        let groups = state.withLock { state in
+            pods.filter { action == .restart ? state.ledger.mayServe($0) : state.ledger.isUp($0) }
+        }.guarded
         guard !groups.isEmpty else { return }
         if action == .drain, !isForced { try await checkNewPods(of: groups, wait) }
         let isReserved = try await wait.until("checking that applications keep a ready pod", givesUp: isForced) {
@@ -98,6 +101,7 @@ package final class ApplicationGuard: Sendable {
                 if let obstacle = obstacle(to: action, statuses, on: node, in: state) { return obstacle }
                 for status in statuses { state.ledger.reserve(groups[status.application] ?? [], status, on: node) }
                 if action != .drain { state.inStep.insert(node) }
+                if action == .restart { state.restarting[node] = Set(groups.keys) }
                 if action == .drain, needsRoom(statuses, on: node, in: state) { state.needsRoom = node }
                 return nil
             }
@@ -107,15 +111,18 @@ package final class ApplicationGuard: Sendable {
 
     private func obstacle(to action: Action, _ statuses: [ApplicationStatus], on node: String, in state: State) -> ApplicationWait.Obstacle?
     {
+        // Reservations last until pods are ready, and those pods may need this node's kubelet.
+        let ignoresHolders = state.ledger.nodesWithoutKubelet.contains(node)
         for status in statuses {
-            let holders = state.ledger.holders(of: status.application, besides: node)
+            let holders = ignoresHolders ? [] : state.ledger.holders(of: status.application, besides: node)
             if let failed = holders.intersection(state.failed).min() {
                 return .final(status, "the pods of \(status.application) that were on \(failed) are still missing")
             }
             guard state.ledger.isLast(status, on: node), !isAnnounced(status.application, on: node) else { continue }
             // A step that keeps its slot in the engine may wait only for steps that are already running.
             let awaitable = action == .drain ? holders.subtracting(returnPoints.dependent) : holders.intersection(state.inStep)
-            if let other = awaitable.min() {
+            let restarting = state.restarting.filter { $0.key != node && $0.value.contains(status.application) }
+            if let other = awaitable.union(restarting.keys).min() {
                 return .turn(state.change, "\(status.application) has its other pods on \(other), which goes first")
             }
             // An eviction holds back the last pod by itself, until a replacement is ready. A DaemonSet's pod has none.
@@ -155,7 +162,7 @@ package final class ApplicationGuard: Sendable {
         among due: [PodObservation], _ wait: ApplicationWait
     ) async throws -> (allowed: [PodObservation], held: [(pod: PodObservation, obstacle: ApplicationWait.Obstacle)]) {
         let node = wait.node
-        let groups = state.withLock { state in due.filter(state.ledger.isUp) }.guarded
+        let groups = state.withLock { state in due.filter(state.ledger.mayServe) }.guarded
         let statuses = try await read(groups.mapValues(\.count), from: wait.cluster)
         return state.withLock { state in
             var held: [(pod: PodObservation, obstacle: ApplicationWait.Obstacle)] = []
@@ -179,7 +186,8 @@ package final class ApplicationGuard: Sendable {
     /// Waits until the pods that a drain has left on the node may be stopped with it.
     func checkStop(_ wait: ApplicationWait) async throws {
         let node = wait.node
-        guard !isForced, !applications(on: node).isEmpty else { return }
+        let lacksKubelet = state.withLock { $0.ledger.nodesWithoutKubelet.contains(node) }
+        guard !isForced, lacksKubelet || !applications(on: node).isEmpty else { return }
         try await wait.until("checking that applications keep a ready pod") {
             guard try await wait.cluster.node(node)?.isReady == true else { return nil }
             let groups = try await wait.cluster.pods(onNode: node).guarded
@@ -271,9 +279,10 @@ package final class ApplicationGuard: Sendable {
     /// Changes the state, and wakes the steps that wait for their turn if that may have come.
     private func change<Value>(_ body: (inout State) -> Value) -> Value {
         let (value, signal) = state.withLock { state in
-            let before = (state.ledger.releases, state.failed.count, state.needsRoom)
+            let before = (state.ledger.releases, state.failed.count, state.needsRoom, state.restarting.count)
             let value = body(&state)
-            guard before != (state.ledger.releases, state.failed.count, state.needsRoom) else { return (value, Interrupt?.none) }
+            let after = (state.ledger.releases, state.failed.count, state.needsRoom, state.restarting.count)
+            guard before != after else { return (value, Interrupt?.none) }
             defer { state.change = Interrupt() }
             return (value, state.change)
         }

@@ -17,15 +17,15 @@ private struct GuardedDriver: Driver {
             try await applications.reserve(try await wait.workingNode()?.pods ?? [], for: .drain, wait)
         case .terminates where points.drained.contains(node) && applications.isUp(node):
             try await applications.checkStop(cluster.wait(on: node, context))
-        case .restarts where applications.reportingNodes.contains(node) && !points.drained.contains(node):
+        case .restarts where applications.servingNodes.contains(node) && !points.drained.contains(node):
             return try await restart(step, in: context)
         case .terminates, .restarts, .evicts, .none: break
         }
         let outcome = try await base.perform(step, in: context)
         if step.terminatesPods { applications.recordDown(node) }
         if step.action.name == .admitNode { applications.recordUp(node) }
-        if case .machine(.startServices(let services)) = step.action, services.contains(.kubelet), applications.silentNodes.contains(node) {
-            applications.recordUp(node)
+        if case .machine(.startServices(let services)) = step.action, services.contains(.kubelet) {
+            applications.recordKubeletStarted(on: node)
         }
         if step.action.name == .deleteNode, points.removed.contains(node) {
             applications.forget(applications.applications(on: node), on: node, areLost: true)
@@ -54,6 +54,7 @@ private struct GuardedDriver: Driver {
         let reserved = applications.applications(on: node)
         let outcome: StepOutcome
         do {
+            defer { applications.recordRestarted(node) }
             outcome = try await base.perform(step, in: context)
         } catch {
             applications.forget(reserved, on: node, areLost: false)

@@ -18,16 +18,19 @@ struct PodLedger: Sendable {
     private var applicationsByNode: [String: Set<Application>] = [:]
     /// Pods that are gone for good. A list that was read a moment ago may still show them as ready.
     private var ended: Set<String> = []
-    /// Nodes whose machines or kubelets aren't running. Kubernetes shows their pods as ready for most of a minute.
+    /// Nodes whose machines aren't running, or that a step has stopped. Kubernetes shows their pods as ready for most of a minute.
     var stoppedNodes: Set<String>
+    /// Running nodes whose kubelet has yet to be started. Their pods may serve, but only until Kubernetes notices.
+    var nodesWithoutKubelet: Set<String>
     /// The number of each application's pods that were unschedulable when the plan was created. They may fit only during a surge.
     private let unscheduled: [Application: Int]
     /// The number of times that a reservation has ended.
     private(set) var releases = 0
 
     /// - Parameter pods: the cluster's pods when the plan was created.
-    init(stoppedNodes: Set<String>, pods: [PodObservation]) {
+    init(stoppedNodes: Set<String>, nodesWithoutKubelet: Set<String>, pods: [PodObservation]) {
         self.stoppedNodes = stoppedNodes
+        self.nodesWithoutKubelet = nodesWithoutKubelet
         unscheduled = pods.filter(\.hasNoRoom).byApplication.mapValues(\.count)
     }
 
@@ -67,7 +70,10 @@ struct PodLedger: Sendable {
         return status.pods?.first { !$0.isReady && !$0.isEnding && !$0.hasNoRoom && !account.unready.contains($0.uid) }
     }
 
+    /// Does nothing for a node without kubelet. No other node counts its pods, and no step may wait for them to come back: that can take
+    /// a later step, such as the one that starts kubelet or deletes the node.
     mutating func reserve(_ pods: [PodObservation], _ status: ApplicationStatus, on node: String) {
+        guard !nodesWithoutKubelet.contains(node) else { return }
         let ready = status.pods?.count(where: isUp) ?? status.reportedReady
         let unready = status.pods?.filter { !isUp($0) }.map(\.uid) ?? []
         var account = accounts[status.application] ?? Account(expected: ready, unready: Set(unready))
@@ -102,7 +108,11 @@ struct PodLedger: Sendable {
         if lost == reserved { release(application, on: node) }
     }
 
-    func isUp(_ pod: PodObservation) -> Bool { pod.isServing && !ended.contains(pod.uid) && !stoppedNodes.contains(pod.node ?? "") }
+    /// Returns whether ending the pod may cost its application something.
+    func mayServe(_ pod: PodObservation) -> Bool { pod.isServing && !ended.contains(pod.uid) && !stoppedNodes.contains(pod.node ?? "") }
+
+    /// Returns whether the pod can be relied on to keep its application up.
+    func isUp(_ pod: PodObservation) -> Bool { mayServe(pod) && !nodesWithoutKubelet.contains(pod.node ?? "") }
 
     /// Returns the ready pods that no other node has reserved, or nil if there are too many to list.
     private func available(_ status: ApplicationStatus, to node: String) -> [PodObservation]? {

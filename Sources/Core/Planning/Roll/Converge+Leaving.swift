@@ -211,9 +211,10 @@ extension Converge {
 
     /// Returns the services that can be stopped gracefully. Without a login, the only option is to leave the cloud's endpoint.
     func stoppable(_ services: [NodeService], on machine: Retirement) -> [NodeService] {
-        // An interrupted run may have partly released the host, and systemd refuses to stop a unit that doesn't exist.
-        if machine.entry.host != nil, let facts = input.observation.hosts[machine.entry.name]?.facts {
-            return services.filter { facts.services[$0] != nil }
+        // Systemd refuses to stop a unit that doesn't exist. An interrupted run may have partly released a host, and kubelet's unit may
+        // have been deleted on any machine.
+        if let facts = input.observation.hosts[machine.entry.name]?.facts {
+            return services.filter { facts.services[$0] != nil || machine.entry.host == nil && $0 != .kubelet }
         }
         guard !machine.isReached else { return services }
         return input.desired.spec.cloud.provider.traits.sharesAPIAddress ? [] : services.filter { $0 == .apiAddress }

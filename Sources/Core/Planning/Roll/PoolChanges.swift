@@ -65,7 +65,9 @@ struct PoolChanges: Equatable {
             kept = members.filter { $0.entry.providerID != nil }.map(\.situation.design)
             return
         }
-        self.lost = lost.map { $0.retirement(Reason("machine", old: "lost: its cloud no longer has it"), input) }
+        self.lost = lost.map {
+            $0.retirement(Reason("machine", old: "lost: " + $0.entry.loss(inCloud: "its cloud no longer has it")), input)
+        }
 
         removeUnneeded(from: &members, input: input)
         if scope.removes {
@@ -357,7 +359,7 @@ private struct Member {
     init(_ entry: MachineEntry, spec: PoolSpec?, input: PlanningInput) {
         self.entry = entry
         situation = MachineSituation(entry.design, input: input)
-        serves = situation.takesPods
+        serves = situation.takesPods && !situation.lacksKubelet
         isHealthy = situation.willTakePods
         pods = input.seen.pods[entry.name]?.count { DrainVerdict($0, options: DrainOptions()) != .leave } ?? 0
         hasVolume = input.seen.volumeMachines.contains(entry.name)

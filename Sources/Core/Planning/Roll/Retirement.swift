@@ -37,8 +37,9 @@ struct Retirement: Equatable {
                 .alive
             }
         isReached = situation.unreachable == nil
-        isDown = condition != .alive || input.seen.nodes[entry.name]?.isReady != true
-        stopsThroughCloud = !isReached || input.seen.nodes[entry.name]?.isReady != true
+        let isKubeletDown = input.seen.nodes[entry.name]?.isReady != true || situation.lacksKubelet
+        isDown = condition != .alive || isKubeletDown
+        stopsThroughCloud = !isReached || isKubeletDown
     }
 }
 
