@@ -74,6 +74,15 @@ import Testing
         }
     }
 
+    @Test(arguments: [MachineRole.controlPlane, .worker]) func lostHostIsNotBlamedOnACloud(role: MachineRole) async throws {
+        try await Self.cluster.withCopy { shell in
+            let machine = try #require(shell.machines(role).last).name
+            shell.simulator.with { $0.machines[machine] = nil }
+            let texts = [try await run("update -v", in: shell), try await run("validate", in: shell, exits: 2)]
+            for text in texts { #expect(text.contains("its host is gone or was wiped") && !text.contains("its cloud"), "\(text)") }
+        }
+    }
+
     @Test func secondDeadHostTakesARestore() async throws {
         try await Self.cluster.withCopy { shell in
             let first = try await killLastControlPlaneHost(in: shell)

@@ -84,7 +84,8 @@ public enum Planner {
             let lost = input.state.machines.values.filter { $0.isLost(seen: input.seen.machines[$0.name]) }.map(\.name).sorted()
             if !lost.isEmpty {
                 converge.warnings.append(
-                    "gone from the cloud: \(lost.joined(separator: ", ")); slipway update cluster \(input.state.name) --yes replaces them")
+                    "\(input.state.lossHeading): \(lost.joined(separator: ", ")); "
+                        + "slipway update cluster \(input.state.name) --yes replaces them")
             }
         }
         var deferrals = fleet.deferrals
