@@ -33,6 +33,26 @@ import Testing
         #expect(Set(digests).count == 1)
     }
 
+    /// A different digest would restart the controllers of every existing cluster.
+    @Test(arguments: ["controller-manager", "scheduler"]) func controllerCertificateFlagsAreNotInTheDigest(name: String) throws {
+        let real = try Fixture.input(.controlPlane)
+        let unit = "\(NodePaths.units)/kube-\(name).service"
+        let delivered = try NodeContent.render(real)
+        let digested = try NodeContent.render(real.symbolic)
+        guard case .text(let deliveredText)? = delivered.file(at: unit)?.content,
+            case .text(let digestedText)? = digested.file(at: unit)?.content
+        else {
+            Issue.record("\(unit) is not a text file")
+            return
+        }
+        for (flag, suffix) in [("--tls-cert-file", "crt"), ("--tls-private-key-file", "key")] {
+            let path = "/etc/kubernetes/pki/\(name).\(suffix)"
+            #expect(deliveredText.contains("\(flag)=\(path)"))
+            #expect(delivered.file(at: path) != nil)
+            #expect(!digestedText.contains(flag))
+        }
+    }
+
     @Test func desiredSettingsAffectDigest() throws {
         let base = try Fixture.input(.worker)
         var changed = [base, base, base, base, base, base, base]

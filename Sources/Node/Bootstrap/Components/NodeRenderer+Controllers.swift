@@ -61,7 +61,7 @@ extension NodeRenderer {
                 part: .pool))
         try addController(
             .controllerManager, name: "controller-manager", user: "system:kube-controller-manager",
-            description: "Kubernetes controller manager", kubeconfig: kubeconfig, command: customized(command, as: .controllerManager))
+            description: "Kubernetes controller manager", kubeconfig: kubeconfig, command: command)
     }
 
     mutating func addScheduler() throws {
@@ -80,18 +80,27 @@ extension NodeRenderer {
         command.flag("tls-min-version", TLSProfile.minimumVersion)
         try addController(
             .scheduler, name: "scheduler", user: "system:kube-scheduler", description: "Kubernetes scheduler", kubeconfig: kubeconfig,
-            command: customized(command, as: .scheduler))
+            command: command)
     }
 
     private mutating func addController(
-        _ service: NodeService, name: String, user: String, description: String, kubeconfig: String, command: CommandText
+        _ component: FlagComponent, name: String, user: String, description: String, kubeconfig: String, command: CommandText
     ) throws {
+        let service = component.service
         let certificate = "\(NodePaths.pki)/\(name)"
         try addCertificate(
             certificate, CertificateRequest(name: name, authority: .kubernetes, commonName: user, usages: [.client]), users: [service])
         try addKubeconfig(
             kubeconfig, server: "https://127.0.0.1:\(NodePorts.api)", certificate: certificate + ".crt", key: certificate + ".key",
             part: .pool, effect: .restart([service]))
+        var command = command
+        // Without a certificate for its metrics port, the controller generates two RSA keys at every start, which can take seconds. The
+        // digest leaves these flags out, so that an existing machine gets them only with its next change.
+        if !input.late.isSymbolic {
+            command.flag("tls-cert-file", certificate + ".crt")
+            command.flag("tls-private-key-file", certificate + ".key")
+        }
+        command = customized(command, as: component)
         commands.append(command)
         addUnit(
             service, part: .pool,
