@@ -28,7 +28,9 @@ enum LibSSH2 {
 
     /// Hardened hosts offer only GCM ciphers or `etm` MACs. libssh2 skips names that it doesn't support, as with these in 1.10.
     private static let ciphers = "aes128-ctr,aes256-ctr,aes192-ctr,aes256-gcm@openssh.com,aes128-gcm@openssh.com"
-    private static let macs = "hmac-sha2-256-etm@openssh.com,hmac-sha2-512-etm@openssh.com,hmac-sha2-256,hmac-sha2-512"
+    /// On processors without SHA instructions, the MAC limits an upload, and SHA-512 is half again as fast as SHA-256. On newer ones,
+    /// either can fill a gigabit link.
+    private static let macs = "hmac-sha2-512-etm@openssh.com,hmac-sha2-256-etm@openssh.com,hmac-sha2-512,hmac-sha2-256"
 
     /// The algorithms offered to hosts, best first. Unlisted ones (SHA-1, CBC, RSA host keys) are disabled.
     static let methods: [(kind: Int32, names: String)] = [
