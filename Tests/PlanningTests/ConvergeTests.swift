@@ -75,6 +75,12 @@ import Testing
         }
     }
 
+    @Test func onlyTheControlPlaneRuntimeWaitsForEtcd() throws {
+        let formed = "state/etcd-initialised#mark-etcd"
+        let waiting = try ModelCluster().plan().steps.filter { $0.id.hasSuffix("/runtime#start-services") && $0.after.contains(formed) }
+        #expect(waiting.map(\.id) == ["service/demo-control-plane-a-1/runtime#start-services"])
+    }
+
     @Test func onNewMachinesFilesDoNotWaitForBinaries() throws {
         let steps = try ModelCluster().plan().steps
         let content = try #require(steps.first { $0.id == "host/demo-nodes-a-1#install-content" })

@@ -93,9 +93,10 @@ struct Converge {
         for machine in all { try planMachine(machine) }
         for machine in all { try planRoute(machine) }
         for machine in all where !isActiveMember(machine) { try planContent(machine) }
-        for machine in all { planRuntime(machine) }
         planDeadControlPlaneNodes()
         planEtcd()
+        // A machine runs one command at a time, so the control plane's runtime comes after etcd, which the API server is waiting for.
+        for machine in all { planRuntime(machine) }
         try planActiveMembers()
         planControlPlane()
         planManifests()
