@@ -126,6 +126,25 @@ import Testing
             ])
     }
 
+    @Test(arguments: [true, false]) func kubeletOfANewMachineUsesTheImagesOfItsRuntimeStepOnce(isNew: Bool) async throws {
+        var machine = Fixtures.machine(.worker)
+        machine.isNew = isNew ? true : nil
+        let harness = StepHarness(Fixtures.state([machine]))
+        let hosts = FakeHosts(log: harness.log)
+        for fragment in ["systemctl start --no-block", "images ls -q", "for turn in"] { hosts.on(fragment) }
+        let secretsCache = try Sample.secretsCache()
+        let driver = MachineDriver(
+            login: MachineLogin(hosts: hosts, secretsCache: secretsCache), assets: { _, _ in FakeAssets() }, secretsCache: secretsCache)
+        var lookups: [Int] = []
+        for service in [NodeService.containerd, .kubelet, .kubelet] {
+            _ = try await driver.perform(
+                Sample.step(.service, "\(Sample.worker)/part", .machine(.startServices(services: [service]))), in: harness.context)
+            lookups.append(hosts.calls.filter { $0.script.contains("images ls -q") }.count)
+        }
+        let expected: [Int] = isNew ? [1, 1, 2] : [1, 2, 3]
+        #expect(lookups == expected)
+    }
+
     @Test func existingImageIsNotUploadedAgain() async throws {
         let harness = harness(.worker)
         let hosts = FakeHosts(log: harness.log)

@@ -113,7 +113,8 @@ extension MachineDriver {
     func rejection(
         of input: NodeContentInput, staged: [NodeBinary], on machine: String, state: ClusterState
     ) async throws -> (name: String, reason: String)? {
-        let script = try BinaryCheck.script(for: input, staged: staged)
+        // The programs exit at once, and collecting garbage would take a fifth of their time.
+        let script = try BinaryCheck.script(for: input, staged: staged).prefixed(with: "export GOGC=off\n")
         let result = try await login.hosts.run(script, on: login.endpoint(machine, state: state), timeout: .seconds(120))
         guard result.exitStatus != 0 else { return nil }
         let lines = result.text.split(separator: "\n").map { TerminalText.clean(String($0)) }

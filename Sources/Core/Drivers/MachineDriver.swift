@@ -19,6 +19,7 @@ public struct MachineDriver: Driver {
     /// The cloud's API token, for the keeper.
     package var cloudToken: Secret?
     let addressMoves = AddressMoves()
+    let freshImports = FreshImports()
     /// Detects that a machine has died before the login times out.
     private let watch: BootWatch?
 
@@ -78,7 +79,9 @@ public struct MachineDriver: Driver {
     /// Whether machines can download from the internet.
     var hasInternetAccess: Bool { cloud?.provider.traits.alwaysHasEgress == true }
 
-    var serviceStart: ServiceStart { ServiceStart(login: login, images: images, sharesAPIAddress: sharesAPIAddress, endpoint: endpoint) }
+    var serviceStart: ServiceStart {
+        ServiceStart(login: login, images: images, freshImports: freshImports, sharesAPIAddress: sharesAPIAddress, endpoint: endpoint)
+    }
 
     /// - Parameter turn: Checks first that the other nodes can carry on without this one.
     private func stopServices(

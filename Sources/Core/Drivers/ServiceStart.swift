@@ -6,6 +6,7 @@ import Synchronization
 struct ServiceStart {
     let login: MachineLogin
     let images: ImageImport
+    let freshImports: FreshImports
     var sharesAPIAddress = true
     var endpoint: (any LoadBalancerService)?
 
@@ -55,8 +56,9 @@ struct ServiceStart {
         // earlier run may have stopped in between.
         let early = services.contains(.containerd) ? services.prefix { $0 != .containerd } + [.containerd] : []
         try await startTogether(early, on: machine, state: state, context: context)
-        if services.contains(.containerd) || services.contains(.kubelet) {
+        if services.contains(.containerd) || services.contains(.kubelet) && !freshImports.take(machine) {
             try await images.importAll(to: machine, state: state, progress: context.progress)
+            if !services.contains(.kubelet), state.machines[machine]?.isNew == true { freshImports.add(machine) }
         }
         try await startTogether(services.filter { !early.contains($0) }, on: machine, state: state, context: context)
     }
@@ -168,6 +170,16 @@ struct ServiceStart {
     }
 }
 
+/// The new machines that have just received their images, so that the step that starts kubelet needn't look for them again.
+final class FreshImports: Sendable {
+    private let machines = Mutex<Set<String>>([])
+
+    func add(_ machine: String) { machines.withLock { _ = $0.insert(machine) } }
+
+    /// Returns whether the machine was added, and forgets it.
+    func take(_ machine: String) -> Bool { machines.withLock { $0.remove(machine) != nil } }
+}
+
 /// A script prefix that runs only in the first iteration of a poll.
 final class OneShotScript: Sendable {
     private let script: Mutex<String>
@@ -196,7 +208,7 @@ enum ServiceHealth {
         }
         return HostScript(
             .listUnhealthyServices(services, skipsStopped: running),
-            "for turn in 1 1 2 2 4 4 6; do sick=\n\(checks.joined(separator: "\n"))\n[ -n \"$sick\" ] || break\nsleep 0.$turn\ndone\necho $sick"
+            "for turn in 1 1 2 2 4 4 0; do sick=\n\(checks.joined(separator: "\n"))\n[ -n \"$sick\" ] || break\nsleep 0.$turn\ndone\necho $sick"
         )
     }
 
