@@ -200,6 +200,21 @@ extension HostsCloud {
         #expect(parts == [HostsCloudSpec.peersPart: HostsCloudSpec.peersAreCurrent])
     }
 
+    @Test func peerTableWaitsForAClaimThatIsAboutToEnd() async throws {
+        let harness = HostsHarness(Sample.cluster())
+        let cloud = try harness.cloud()
+        let (first, second) = (Sample.design(1, .controlPlane), Sample.design(2, .worker))
+        try await harness.claim(first, in: cloud)
+        harness.hosts.change(2) { $0.claimDuration = .milliseconds(100) }
+        let claim = Task { try await harness.claim(second, in: cloud) }
+        for _ in 0..<10_000 where harness.hosts.addressesThatRan(.inspect).count < 2 { try await Task.sleep(for: .milliseconds(1)) }
+        try await cloud.setRoute(Sample.identity, podCIDR: first.podCIDR, machine: first.name)
+        try await claim.value
+        try await cloud.setRoute(Sample.identity, podCIDR: second.podCIDR, machine: second.name)
+        let receivers = harness.hosts.addressesThatRan(.table)
+        #expect(receivers == [Sample.address(1), Sample.address(2)])
+    }
+
     @Test func reachableHostIsReleased() async throws {
         let harness = try await HostsHarness.withTwoHosts()
         try await harness.cloud().deleteMachine(Sample.identity, name: worker)

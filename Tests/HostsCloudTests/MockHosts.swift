@@ -17,6 +17,7 @@ final class MockHosts: HostAccess {
         var survey = ""
         var isSilent = false
         var refusesLogin = false
+        var claimDuration: Duration?
         /// The script that installed the peer table.
         var tableScript = ""
         /// The latest script that awaited the probes of other hosts.
@@ -73,6 +74,7 @@ final class MockHosts: HostAccess {
             return Sample.result(host.claimFile ?? "", status: host.claimFile == nil ? 1 : 0)
         } else if script.hasSuffix(HostTemplates.claimScript) {
             kind = .claim
+            if let duration = host.claimDuration { try await Task.sleep(for: duration) }
             let line = script.drop { $0 != "{" }.prefix { $0 != "'" }
             change(number) { $0.claimFile = $0.claimFile ?? String(line) }
             if script.contains("ENCRYPTION=\("yes".shellQuoted)") {

@@ -12,6 +12,8 @@ extension HostsCloud {
         let design = request.design
         guard let line = design.host else { throw SlipwayError(.bug, doing: "claiming a host", cause: "\(design.name) has no host") }
         let host = inventory.listed[line.address] ?? line
+        runningClaims += 1
+        defer { runningClaims -= 1 }
         try await survey([host])
         let found = try (surveys[host.address] ?? .success(HostSurvey(""))).get()
         let claimFile =

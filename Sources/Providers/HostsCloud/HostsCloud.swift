@@ -28,6 +28,8 @@ public actor HostsCloud: CloudWithDefaults {
     var responsiveHosts: Set<IPv4Address> = []
     /// The machines that were claimed in this run.
     var newMembers: Set<String> = []
+    /// The number of claims in progress.
+    var runningClaims = 0
     /// The workers whose latest survey reported the control plane's role, before `HostTrust` corrected it.
     var impostors: Set<IPv4Address> = []
     /// The warnings that were already printed.
