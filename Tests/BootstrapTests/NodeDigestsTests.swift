@@ -34,6 +34,29 @@ import Testing
         }
     }
 
+    @Test func poolDigestsMatchFullRenderAndOmitOtherMachines() throws {
+        let spec = Fixtures.cluster(zones: ["local-a", "local-b", "local-c"]).spec
+        func machine(_ ordinal: Int, zone: String, name: String? = nil) -> DesiredMachine {
+            DesiredMachine(
+                name: name ?? "demo-nodes-\(ordinal)", pool: "nodes", zone: zone, role: .worker, ordinal: ordinal,
+                instanceType: "local.small", podCIDR: Fixtures.cidr("10.244.\(ordinal).0/24"))
+        }
+        func input(_ machine: DesiredMachine) throws -> NodeContentInput {
+            try NodeContentInput(
+                cluster: ClusterIdentity(name: "demo", uid: "0011aabb"), spec: spec, machine: machine, secretsVersion: "one")
+        }
+        // Each of the two zones needs a second batch.
+        let pooled: [DesiredMachine] = (1...70).map { machine($0, zone: $0.isMultiple(of: 2) ? "local-a" : "local-b") }
+        let others = [machine(71, zone: "local-c"), machine(72, zone: "local-a", name: "1e5")]
+        let digests = NodeDigests().poolDigests(of: pooled + others, input: input)
+        #expect(Set(digests.prefix(70).compactMap(\.self)).count == 70)
+        #expect(Array(digests.dropFirst(70)) == [nil, nil])
+        for index in [0, 1, 63, 64, 69] {
+            let expected = try NodeContent.specDigest(of: input(pooled[index]))
+            #expect(digests[index] == expected)
+        }
+    }
+
     /// Covers names that need quoting, and pod ranges that have another size or also appear elsewhere in the content.
     @Test func digestsMatchFullRenderForUnusualValues() throws {
         let digests = NodeDigests()

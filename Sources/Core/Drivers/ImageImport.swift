@@ -71,7 +71,8 @@ public struct ImageImport: Sendable {
     func release(on machine: String, state: ClusterState) async throws {
         guard let role = state.machines[machine]?.role else { return }
         let spec = state.desired.spec
-        let images = Set(spec.addonImages(on: role) + spec.addonImages(on: role, for: state.heldVersion))
+        var images = Set(spec.addonImages(on: role))
+        if let held = state.heldVersion { images.formUnion(spec.addonImages(on: role, for: held)) }
         // A machine uses the former name until its next update.
         let wanted = [NodeImages.pause, NodeImages.formerPause] + images.map { "\($0)" }.sorted()
         // A failure here is made up for on the next import.

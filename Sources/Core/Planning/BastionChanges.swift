@@ -21,7 +21,7 @@ struct BastionChanges: Equatable {
     init(_ input: PlanningInput, scope: ChangeScope, ranges: inout PodRanges) throws {
         let spec = input.desired.spec
         let type = spec.cloud.settings.bastionType
-        let entries = input.state.machines.values.filter { $0.role == .bastion }.sorted { $0.ordinal < $1.ordinal }
+        let entries = input.state.machines.bastions.sorted { $0.ordinal < $1.ordinal }
         // A start never deletes a bastion, whatever the spec now says.
         defer { if scope == .start { (leaving, replaced) = ([], nil) } }
         var situations = entries.map { MachineSituation($0.design, input: input) }
@@ -115,6 +115,7 @@ extension Converge {
 
     /// Replaces the bastion. The old one is deleted after all other steps.
     mutating func planBastionSwap() {
+        guard bastions.replaced != nil || bastions.swap != nil else { return }
         let others = builder.steps.map(\.id)
         if let (entry, reason) = bastions.replaced { removeMachine(entry, after: others, reason: reason) }
         guard let swap = bastions.swap else { return }

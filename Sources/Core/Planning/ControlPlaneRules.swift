@@ -20,9 +20,7 @@ enum ControlPlaneRules {
         guard case .initialised = mark else { return }
         let voters = members(input).map { Set($0.filter { !$0.isLearner }.map(\.name)) }
         // Machines that haven't joined etcd, are still learners or have left it don't affect the quorum.
-        let controlPlane = input.state.machines.values.filter {
-            $0.role == .controlPlane && $0.providerID != nil && voters?.contains($0.name) ?? true
-        }.sorted { $0.name < $1.name }
+        let controlPlane = input.state.machines.controlPlane.filter { $0.providerID != nil && voters?.contains($0.name) ?? true }
         func facts(_ name: String) -> HostFacts? { input.observation.hosts[name]?.facts }
         let lost = controlPlane.filter { isLost($0, input) }.map(\.name)
         let remaining = controlPlane.map(\.name).filter { !lost.contains($0) }
@@ -64,7 +62,7 @@ enum ControlPlaneRules {
     /// Returns the machines whose etcd is stopped but may have data, when the membership is unknown. Returns none for a single machine,
     /// which must be the member.
     static func stoppedEtcdMachines(_ input: PlanningInput) -> [String] {
-        let created = input.state.machines.values.filter { $0.role == .controlPlane && $0.providerID != nil }
+        let created = input.state.machines.controlPlane.filter { $0.providerID != nil }
         guard mark(input).isInitialised, created.count > 1, members(input) == nil else { return [] }
         return created.filter { entry in
             if input.seen.machines[entry.name]?.status == .stopped { return true }
@@ -75,9 +73,7 @@ enum ControlPlaneRules {
 
     /// Returns the members as reported by one that has a leader, or nil if none could be queried. A member that was added but never started
     /// has no name.
-    static func members(_ input: PlanningInput) -> [EtcdFacts.Member]? { members(input.observation) }
-
-    private static func members(_ observation: Observation) -> [EtcdFacts.Member]? { ControlPlaneMembers.known(observation) }
+    static func members(_ input: PlanningInput) -> [EtcdFacts.Member]? { input.seen.etcdMembers }
 
     static func memberNames(_ input: PlanningInput) -> Set<String>? { members(input).map { Set($0.map(\.name)) } }
 }
@@ -86,7 +82,11 @@ enum ControlPlaneRules {
 public enum ControlPlaneMembers {
     /// Returns the members as reported by one that has a leader, or nil if none could be queried.
     public static func known(_ observation: Observation) -> [EtcdFacts.Member]? {
-        let views = observation.hosts.sorted { $0.key < $1.key }.compactMap(\.value.facts?.etcd)
-        return views.first(where: \.knowsMembers)?.members
+        reporter(among: observation.hosts).flatMap { observation.hosts[$0]?.facts?.etcd?.members }
+    }
+
+    /// Returns the first machine, by name, whose etcd has a leader.
+    static func reporter(among hosts: [String: HostObservation]) -> String? {
+        hosts.compactMap { $0.value.facts?.etcd?.knowsMembers == true ? $0.key : nil }.min()
     }
 }

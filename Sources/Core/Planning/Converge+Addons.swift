@@ -7,7 +7,7 @@ extension Converge {
     var readyForAddons: [String] {
         // Add-ons don't wait for a machine that may never work again.
         let silent = Set(all.filter { $0.isBroken || isSilent($0) }.map(\.design.name))
-        let nodes = builder.steps.filter { $0.action.name == .admitNode && !silent.contains($0.address.name) }.map(\.id)
+        let nodes = builder.steps.compactMap { $0.action.name == .admitNode && !silent.contains($0.address.name) ? $0.id : nil }
         return apiReady + [manifests].compactMap { $0 } + nodes
     }
 

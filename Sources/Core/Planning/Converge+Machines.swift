@@ -16,13 +16,13 @@ extension Converge {
 
     mutating func planRoute(_ machine: MachineSituation) throws {
         let design = machine.design
-        if let other = input.otherMachine(at: design.podCIDR, than: design.name) {
+        let lacksRoute = input.observation.cloud.routes[design.podCIDR.description] != design.name
+        if lacksRoute, let other = input.otherMachine(at: design.podCIDR, than: design.name) {
             throw SlipwayError(
                 .refused, at: Address(.route, design.name), doing: "planning",
                 cause: "its pod range \(design.podCIDR) is routed to \(other), which exists and has pods in that range",
                 hint: "replace it: slipway rolling-update cluster \(name) --machine \(design.name) --yes")
         }
-        let lacksRoute = input.observation.cloud.routes["\(design.podCIDR)"] != design.name
         // The route comes first where it can, because kubelet starts at boot and must find its pods reachable. EC2 refuses a route to a
         // stopped instance.
         let startsFirst = machine.needsStart && !input.desired.spec.cloud.provider.traits.sharesHost
@@ -82,10 +82,10 @@ extension Converge {
     mutating func deliver(_ machine: MachineSituation, after: [String], turn: [String] = []) throws -> [String]? {
         let name = machine.design.name
         let host = Address(.host, name)
-        let digest = try input.content.specDigest(machine.design)
+        let digest = try specDigest(of: machine)
         let facts = machine.facts
         let version = machine.design.version ?? version
-        let companions = try NodeBinaries(for: machine.design.role, version, of: input.desired.spec).companions
+        let companions = try companionBinaries(for: machine.design.role, version)
         let needsBinaries = facts?.binaries != version || facts?.companions ?? [] != companions
         let differs = facts?.specDigest != digest
         let damaged = facts?.damagedFiles ?? []
@@ -109,8 +109,8 @@ extension Converge {
                         : Reason("kubernetesVersion", old: unseen ? "not known" : facts?.binaries.map { "\($0)" }, new: "\(version)")))
         }
         if differs || !damaged.isEmpty || renewal != nil {
-            let rerun =
-                NodeSettings(of: machine.design, in: input.desired.spec).rerunsSetupScript(after: damaged) ? "; runs setupScript" : ""
+            let reruns = !damaged.isEmpty && NodeSettings(of: machine.design, in: spec).rerunsSetupScript(after: damaged)
+            let rerun = reruns ? "; runs setupScript" : ""
             let reason =
                 damaged.isEmpty
                 ? !differs && renewal != nil
@@ -131,7 +131,6 @@ extension Converge {
     /// Returns the steps that a machine's upload yields to. Uploads share one link, so a new control plane gets it first, and starts while
     /// the workers receive their binaries.
     private func uploads(before machine: MachineSituation) -> [String] {
-        let spec = input.desired.spec
         guard !mark.isInitialised, machine.design.role == .worker, spec.assets.isFolder, !spec.cloud.provider.traits.sharesHost else {
             return []
         }

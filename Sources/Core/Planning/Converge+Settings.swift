@@ -4,9 +4,9 @@ import ClusterModel
 /// Orders changes of the user's settings and of component versions, so that a bad one reaches a single machine.
 extension Converge {
     func settingsChange(of machine: MachineSituation) -> SettingsChange? {
-        SettingsChange(
-            on: machine.facts, to: NodeSettings(of: machine.design, in: input.desired.spec), role: machine.design.role,
-            nodeServices: input.desired.spec.network.nodeServices)
+        guard let facts = machine.facts, facts.settings ?? [:] != settingsSummaries[machine.design.pool] else { return nil }
+        return SettingsChange(
+            on: facts, to: NodeSettings(of: machine.design, in: spec), role: machine.design.role, nodeServices: spec.network.nodeServices)
     }
 
     /// Makes workers wait for the control plane, whose nodes change one at a time, and then for one worker of their pool. Call it after all
@@ -44,9 +44,9 @@ extension Converge {
 
     /// Returns the worker that must be healthy with the new settings before the others get them. Prefers one that has them.
     private func canary(among machines: [MachineSituation], waiting: [MachineSituation]) -> MachineSituation? {
+        guard !waiting.isEmpty else { return nil }
         let isFree = { (machine: MachineSituation) in !builder.contains(Step.id(Address(.node, machine.design.name), .validateNode)) }
         let done = machines.filter { $0.facts?.specDigest != nil && $0.node?.isAdmitted == true && !hasRiskyChange($0) }
-        guard !waiting.isEmpty else { return nil }
         // If an earlier run's canary didn't become healthy, running the command again must not try the next machine.
         return (done.filter(\.isReady) + done + waiting.filter { !$0.lacksFacts || $0.needsStart }).first(where: isFree)
     }

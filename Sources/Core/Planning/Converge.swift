@@ -4,9 +4,13 @@ import ClusterModel
 /// Builds the plan for a create or update in phases: secrets, network, machines, etcd, control plane and nodes.
 struct Converge {
     let input: PlanningInput
+    /// The desired spec. Each access through `input` would copy it.
+    let spec: ClusterSpec
     let version: KubernetesVersion
     let controlPlane: [MachineSituation]
     let workers: [MachineSituation]
+    /// The control plane machines, and then the workers.
+    let all: [MachineSituation]
     /// The control plane machines and workers, by name.
     let situations: [String: MachineSituation]
     let control: ControlPlaneChanges
@@ -14,6 +18,11 @@ struct Converge {
     let poolChanges: [PoolChanges]
     let bastions: BastionChanges
     let changedInPlace: Set<String>
+    /// The `NodeSettings.summary` that each pool's machines should have.
+    let settingsSummaries: [String: [String: String]]
+    /// The content digests that were computed in advance, for machines in `all`.
+    private var digests: [ObjectIdentifier: String] = [:]
+    private var knownCompanions: [MachineRole: [KubernetesVersion: [String]]] = [:]
     var builder = PlanBuilder()
     var grants: [TokenGrant] = []
     var warnings: [String] = []
@@ -48,11 +57,20 @@ struct Converge {
         }
         self.input = input
         self.version = version
-        controlPlane = fleet.controlPlane.map { MachineSituation($0, input: input) }
-        let allWorkers = fleet.workers.map { MachineSituation($0, input: input) }
+        let spec = input.desired.spec
+        self.spec = spec
+        let machines = fleet.machines.map { MachineSituation($0, input: input) }
+        controlPlane = machines.filter { $0.design.role == .controlPlane }
+        let allWorkers = machines.filter { $0.design.role == .worker }
         workers = allWorkers.filter { !$0.isSilentHost }
         warnings = allWorkers.filter(\.isSilentHost).map { Self.warning(onSilent: $0, in: input.state) }
-        situations = Dictionary((controlPlane + workers).map { ($0.design.name, $0) }, uniquingKeysWith: { first, _ in first })
+        all = controlPlane + workers
+        situations = Dictionary(all.map { ($0.design.name, $0) }, uniquingKeysWith: { first, _ in first })
+        var summaries: [String: [String: String]] = [:]
+        for machine in machines where summaries[machine.design.pool] == nil {
+            summaries[machine.design.pool] = NodeSettings(of: machine.design, in: spec).summary
+        }
+        settingsSummaries = summaries
         control = fleet.controlPlaneChanges
         mark = ControlPlaneRules.mark(input)
         poolChanges = fleet.poolChanges
@@ -64,7 +82,17 @@ struct Converge {
 
     var taggedMark: EtcdMark { ControlPlaneRules.taggedMark(input) }
     var name: String { input.state.name }
-    var all: [MachineSituation] { controlPlane + workers }
+
+    func specDigest(of machine: MachineSituation) throws -> String {
+        try digests[ObjectIdentifier(machine)] ?? input.content.specDigest(machine.design)
+    }
+
+    mutating func companionBinaries(for role: MachineRole, _ version: KubernetesVersion) throws -> [String] {
+        if let known = knownCompanions[role]?[version] { return known }
+        let companions = try NodeBinaries(for: role, version, of: spec).companions
+        knownCompanions[role, default: [:]][version] = companions
+        return companions
+    }
 
     /// - Parameters:
     ///   - updatesRecoveryBundles: Whether to update the recovery bundles on control plane machines.
@@ -92,6 +120,9 @@ struct Converge {
         }
         for machine in all { try planMachine(machine) }
         for machine in all { try planRoute(machine) }
+        for (machine, digest) in zip(workers, input.content.poolDigests(workers.map(\.design))) {
+            digests[ObjectIdentifier(machine)] = digest
+        }
         for machine in all where !isActiveMember(machine) { try planContent(machine) }
         planDeadControlPlaneNodes()
         planEtcd()
@@ -149,8 +180,10 @@ struct Converge {
     }
 
     func refuseUnknown() throws {
+        let unknown = input.observation.cloud.machines.filter { $0.status == .unknown }
+        guard !unknown.isEmpty else { return }
         let names = Set(all.map(\.design.name) + control.leaving.map(\.entry.name) + bastions.kept.map(\.design.name))
-        try input.observation.cloud.machines.filter { names.contains($0.name) }.refuseUnknown()
+        try unknown.filter { names.contains($0.name) }.refuseUnknown()
     }
 
     // MARK: Secrets and network
@@ -216,7 +249,7 @@ struct Converge {
         guard !changedInPlace.contains(design.name) else { return }
         let route = routes[design.name]
         let before = (prepared[design.name] ?? []) + apiReady + [manifests, route].compactMap { $0 }
-        let network = input.desired.spec.network
+        let network = spec.network
         let started: Bool
         if let runtime = runtimes[design.name] {
             let count = builder.steps.count
@@ -229,9 +262,8 @@ struct Converge {
             started = start(network.nodeServices, part: "node", on: machine, after: before) != nil
         }
         let wanted = input.desiredNode(of: design)
-        let node = input.seen.nodes[design.name]
         guard
-            let problem = node.map({ NodeDifference.first(wanted, $0, providerID: machine.entry?.providerID) })
+            let problem = machine.node.map({ NodeDifference.first(wanted, $0, providerID: machine.entry?.providerID) })
                 ?? Reason("node", new: "admitted")
         else {
             // Skip the node if nothing changes on this machine, whatever happens to others.

@@ -18,19 +18,22 @@ extension DesiredContent {
         state.keepVersions(before: desired)
         let held = state.heldVersion
         let issuers = state.apiIssuers(for: spec)
+        let input: @Sendable (DesiredMachine) throws -> NodeContentInput = { machine in
+            var result = try NodeContentInput(
+                cluster: cluster, spec: spec, machine: machine, secretsVersion: secretsVersion ?? "not made yet")
+            result.issuers = issuers
+            return result
+        }
+        let region = spec.cloud.place.region
         self.init(
-            specDigest: { machine in
-                var input = try NodeContentInput(
-                    cluster: cluster, spec: spec, machine: machine, secretsVersion: secretsVersion ?? "not made yet")
-                input.issuers = issuers
-                return try digests.specDigest(of: input)
-            },
-            node: { DesiredNodes.node(for: $0, of: spec, version: version, region: spec.cloud.place.region) },
+            specDigest: { try digests.specDigest(of: input($0)) },
+            node: { DesiredNodes.node(for: $0, of: spec, version: version, region: region) },
             manifestsDigest: ClusterManifests.digest(cluster: cluster, version: version),
             addons: try Self.addons(of: desired, for: held, apiHost: state.network?.apiAddress),
             nextAddons: try held.map { _ in try Self.addons(of: desired, for: nil, apiHost: state.network?.apiAddress) },
             recoveryDigest: RecoveryBundle.digest(
                 cluster: cluster, desired: desired, secretsVersion: secretsVersion ?? "not made yet"))
+        poolDigests = { digests.poolDigests(of: $0, input: input) }
     }
 
     private static func addons(of desired: Cluster, for version: KubernetesVersion?, apiHost: String?) throws -> [DesiredAddon] {

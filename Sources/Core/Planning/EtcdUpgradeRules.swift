@@ -63,7 +63,7 @@ public enum EtcdUpgradeRules {
     /// spec's.
     static func check(_ input: PlanningInput) throws {
         let spec = input.desired.spec
-        for entry in input.state.machines.values.filter({ $0.role == .controlPlane }).sorted(by: { $0.name < $1.name }) {
+        for entry in input.state.machines.controlPlane {
             guard var current = NodeBinaries.etcdVersion(in: input.observation.hosts[entry.name]?.facts?.companions ?? []) else { continue }
             for release in [entry.version, spec.kubernetesVersion].compactMap(\.self) {
                 guard let next = try spec.companions(for: release)?.etcd else { continue }

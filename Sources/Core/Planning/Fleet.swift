@@ -8,9 +8,6 @@ struct Fleet: Equatable {
     var controlPlaneChanges: ControlPlaneChanges
     var bastions: BastionChanges
 
-    var controlPlane: [DesiredMachine] { machines.filter { $0.role == .controlPlane } }
-    var workers: [DesiredMachine] { machines.filter { $0.role == .worker } }
-
     /// Whether any existing machine is deleted or temporarily stopped.
     var disruptsMachines: Bool {
         !controlPlaneChanges.leaving.isEmpty || !controlPlaneChanges.swaps.isEmpty || !controlPlaneChanges.changes.isEmpty
@@ -55,7 +52,7 @@ struct Fleet: Equatable {
             poolChanges.append(try PoolChanges(pool.name, spec: pool, input: input, scope: limited(scope, to: pool.name), ranges: &ranges))
         }
         let known = Set(desired.spec.pools.map(\.name) + [MachineRole.controlPlanePool, MachineRole.bastionPool])
-        for pool in Set(state.machines.values.map(\.pool)).subtracting(known).sorted() {
+        for pool in Set(state.machines.map(\.value.pool)).subtracting(known).sorted() {
             poolChanges.append(try PoolChanges(pool, spec: nil, input: input, scope: limited(scope, to: pool), ranges: &ranges))
         }
         machines = controlPlaneChanges.kept + controlPlaneChanges.added + poolChanges.flatMap(\.machines)
@@ -67,15 +64,16 @@ extension PlanningInput {
 
     /// The pod ranges in the state, plus those of the cloud's machines and routes, in case the state is an older copy.
     var takenPodRanges: Set<IPv4CIDR> {
-        Set(state.machines.values.map(\.podCIDR) + taggedPodRanges + observation.cloud.routes.keys.compactMap { IPv4CIDR($0) })
+        Set(state.machines.map(\.value.podCIDR) + taggedPodRanges + observation.cloud.routes.keys.compactMap { IPv4CIDR($0) })
     }
 
     private var taggedPodRanges: [IPv4CIDR] {
-        observation.cloud.machines.filter { $0.status != .terminated }.compactMap { $0.tags[Tag.podCIDR].flatMap { IPv4CIDR($0) } }
+        observation.cloud.machines.compactMap { $0.status == .terminated ? nil : $0.tags[Tag.podCIDR].flatMap { IPv4CIDR($0) } }
     }
 
     /// The pod ranges of lost machines that the plan deletes, unless another machine has taken them over.
     fileprivate var leftPodRanges: Set<IPv4CIDR> {
+        guard state.machines.contains(where: { $0.value.isLost(seen: seen.machines[$0.key]) }) else { return [] }
         let machines = Dictionary(grouping: state.machines.values) { $0.isLost(seen: seen.machines[$0.name]) }
         let gone = (machines[true] ?? []).filter {
             mayChange($0.pool) && !discarded.contains($0.name) && otherMachine(at: $0.podCIDR, than: $0.name) == nil
@@ -123,14 +121,14 @@ struct PodRanges {
     }
 
     /// - Parameter remedy: The hint for the error if no range is left.
-    mutating func take(after predecessors: Predecessors = .noMachine, remedy: String? = nil) throws -> IPv4CIDR {
+    mutating func take(after predecessors: Predecessors = .noMachine, remedy: @autoclosure () -> String? = nil) throws -> IPv4CIDR {
         let waits = savesFreeRanges && predecessors == .replaced && !released.isEmpty
         guard let share = waits ? released.removeFirst() : free() ?? freed(by: predecessors) else {
             let size = "/\(NetworkSpec.machinePodPrefix)"
             throw SlipwayError(
                 .invalidSpec, doing: "giving each machine its pod range",
                 cause: "\(range) has "
-                    + (given == 0 ? "no free \(size) left" : "a free \(size) for only \(given) of the new machines"), hint: remedy)
+                    + (given == 0 ? "no free \(size) left" : "a free \(size) for only \(given) of the new machines"), hint: remedy())
         }
         given += 1
         return share

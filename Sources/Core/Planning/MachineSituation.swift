@@ -1,26 +1,24 @@
 public import ClusterModel
 
-/// A desired machine together with its recorded and observed state.
-struct MachineSituation {
-    var design: DesiredMachine
-    var entry: MachineEntry?
-    var record: MachineRecord?
-    var facts: HostFacts?
-    var unreachable: String?
-    var node: NodeObservation?
-    var health: MachineHealth
+/// A desired machine together with its recorded and observed state. It is a class, because it is large and is passed around constantly.
+final class MachineSituation: Sendable {
+    let design: DesiredMachine
+    let entry: MachineEntry?
+    let record: MachineRecord?
+    let facts: HostFacts?
+    let unreachable: String?
+    let node: NodeObservation?
+    let health: MachineHealth
 
     init(_ design: DesiredMachine, input: PlanningInput) {
         self.design = design
         entry = input.state.machines[design.name]
         record = input.seen.machines[design.name]
         node = input.seen.nodes[design.name]
-        health = MachineHealth(role: design.role, record: record, host: input.observation.hosts[design.name], node: node)
-        switch input.observation.hosts[design.name] {
-        case .reached(let facts): self.facts = facts
-        case .unreachable(let reason): unreachable = reason
-        case nil: break
-        }
+        let host = input.observation.hosts[design.name]
+        health = MachineHealth(role: design.role, record: record, host: host, node: node)
+        facts = host?.facts
+        if case .unreachable(let reason)? = host { unreachable = reason } else { unreachable = nil }
     }
 
     /// Whether the machine was created but the cloud no longer has it.

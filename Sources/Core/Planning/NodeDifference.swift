@@ -9,7 +9,7 @@ enum NodeDifference {
         if node.podCIDR != "\(wanted.podCIDR)" {
             return Reason("spec.podCIDR", old: node.podCIDR ?? "none", new: "\(wanted.podCIDR)")
         }
-        for (key, value) in wanted.labels.sorted(by: { $0.key < $1.key }) where node.labels[key] != value {
+        if let (key, value) = wanted.labels.filter({ node.labels[$0.key] != $0.value }).min(by: { $0.key < $1.key }) {
             return Reason("label \(key)", old: node.labels[key] ?? "none", new: value)
         }
         for taint in wanted.taints where !node.taints.contains(taint) {

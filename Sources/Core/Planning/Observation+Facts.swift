@@ -8,8 +8,8 @@ extension PlanningInput {
         facts.cloud.network?.tags = (observation.cloud.network?.tags ?? [:]).filter { key, _ in
             key == Tag.etcdMark || key.hasPrefix(Tag.highWaterPrefix)
         }
-        facts.cloud.machines = observation.cloud.machines.sorted { $0.name < $1.name }
-            .map { $0.planningView(isKnown: state.machines[$0.name] != nil) }
+        facts.cloud.machines = observation.cloud.machines.map { $0.planningView(isKnown: state.machines[$0.name] != nil) }
+            .sorted(byText: \.name)
         // Endpoint membership is already reflected in each machine's services.
         facts.cloud.endpointMachines = nil
         facts.cloud.addressHolder = nil
@@ -28,20 +28,26 @@ extension PlanningInput {
         }
         facts.cluster.nodes = observation.cluster.nodes.map { node in
             node.planningView(wanted: state.machines[node.name].map { content.node($0.design) })
-        }.sorted { $0.name < $1.name }
+        }.sorted(byText: \.name)
         return facts
     }
 
     /// Keeps only one member's view of etcd: the first that has a leader.
     private static func keepOneViewOfMembers(_ hosts: inout [String: HostObservation]) {
-        let counting = hosts.keys.sorted().first { name in
-            hosts[name]?.facts?.etcd?.knowsMembers == true
-        }
+        let counting = ControlPlaneMembers.reporter(among: hosts)
         for (name, host) in hosts where name != counting {
-            guard case .reached(var facts) = host else { continue }
+            guard case .reached(var facts) = host, facts.etcd != nil else { continue }
             facts.etcd = nil
             hosts[name] = .reached(facts)
         }
+    }
+}
+
+extension Array {
+    /// Returns the elements in a stable order. Only their positions are sorted, because moving large values is most of an ordinary sort.
+    func sorted(byText text: (Element) -> String) -> [Element] {
+        let texts = map(text)
+        return indices.sorted { texts[$0] < texts[$1] }.map { self[$0] }
     }
 }
 
@@ -83,13 +89,17 @@ extension NodeObservation {
     fileprivate func planningView(wanted: DesiredNode?) -> NodeObservation {
         let recorded = [DesiredNode.labelsAnnotation, DesiredNode.taintsAnnotation]
         let byHand = wanted.map { customMetadata(besides: $0) } ?? CustomNodeMetadata()
-        let keys = Set((wanted?.labels.keys).map(Array.init) ?? []).union(words(DesiredNode.labelsAnnotation)).union(byHand.labels.keys)
-        let ownTaints = Set(
-            ((wanted?.taints ?? []) + [DesiredNode.startupTaint, DesiredNode.leavingTaint]).map(\.description)
-                + words(DesiredNode.taintsAnnotation) + byHand.taints.map(\.description))
+        let listed = words(DesiredNode.labelsAnnotation)
+        let ownLabels = labels.filter { wanted?.labels[$0.key] != nil || byHand.labels[$0.key] != nil || listed.contains($0.key) }
+        var ownTaints = taints
+        if !taints.isEmpty {
+            let known: [Taint] = (wanted?.taints ?? []) + [DesiredNode.startupTaint, DesiredNode.leavingTaint] + byHand.taints
+            let texts = Set(known.map(\.description) + words(DesiredNode.taintsAnnotation))
+            ownTaints.removeAll { !texts.contains($0.description) }
+        }
         var facts = NodeObservation(
-            name: name, providerID: providerID, podCIDR: podCIDR, labels: labels.filter { keys.contains($0.key) },
-            annotations: annotations.filter { recorded.contains($0.key) }, taints: taints.filter { ownTaints.contains($0.description) },
+            name: name, providerID: providerID, podCIDR: podCIDR, labels: ownLabels,
+            annotations: annotations.filter { recorded.contains($0.key) }, taints: ownTaints,
             unschedulable: unschedulable,
             conditions: conditions.filter { $0.type == "Ready" }.prefix(1).map { .init(type: $0.type, status: $0.status) })
         // Planning doesn't care which run cordoned the node.

@@ -12,8 +12,10 @@ struct ObservationIndex: Sendable {
     private(set) var fixedVolumeMachines: Set<String>
     /// Machines that can reach a persistent volume which not every machine can.
     private(set) var boundMachines: Set<String>
+    let etcdMembers: [EtcdFacts.Member]?
 
     init(_ observation: Observation) {
+        etcdMembers = ControlPlaneMembers.known(observation)
         machines = Dictionary(observation.cloud.machines.map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
         nodes = Dictionary(observation.cluster.nodes.map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
         let onDisks = (observation.cluster.workload?.boundVolumes ?? []).filter(\.isOfMachine)

@@ -11,9 +11,7 @@ struct PlanBuilder {
         _ address: Address, _ action: Action, after: [String?] = [], tokens: [Token] = [], takes: [Token] = [],
         gives: [Token] = [], guards: [Guard] = [], reason: Reason
     ) -> String {
-        var seen: Set<String> = []
-        let after = after.compactMap { $0 }.filter { seen.insert($0).inserted }
-        var step = Step(address, action, after: after, tokens: tokens, guards: guards, reason: reason)
+        var step = Step(address, action, after: Self.distinct(after.compactMap { $0 }), tokens: tokens, guards: guards, reason: reason)
         if !takes.isEmpty { step.takes = takes }
         if !gives.isEmpty { step.gives = gives }
         index[step.id] = steps.count
@@ -27,13 +25,22 @@ struct PlanBuilder {
     mutating func amend(_ id: String, _ change: (inout Step) -> Void) {
         guard let index = index[id] else { preconditionFailure("the plan has no step \(id)") }
         change(&steps[index])
-        var seen: Set<String> = []
-        steps[index].after.removeAll { !seen.insert($0).inserted }
+        steps[index].after = Self.distinct(steps[index].after)
+    }
+
+    /// Returns the first occurrence of each ID.
+    private static func distinct(_ ids: [String]) -> [String] {
+        guard ids.count > 1 else { return ids }
+        // Most steps wait for a few others, and comparing those is cheaper than hashing them.
+        guard ids.count > 8 else { return ids.indices.filter { !ids[..<$0].contains(ids[$0]) }.map { ids[$0] } }
+        var seen = Set<String>(minimumCapacity: ids.count)
+        return ids.filter { seen.insert($0).inserted }
     }
 
     /// Sorts the steps topologically by `after`, keeping their current order where possible.
     mutating func sort() {
-        var sorted: [Step] = []
+        let dependencies: [[Int]] = steps.map { step in step.after.compactMap { index[$0] }.sorted() }
+        var order: [Int] = []
         var isPlaced = [Bool](repeating: false, count: steps.count)
         var isOpen = isPlaced
         // Depth first, so that a step's dependencies are placed right before it.
@@ -45,17 +52,20 @@ struct PlanBuilder {
                     continue
                 }
                 isOpen[top] = true
-                let missing = steps[top].after.compactMap { index[$0] }.filter { !isPlaced[$0] && !isOpen[$0] }.sorted()
+                let missing = dependencies[top].filter { !isPlaced[$0] && !isOpen[$0] }
                 guard missing.isEmpty else {
                     path += missing.reversed()
                     continue
                 }
                 isPlaced[top] = true
-                sorted.append(steps[top])
+                order.append(top)
                 path.removeLast()
             }
         }
-        steps = sorted
-        for (place, step) in steps.enumerated() { index[step.id] = place }
+        guard !order.elementsEqual(steps.indices) else { return }
+        var places = order
+        for (place, former) in order.enumerated() { places[former] = place }
+        steps = order.map { steps[$0] }
+        index = index.mapValues { places[$0] }
     }
 }

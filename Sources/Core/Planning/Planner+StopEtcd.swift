@@ -23,7 +23,7 @@ extension Planner {
     /// Plans the first phase for a cluster whose etcd members reject each other's certificates, as when those from earlier releases expire
     /// after a year. Returns nil for any other cluster.
     static func stopForCertificateRenewal(_ input: PlanningInput, intent: Plan.Intent) throws -> Plan? {
-        let members = input.state.machines.values.filter { $0.role == .controlPlane && $0.providerID != nil }
+        let members = input.state.machines.controlPlane.filter { $0.providerID != nil }
         let hasEnded = members.contains { machine in
             let facts = input.observation.hosts[machine.name]?.facts
             return facts?.certificatesFrom != nil || CertificateRenewal.hasEnded(facts?.certificatesUntil, now: input.now)

@@ -106,6 +106,8 @@ extension Cluster {
 /// The desired content of the machines and the cluster, as digests and desired nodes. Computed by `Bootstrap`.
 public struct DesiredContent: Sendable {
     public var specDigest: @Sendable (DesiredMachine) throws -> String
+    /// Returns the same digests as `specDigest` much faster, but only for machines in large pools. The others are nil.
+    var poolDigests: @Sendable ([DesiredMachine]) -> [String?] = { [String?](repeating: nil, count: $0.count) }
     public var node: @Sendable (DesiredMachine) -> DesiredNode
     public var manifestsDigest: String
     /// The add-ons for the control plane's oldest release, because newer add-ons may need APIs that it doesn't serve.

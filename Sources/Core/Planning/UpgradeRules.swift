@@ -9,17 +9,20 @@ enum UpgradeRules {
     /// - Throws: `.refused` for a downgrade, or for an upgrade that skips a minor release.
     static func check(_ state: ClusterState, desired: Cluster) throws {
         guard let wanted = desired.spec.kubernetesVersion else { return }
-        let created = state.machines.values.filter { $0.isNode && $0.providerID != nil }
-            .compactMap { entry in state.version(of: entry).map { (entry, $0) } }
+        let specVersion = state.desired.spec.kubernetesVersion
+        var differing: [(MachineEntry, KubernetesVersion)] = []
+        for (_, entry) in state.machines where entry.isNode && entry.providerID != nil {
+            if let version = entry.version ?? specVersion, version != wanted { differing.append((entry, version)) }
+        }
         func refuse(_ cause: String, _ hint: String) -> SlipwayError {
             SlipwayError(.refused, at: Address(.cluster, state.name), doing: "planning", cause: cause, hint: hint)
         }
-        if let (machine, newest) = created.max(by: { $0.1 < $1.1 }), newest > wanted {
+        if let (machine, newest) = differing.max(by: { $0.1 < $1.1 }), newest > wanted {
             throw refuse(
                 "spec.kubernetesVersion is \(wanted), and \(machine.name) has \(newest) already: Kubernetes cannot be downgraded",
                 "set it to \(newest)")
         }
-        for (machine, version) in created.sorted(by: { $0.0.name < $1.0.name }) where version != wanted {
+        for (machine, version) in differing.sorted(byText: { $0.0.name }) {
             let most = machine.role == .controlPlane ? 1 : skew
             guard version.major != wanted.major || wanted.minor - version.minor > most else { continue }
             throw refuse(
@@ -34,7 +37,7 @@ enum UpgradeRules {
 
     /// Refuses to roll only workers while the control plane still has to be upgraded.
     static func check(_ selection: RollSelection, _ input: PlanningInput) throws {
-        let behind = input.state.machines.values.filter { $0.role == .controlPlane && $0.version != nil }.map(\.name).min()
+        let behind = input.state.machines.controlPlane.filter { $0.version != nil }.map(\.name).min()
         let isAboutWorkers =
             switch selection {
             case .differing, .all, .upTo: false

@@ -18,7 +18,7 @@ public enum Validation {
         let isLost = (try? ControlPlaneRules.check(input, mark: ControlPlaneRules.mark(input))) == nil
         let view = View(
             desired: desired, state: input.state, observation: observation, content: content, changedFields: changedFields, now: now,
-            statuses: input.seen.machines.mapValues(\.status),
+            entries: input.state.machines.values.sorted(byText: \.name), statuses: input.seen.machines.mapValues(\.status),
             acceptsNoLogin: state.etcd.isInitialised && state.machines.bastions.isEmpty && observation.hosts.count > 1
                 && observation.hosts.values.allSatisfy { $0.facts == nil })
         var conditions = [
@@ -41,13 +41,14 @@ public enum Validation {
         let content: DesiredContent
         let changedFields: [String]
         let now: Date
+        /// The machines of `state`, sorted by name.
+        let entries: [MachineEntry]
         /// The status of each machine that the cloud has, by name.
         let statuses: [String: MachineRecord.Status]
         /// Whether several machines run and all refuse logins, which points to the path to them and not to each machine.
         let acceptsNoLogin: Bool
 
-        var entries: [MachineEntry] { state.machines.values.sorted { $0.name < $1.name } }
-        var controlPlane: [MachineEntry] { entries.filter { $0.role == .controlPlane } }
+        var controlPlane: [MachineEntry] { state.machines.controlPlane }
         var nodeEntries: [MachineEntry] { entries.filter(\.isNode) }
 
         func condition(_ name: String, _ summary: String, _ problems: [ValidationReport.Problem]) -> ValidationReport.Condition {
@@ -199,14 +200,16 @@ public enum Validation {
 
         func files() -> ValidationReport.Condition {
             var problems: [ValidationReport.Problem] = []
-            for entry in nodeEntries {
+            let nodes = nodeEntries
+            let digests = content.poolDigests(nodes.map(\.design))
+            for (entry, known) in zip(nodes, digests) {
                 let address = Address(.host, entry.name)
                 guard let facts = observation.hosts[entry.name]?.facts else {
                     problems.append(unseen(address, of: entry))
                     continue
                 }
                 problems += damage(facts, at: address)
-                if let digest = try? content.specDigest(entry.design), facts.specDigest != digest {
+                if let digest = known ?? (try? content.specDigest(entry.design)), facts.specDigest != digest {
                     problems.append(
                         facts.specDigest == nil
                             ? problem(address, "its content was not delivered yet", update)

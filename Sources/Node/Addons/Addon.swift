@@ -86,7 +86,9 @@ public struct Addon: Sendable {
     }
 
     /// Returns the provider's implementation of the named add-on.
-    public static func named(_ name: String, on provider: CloudProvider) -> Addon? { all(on: provider).first { $0.name == name } }
+    public static func named(_ name: String, on provider: CloudProvider) -> Addon? {
+        all.first { $0.name == name && $0.fits(provider.traits) }
+    }
 }
 
 /// The inputs for rendering add-on manifests.

@@ -1,5 +1,6 @@
-import ClusterModel
+public import ClusterModel
 import Crypto
+import Dispatch
 import Synchronization
 
 /// A cache of content digests that renders the shared content of a pool only once. A full render takes milliseconds, which adds up to
@@ -37,24 +38,66 @@ public final class NodeDigests: Sendable {
     /// Returns the same result as `NodeContent.specDigest(of:)`, using the cache.
     public func specDigest(of input: NodeContentInput) throws -> String {
         let input = input.symbolic
-        var key = input
-        key.machine = Pattern.name
-        key.podCIDR = Pattern.range
+        let key = Self.poolKey(of: input)
         let entry = known.withLock { $0[key] } ?? PoolEntry()
         if let digest = entry.whole[input] { return digest }
-        if entry.whole.count >= Self.fullRenderThreshold, Self.isPlain(input.machine), input.podCIDR.prefix == Pattern.prefix {
-            let pattern = try entry.pattern ?? Pattern(key)
-            known.withLock { $0[key, default: PoolEntry()].pattern = .some(pattern) }
-            if let pattern { return pattern.digest(machine: input.machine, range: input.podCIDR) }
+        let prefersPattern = entry.pattern != nil || entry.whole.count >= Self.fullRenderThreshold
+        if prefersPattern, Self.fitsPattern(input.machine, input.podCIDR), let pattern = try self.pattern(for: key) {
+            return pattern.digest(machine: input.machine, range: input.podCIDR)
         }
         let digest = try content(of: input).digest(secretsVersion: input.secretsVersion)
         known.withLock { $0[key, default: PoolEntry()].whole[input] = digest }
         return digest
     }
 
+    /// Returns the digests of the machines in large pools, in the order of `machines`. For the others it returns nil, and
+    /// `specDigest(of:)` then has the digest or the error.
+    ///
+    /// A machine's name comes early in its text, so each one takes hashing tens of kilobytes. All cores share that work.
+    /// - Parameter input: Returns a machine's input, which must not depend on its ordinal or on the machine that it replaces.
+    public func poolDigests(of machines: [DesiredMachine], input: (DesiredMachine) throws -> NodeContentInput) -> [String?] {
+        var groups: [DesiredMachine: [Int]] = [:]
+        for (index, machine) in machines.enumerated() where Self.fitsPattern(machine.name, machine.podCIDR) {
+            var shared = machine
+            (shared.name, shared.podCIDR, shared.ordinal, shared.replaces) = ("", .everywhere, 0, nil)
+            groups[shared, default: []].append(index)
+        }
+        let digests = Mutex([String?](repeating: nil, count: machines.count))
+        for group in groups.values where group.count > Self.fullRenderThreshold {
+            guard let pattern = try? self.pattern(for: Self.poolKey(of: input(machines[group[0]]).symbolic)) else { continue }
+            let size = 32
+            DispatchQueue.concurrentPerform(iterations: (group.count + size - 1) / size) { batch in
+                for index in group.dropFirst(batch * size).prefix(size) {
+                    let digest = pattern.digest(machine: machines[index].name, range: machines[index].podCIDR)
+                    digests.withLock { $0[index] = digest }
+                }
+            }
+        }
+        return digests.withLock { $0 }
+    }
+
+    private static func poolKey(of input: NodeContentInput) -> NodeContentInput {
+        var key = input
+        key.machine = Pattern.name
+        key.podCIDR = Pattern.range
+        return key
+    }
+
+    /// Returns nil if substitution doesn't work for the pool's machines.
+    private func pattern(for key: NodeContentInput) throws -> Pattern? {
+        let entry = known.withLock { $0[key] } ?? PoolEntry()
+        if let tried = entry.pattern { return tried }
+        let built = try Pattern(key)
+        known.withLock { $0[key, default: PoolEntry()].pattern = .some(built) }
+        return built
+    }
+
+    private static func fitsPattern(_ name: String, _ range: IPv4CIDR) -> Bool { range.prefix == Pattern.prefix && isPlain(name) }
+
     /// Returns whether no output format would quote the name or read it as anything but a string.
     private static func isPlain(_ name: String) -> Bool {
-        guard let first = name.utf8.first, (UInt8(ascii: "a")...UInt8(ascii: "z")).contains(first), name.contains("-") else { return false }
+        guard let first = name.utf8.first, (UInt8(ascii: "a")...UInt8(ascii: "z")).contains(first), name.utf8.contains(UInt8(ascii: "-"))
+        else { return false }
         return name.utf8.allSatisfy {
             (UInt8(ascii: "a")...UInt8(ascii: "z")).contains($0) || (UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0)
                 || $0 == UInt8(ascii: "-")
@@ -121,14 +164,16 @@ private struct Pattern: Sendable {
         let octets = stride(from: 24, to: 0, by: -8).map { UInt8(truncatingIfNeeded: range.base.rawValue >> UInt32($0)) }
         let hardware = octets.flatMap { Array(([$0].hexadecimal + ":").utf8) }
         var hash = begun
+        // The overloads for any `DataProtocol` and any sequence aren't specialized.
+        func add(_ bytes: [UInt8]) { bytes.withUnsafeBytes { hash.update(bufferPointer: $0) } }
         for (place, text) in rest {
             switch place {
-            case .name: hash.update(data: name)
-            case .range: hash.update(data: numbers)
-            case .hardware: hash.update(data: hardware)
+            case .name: add(name)
+            case .range: add(numbers)
+            case .hardware: add(hardware)
             }
-            hash.update(data: text)
+            add(text)
         }
-        return hash.finalize().hexadecimal
+        return hash.finalize().withUnsafeBytes { [UInt8]($0) }.hexadecimal
     }
 }

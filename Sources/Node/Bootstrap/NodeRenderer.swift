@@ -69,6 +69,12 @@ struct NodeRenderer {
         addCAs()
     }
 
+    /// Fills in `commands`. For a worker it renders nothing else, because that would double the rendering in a large create.
+    mutating func addCommands() throws {
+        guard !isControlPlane else { return try addComponents() }
+        commands = (input.network.runsKubeProxy ? [proxyCommand] : []) + [kubeletCommand]
+    }
+
     // MARK: Helpers for components
 
     mutating func add(_ file: NodeFile) { files.append(file) }

@@ -13,5 +13,11 @@ extension Certificate.SerialNumber {
 /// Returns bytes from the system's cryptographically secure generator.
 func randomBytes(_ count: Int) -> [UInt8] {
     var generator = SystemRandomNumberGenerator()
-    return (0..<count).map { _ in UInt8.random(in: .min ... .max, using: &generator) }
+    var bytes: [UInt8] = []
+    // Each number costs a system call, so all its bytes are used.
+    while bytes.count < count {
+        let number: UInt64 = generator.next()
+        withUnsafeBytes(of: number) { bytes.append(contentsOf: $0) }
+    }
+    return Array(bytes.prefix(count))
 }

@@ -68,11 +68,19 @@ extension Simulator.Contents {
 }
 
 extension Simulator.Machine {
+    /// The results of earlier logins, by the hash values of the two files, so that no key is kept.
+    private static let authorizations = Memo<[Int], Bool>(limit: 256)
+
     /// Returns whether root's `authorized_keys` has the identity's public key, which the private key file contains unencrypted.
     func authorizes(_ identity: Secret) -> Bool {
         // A machine that was created from an observation has no such file.
-        guard let lines = files[NodePaths.authorizedKeys]?.text.words(between: "\n") else { return true }
-        let body = identity.revealText().pieces(between: "\n").filter { !$0.hasPrefix("-----") }.joined()
+        guard let keys = files[NodePaths.authorizedKeys]?.text else { return true }
+        let text = identity.revealText()
+        return Self.authorizations.value(for: [keys.hashValue, text.hashValue]) { Self.lists(text, in: keys.words(between: "\n")) }
+    }
+
+    private static func lists(_ identity: String, in lines: [String]) -> Bool {
+        let body = identity.pieces(between: "\n").filter { !$0.hasPrefix("-----") }.joined()
         guard let file = Data(base64Encoded: body) else { return false }
         return lines.contains { line in
             let fields = line.words(between: " ")

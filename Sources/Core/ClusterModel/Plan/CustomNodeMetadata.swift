@@ -26,24 +26,32 @@ extension NodeObservation {
     /// - Parameter design: the desired node, which identifies Slipway's labels and taints if the annotations don't.
     public func customMetadata(besides design: DesiredNode) -> CustomNodeMetadata {
         func recorded(_ annotation: String) -> Set<String> { Set((annotations[annotation] ?? "").split(separator: ",").map(String.init)) }
-        let ownLabels = recorded(DesiredNode.labelsAnnotation).union(design.labels.keys)
-        let ownTaints = recorded(DesiredNode.taintsAnnotation)
-            .union((design.taints + [DesiredNode.startupTaint, DesiredNode.leavingTaint]).map(\.description))
-        return CustomNodeMetadata(
-            labels: labels.filter {
-                !ownLabels.contains($0.key) && !Self.isOfKubernetes(label: $0.key)
-                    && !($0.key == DesiredNode.excludeFromLoadBalancersLabel
-                        && (isExcludedFromLoadBalancers || $0.value == DesiredNode.spotNoticeValue))
-            },
-            taints: taints.filter { !ownTaints.contains($0.description) && !Self.isOfKubernetes(taint: $0.key) })
+        var customLabels = labels.filter {
+            design.labels[$0.key] == nil && !Self.isOfKubernetes(label: $0.key)
+                && !($0.key == DesiredNode.excludeFromLoadBalancersLabel
+                    && (isExcludedFromLoadBalancers || $0.value == DesiredNode.spotNoticeValue))
+        }
+        var customTaints = taints.filter { !Self.isOfKubernetes(taint: $0.key) }
+        // Most nodes have nothing left by now, so their annotations needn't be parsed.
+        if !customLabels.isEmpty {
+            for key in recorded(DesiredNode.labelsAnnotation) { customLabels[key] = nil }
+        }
+        if !customTaints.isEmpty {
+            let ownTaints = recorded(DesiredNode.taintsAnnotation)
+                .union((design.taints + [DesiredNode.startupTaint, DesiredNode.leavingTaint]).map(\.description))
+            customTaints.removeAll { ownTaints.contains($0.description) }
+        }
+        return CustomNodeMetadata(labels: customLabels, taints: customTaints)
     }
+
+    private static let wellKnownLabels = Set<String>(
+        ["kubernetes.io", "beta.kubernetes.io", "node.kubernetes.io"].flatMap { (domain: String) -> [String] in
+            ["arch", "os", "hostname", "instance-type"].map { "\(domain)/\($0)" }
+        })
 
     /// Kubelet and cloud controllers set these labels on every node, and they only describe that node.
     private static func isOfKubernetes(label: String) -> Bool {
-        if label.hasPrefix("topology.") || label.hasPrefix("failure-domain.beta.kubernetes.io/") { return true }
-        return ["kubernetes.io", "beta.kubernetes.io", "node.kubernetes.io"].contains { domain in
-            ["arch", "os", "hostname", "instance-type"].contains { label == "\(domain)/\($0)" }
-        }
+        label.hasPrefix("topology.") || label.hasPrefix("failure-domain.beta.kubernetes.io/") || wellKnownLabels.contains(label)
     }
 
     /// These taints are added and removed as the node's condition changes.

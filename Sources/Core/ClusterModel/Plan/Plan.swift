@@ -118,7 +118,17 @@ public struct Step: Codable, Sendable, Equatable, Identifiable {
         self.reason = reason
     }
 
-    public static func id(_ address: Address, _ action: Action.Name) -> String { "\(address)#\(action.rawValue)" }
+    public static func id(_ address: Address, _ action: Action.Name) -> String {
+        var id = ""
+        // Growing the string piece by piece would reallocate it several times.
+        id.reserveCapacity(address.name.utf8.count + 36)
+        id += address.kind.rawValue
+        id += "/"
+        id += address.name
+        id += "#"
+        id += action.rawValue
+        return id
+    }
 
     /// Whether the step can't be undone.
     public var isIrreversible: Bool { action.isIrreversible || deletes?.contains { $0.holdsData == true } == true }

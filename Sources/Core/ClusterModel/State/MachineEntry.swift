@@ -1,29 +1,20 @@
 /// A machine that the cluster owns or is about to own. The fields of `design` and `instance` are accessible as its own, and stored flat.
-@dynamicMemberLookup
 public struct MachineEntry: Sendable, Equatable {
     /// The machine as it was planned.
     public var design: DesiredMachine
     private var instance: Instance
 
     /// The details that become known once the machine is requested from the cloud.
-    public struct Instance: Codable, Sendable, Equatable {
-        /// The image and volume size. Nil if the cloud offers no choice, or if they weren't recorded.
-        public var make: MachineTemplate?
-        /// The idempotency token. A machine with this token in the cloud was created for this entry.
-        public var token: String
-        /// The `SHA256:...` fingerprint of the trusted host key: the initial key, or the machine's own once that is verified.
-        public var hostKeyFingerprint: String?
-        /// The public part of the machine's own host key, as `ssh-ed25519 BASE64`. Nil while it only has its initial key. The machine may
-        /// serve either key until this one is pinned in `hostKeyFingerprint`.
-        public var hostKey: String?
-        public var providerID: String?
-        public var address: IPv4Address?
-        /// The login address from outside the network, if it differs from `address`.
-        public var accessAddress: IPv4Address?
-        /// True until the node first accepts pods, so deleting it loses nothing. Nil if it may have run pods.
-        public var isNew: Bool?
-        /// True from the start of an in-place upgrade until the machine has been healthy with the new release.
-        public var isUpgrading: Bool?
+    fileprivate struct Instance: Codable, Sendable, Equatable {
+        var make: MachineTemplate?
+        var token: String
+        var hostKeyFingerprint: String?
+        var hostKey: String?
+        var providerID: String?
+        var address: IPv4Address?
+        var accessAddress: IPv4Address?
+        var isNew: Bool?
+        var isUpgrading: Bool?
     }
 
     public init(
@@ -36,19 +27,102 @@ public struct MachineEntry: Sendable, Equatable {
             accessAddress: accessAddress)
     }
 
-    public subscript<Value>(dynamicMember field: WritableKeyPath<DesiredMachine, Value>) -> Value {
-        get { design[keyPath: field] }
-        set { design[keyPath: field] = newValue }
-    }
-
-    public subscript<Value>(dynamicMember field: WritableKeyPath<Instance, Value>) -> Value {
-        get { instance[keyPath: field] }
-        set { instance[keyPath: field] = newValue }
-    }
-
     /// The address to log in to, or nil until the machine is created.
     public var loginAddress: IPv4Address? { instance.accessAddress ?? instance.address }
     public var isNode: Bool { design.role.isNodeRole }
+}
+
+// These are written out because dynamic member lookup resolves a key path at run time, on every access.
+extension MachineEntry {
+    public var name: String {
+        get { design.name }
+        set { design.name = newValue }
+    }
+    public var pool: String {
+        get { design.pool }
+        set { design.pool = newValue }
+    }
+    public var zone: String {
+        get { design.zone }
+        set { design.zone = newValue }
+    }
+    public var role: MachineRole {
+        get { design.role }
+        set { design.role = newValue }
+    }
+    public var ordinal: Int {
+        get { design.ordinal }
+        set { design.ordinal = newValue }
+    }
+    public var instanceType: String {
+        get { design.instanceType }
+        set { design.instanceType = newValue }
+    }
+    public var market: MachineMarket? {
+        get { design.market }
+        set { design.market = newValue }
+    }
+    public var podCIDR: IPv4CIDR {
+        get { design.podCIDR }
+        set { design.podCIDR = newValue }
+    }
+    public var replaces: String? {
+        get { design.replaces }
+        set { design.replaces = newValue }
+    }
+    public var version: KubernetesVersion? {
+        get { design.version }
+        set { design.version = newValue }
+    }
+    public var host: HostSpec? {
+        get { design.host }
+        set { design.host = newValue }
+    }
+
+    /// The image and volume size. Nil if the cloud offers no choice, or if they weren't recorded.
+    public var make: MachineTemplate? {
+        get { instance.make }
+        set { instance.make = newValue }
+    }
+    /// The idempotency token. A machine with this token in the cloud was created for this entry.
+    public var token: String {
+        get { instance.token }
+        set { instance.token = newValue }
+    }
+    /// The `SHA256:...` fingerprint of the trusted host key: the initial key, or the machine's own once that is verified.
+    public var hostKeyFingerprint: String? {
+        get { instance.hostKeyFingerprint }
+        set { instance.hostKeyFingerprint = newValue }
+    }
+    /// The public part of the machine's own host key, as `ssh-ed25519 BASE64`. Nil while it only has its initial key. The machine may
+    /// serve either key until this one is pinned in `hostKeyFingerprint`.
+    public var hostKey: String? {
+        get { instance.hostKey }
+        set { instance.hostKey = newValue }
+    }
+    public var providerID: String? {
+        get { instance.providerID }
+        set { instance.providerID = newValue }
+    }
+    public var address: IPv4Address? {
+        get { instance.address }
+        set { instance.address = newValue }
+    }
+    /// The login address from outside the network, if it differs from `address`.
+    public var accessAddress: IPv4Address? {
+        get { instance.accessAddress }
+        set { instance.accessAddress = newValue }
+    }
+    /// True until the node first accepts pods, so deleting it loses nothing. Nil if it may have run pods.
+    public var isNew: Bool? {
+        get { instance.isNew }
+        set { instance.isNew = newValue }
+    }
+    /// True from the start of an in-place upgrade until the machine has been healthy with the new release.
+    public var isUpgrading: Bool? {
+        get { instance.isUpgrading }
+        set { instance.isUpgrading = newValue }
+    }
 }
 
 extension MachineEntry: Codable {

@@ -56,10 +56,13 @@ public struct IPv4CIDR: Hashable, Sendable {
 
     /// Parses `10.0.0.0/8`. Nil when malformed or when host bits are set.
     public init?(_ text: some StringProtocol) {
-        let parts = text.split(separator: "/", omittingEmptySubsequences: false)
-        guard parts.count == 2, let base = IPv4Address(parts[0]), parts[1].count <= 2, parts[1].utf8.allSatisfy({ (48...57).contains($0) }),
-            let prefix = Int(parts[1])
+        let bytes = Array(text.utf8)
+        guard let slash = bytes.firstIndex(of: UInt8(ascii: "/")) else { return nil }
+        let digits = bytes[(slash + 1)...]
+        guard (1...2).contains(digits.count), digits.allSatisfy({ (48...57).contains($0) }),
+            let base = IPv4Address(String(decoding: bytes[..<slash], as: UTF8.self))
         else { return nil }
+        let prefix = digits.reduce(0) { (value: Int, digit: UInt8) in value * 10 + Int(digit - 48) }
         self.init(base: base, prefix: prefix)
     }
 

@@ -2,15 +2,8 @@ extension String {
     /// This text as one single-quoted POSIX shell word, with each single quote written as `'\''`. Every character survives except NUL,
     /// which a shell can't hold.
     public var shellQuoted: String {
-        var quoted = "'"
-        for character in unicodeScalars {
-            if character == "'" {
-                quoted += "'\\''"
-            } else {
-                quoted.unicodeScalars.append(character)
-            }
-        }
-        return quoted + "'"
+        let parts = Array(utf8).split(separator: UInt8(ascii: "'"), omittingEmptySubsequences: false)
+        return "'" + parts.map { String(decoding: $0, as: UTF8.self) }.joined(separator: "'\\''") + "'"
     }
 }
 

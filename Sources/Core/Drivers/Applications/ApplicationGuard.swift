@@ -67,8 +67,8 @@ package final class ApplicationGuard: Sendable {
 
     /// Follows the engine's events, so that no step waits for a node whose remaining steps won't run.
     package func track(_ event: RunEvent) {
+        guard event.kind == .stepFailed || event.kind == .stepSkipped else { return }
         guard let name = event.address?.name.prefix(while: { $0 != "/" }) else { return }
-        guard [.stepFailed, .stepSkipped].contains(event.kind) else { return }
         change { $0.failed.formUnion([String(name)] + [returnPoints.predecessors[String(name)]].compactMap(\.self)) }
     }
 

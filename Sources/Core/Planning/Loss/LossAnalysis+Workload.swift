@@ -157,8 +157,12 @@ extension LossAnalysis {
 
     /// Returns the ready pods of each application that has none elsewhere.
     func lastPods(in loss: Loss) -> [Application: [PodObservation]] {
-        let ready: [PodObservation] = loss.nodes.sorted().flatMap { podsByNode[$0] }.map { pods[$0] }.filter(\.isServing)
-        return ready.byApplication.filter { serving[$0.key] == $0.value.count }
+        // Pods are large, so only those of the few applications that are down are copied.
+        var ready: [Application: [Int]] = [:]
+        for number in loss.nodes.sorted().flatMap({ podsByNode[$0] }) where pods[number].isServing {
+            if let application = pods[number].application { ready[application, default: []].append(number) }
+        }
+        return ready.filter { serving[$0.key] == $0.value.count }.mapValues { numbers in numbers.map { pods[$0] } }
     }
 
     func applicationFindings(_ loss: Loss, fates: [Fate]) -> [Finding] {

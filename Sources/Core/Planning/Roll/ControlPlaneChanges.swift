@@ -263,9 +263,7 @@ private struct Context {
     init(_ input: PlanningInput, scope: ChangeScope) {
         self.input = input
         self.scope = scope
-        let entries = input.state.machines.values.filter { $0.role == .controlPlane && !input.discarded.contains($0.name) }.sorted {
-            $0.ordinal < $1.ordinal
-        }
+        let entries = input.state.machines.controlPlane.filter { !input.discarded.contains($0.name) }.sorted { $0.ordinal < $1.ordinal }
         lost = entries.filter { ControlPlaneRules.isLost($0, input) }
         remaining = entries.filter { !ControlPlaneRules.isLost($0, input) }
         members = ControlPlaneRules.memberNames(input)

@@ -124,7 +124,7 @@ extension Converge {
 
     /// The remaining machines whose upgrade an earlier run started and didn't finish.
     var unfinishedUpgrades: [DesiredMachine] {
-        (controlPlane + workers).filter { $0.entry?.isUpgrading == true && !changedInPlace.contains($0.design.name) }.map(\.design)
+        all.filter { $0.entry?.isUpgrading == true && !changedInPlace.contains($0.design.name) }.map(\.design)
     }
 
     /// Returns the steps that finish the interrupted upgrades of workers. Omits unreachable workers, so that no step waits for them.

@@ -4,7 +4,8 @@ extension Converge {
     /// Adds the steps that remove and replace workers, ordered around the steps that create new ones.
     mutating func planPoolChanges() throws {
         for changeSet in poolChanges {
-            let settled = (changeSet.kept + changeSet.added).filter { !isBroken($0.name) }.compactMap { lastStep(of: $0.name) }
+            let staying: [String] = changeSet.budget == nil ? [] : (changeSet.kept + changeSet.added).map(\.name)
+            let settled = staying.filter { !isBroken($0) }.compactMap { lastStep(of: $0) }
             for machine in changeSet.lost + changeSet.leaving.filter(isRemovedImmediately) { retire(machine, changeSet: changeSet) }
             planSucceeded(changeSet, after: settled)
             planSwaps(changeSet, after: settled + controlPlaneChanged)
@@ -58,6 +59,7 @@ extension Converge {
 
     /// Removes the remaining machines last, one per pool at a time, after the new machines of all pools are in service.
     private mutating func planLeaving() {
+        guard poolChanges.contains(where: { !$0.leaving.isEmpty }) else { return }
         var arrived = poolChanges.flatMap(\.machines).filter { isArriving($0.name) }.compactMap { lastStep(of: $0.name) }
         // A worker that an upgrade took out of service isn't broken, and must return before another is removed.
         arrived += validationsOfUnfinishedWorkers()
@@ -171,7 +173,7 @@ extension Converge {
             if isTainted {
                 before.append(builder.add(node, .cluster(.taintNode), after: tainted, reason: machine.reason))
             }
-            let pool = input.desired.spec.pools.first { $0.name == changeSet.pool }
+            let pool = spec.pools.first { $0.name == changeSet.pool }
             let cordoned = builder.add(
                 node, .cluster(.cordonNode), after: before, takes: taken(),
                 guards: pool == nil ? [] : [.poolAvailable(pool: changeSet.pool, least: changeSet.least)], reason: machine.reason)
@@ -224,15 +226,14 @@ extension Converge {
 
     /// Removes the cordons and taints that an interrupted run left on the remaining nodes.
     private mutating func planUncordons() {
+        let marked = input.observation.cluster.nodes.filter { $0.isMarkedByRoll || $0.isExcludedFromLoadBalancers }
+        guard !marked.isEmpty else { return }
         let leaving = Set(
             poolChanges.flatMap { $0.leaving.map(\.entry.name) + $0.swaps.map(\.old.entry.name) }
                 + (control.dead + control.leaving).map(\.entry.name)
                 + control.swaps.map(\.old.entry.name)
         ).union(changedInPlace).union(unfinishedUpgrades.map(\.name))
-        for node in input.observation.cluster.nodes.sorted(by: { $0.name < $1.name })
-        where (node.isMarkedByRoll || node.isExcludedFromLoadBalancers) && !leaving.contains(node.name)
-            && input.state.machines[node.name] != nil
-        {
+        for node in marked.sorted(byText: \.name) where !leaving.contains(node.name) && input.state.machines[node.name] != nil {
             builder.add(
                 Address(.node, node.name), .cluster(.uncordonNode), after: [lastStep(of: node.name)],
                 reason: Reason("spec.unschedulable", old: "set by a run that did not reach its end", new: "reverted"))

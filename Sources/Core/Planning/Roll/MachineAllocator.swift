@@ -36,9 +36,11 @@ struct MachineAllocator {
         for zone in occupied { perZone[zone]? += 1 }
         hosts = input.spares(of: pool)?[...]
         guard role == .controlPlane else { return }
-        let members = Dictionary(grouping: input.state.machines.values, by: \.pool)
+        var types: [String: [String]] = [:]
+        for (_, entry) in input.state.machines { types[entry.pool, default: []].append(entry.instanceType) }
         let waiting = input.desired.spec.pools.first { spec in
-            (members[spec.name] ?? []).count { !spec.instanceTypes.contains($0.instanceType) } > spec.count
+            let wanted = spec.instanceTypes
+            return (types[spec.name] ?? []).count { !wanted.contains($0) } > spec.count
         }
         waitingPool = waiting?.name
     }

@@ -6,7 +6,7 @@ extension Planner {
     /// - Returns: Nil in any other situation.
     static func resizeWithoutAPI(_ input: PlanningInput, scope: ChangeScope) -> Plan? {
         let spec = input.desired.spec.controlPlane
-        let machines = input.state.machines.values.filter { $0.role == .controlPlane }
+        let machines = input.state.machines.controlPlane
         guard !input.knowsWorkload, spec.strategy == .inPlace, machines.count == 1, let machine = machines.first,
             machine.instanceType != spec.instanceType, let status = input.seen.machines[machine.name]?.status,
             status == .running || status == .stopped

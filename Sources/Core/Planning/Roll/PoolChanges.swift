@@ -53,9 +53,12 @@ struct PoolChanges: Equatable {
         self.pool = pool
         isInSpec = spec != nil
         count = spec?.count ?? 0
-        let entries = input.state.machines.values.filter { $0.pool == pool && !input.discarded.contains($0.name) }
-            .sorted { $0.ordinal < $1.ordinal }
-        var members = entries.map { Member($0, spec: spec, input: input) }
+        var members: [Member] = []
+        for (name, entry) in input.state.machines where entry.pool == pool && !input.discarded.contains(name) {
+            members.append(Member(entry, spec: spec, input: input))
+        }
+        members.sort { $0.entry.design.ordinal < $1.entry.design.ordinal }
+        let all = members
 
         try members.compactMap(\.situation.record).refuseUnknown()
 
@@ -72,7 +75,7 @@ struct PoolChanges: Equatable {
         removeUnneeded(from: &members, input: input)
         if scope.removes {
             let moving = removeUnlisted(from: &members, input: input, ranges: &ranges)
-            removeSurplus(from: &members, formerCount: entries.count, spec: spec, input: input, scope: scope, ranges: &ranges)
+            removeSurplus(from: &members, formerCount: all.count, spec: spec, input: input, scope: scope, ranges: &ranges)
             members += moving
         } else {
             members.removeAll { input.isAbandoned($0.entry) }
@@ -83,7 +86,7 @@ struct PoolChanges: Equatable {
             var names = MachineAllocator(
                 pool, role: .worker, zones: spec.zones, instanceType: spec.instanceType,
                 market: spec.fallsBack(from: input.fullZones) ? nil : spec.market, input: input, occupied: members.map(\.entry.zone))
-            try addMissing(besides: members, entries: entries, spec: spec, input: input, scope: scope, names: &names, ranges: &ranges)
+            try addMissing(besides: members, among: all, spec: spec, input: input, scope: scope, names: &names, ranges: &ranges)
             outdated = Self.outdatedMachines(in: members, spec: spec, input: input)
             if case .roll(let selection) = scope, deferral == nil {
                 try roll(&members, selection: selection, spec: spec, input: input, names: &names, ranges: &ranges)
@@ -104,6 +107,7 @@ struct PoolChanges: Equatable {
     private mutating func removeSurplus(
         from members: inout [Member], formerCount: Int, spec: PoolSpec?, input: PlanningInput, scope: ChangeScope, ranges: inout PodRanges
     ) {
+        guard members.count > count || spec?.scales == true else { return }
         let names = Set(members.map(\.entry.name))
         let replaced: [String] = members.compactMap(\.entry.replaces).filter { names.contains($0) }
         // If the surplus only comes from a rolling update, keep unreachable hosts that have no replacement, because they can't be released.
@@ -150,15 +154,15 @@ struct PoolChanges: Equatable {
         members.removeAll { input.isSuperseded($0.entry, by: spec?.instanceTypes) }
     }
 
-    /// - Parameter entries: All of the pool's machines, including those that are lost or leaving.
+    /// - Parameter all: All of the pool's machines, including those that are lost or leaving.
     private mutating func addMissing(
-        besides members: [Member], entries: [MachineEntry], spec: PoolSpec, input: PlanningInput, scope: ChangeScope,
+        besides members: [Member], among all: [Member], spec: PoolSpec, input: PlanningInput, scope: ChangeScope,
         names: inout MachineAllocator, ranges: inout PodRanges
     ) throws {
         let lacking = max(0, count - members.count)
         // In an autoscaled pool, a new machine increases the size unless it replaces a lost one, from any zone, that has no replacement
         // yet.
-        let followed: Set<String> = spec.scales ? Set(entries.compactMap { $0.design.replaces }) : []
+        let followed: Set<String> = spec.scales ? Set(all.compactMap { $0.entry.design.replaces }) : []
         let vacant: [DesiredMachine] = lost.reversed().map(\.entry.design).filter { (design: DesiredMachine) -> Bool in
             !followed.contains(design.name) && !input.unreplaced.contains(design.name)
         }
@@ -172,12 +176,13 @@ struct PoolChanges: Equatable {
         let listed = PoolHosts(pool, of: input.desired.spec)
         let going: [DesiredMachine] = spec.scales ? leaving.map(\.entry.design) : []
         var unlisted: [String] = going.filter { listed?.lists($0) == false && !followed.contains($0.name) }.map(\.name)
+        let heldVersion = input.state.heldVersion
         for index in 0..<min(names.room, scope == .repair ? min(lost.count, lacking) : lacking) {
             var design = try names.next(ranges: &ranges)
             design.replaces = replaceable[spec.scales ? "" : design.zone]?.popLast()?.name
             // The first new machines fill the existing vacancies.
             if design.replaces == nil, lacking - index <= unlisted.count { design.replaces = unlisted.popLast() }
-            design.version = input.state.heldVersion
+            design.version = heldVersion
             added.append(design)
         }
     }
@@ -312,6 +317,7 @@ struct PoolChanges: Equatable {
     /// to the newest, or the oldest when all are rolled. A machine with a local volume comes last, or last within its rank in a rolling
     /// update, which replaces it anyway.
     private static func surplus(of members: [Member], count: Int, scope: ChangeScope) -> [Member] {
+        guard members.count > count else { return [] }
         let isOfAll = if case .roll(.upTo) = scope { true } else { false }
         let isRoll = if case .roll = scope { true } else { false }
         func rank(_ member: Member, inZoneOf size: Int) -> (Int, Int, Int, Int, Int, Int) {
@@ -338,27 +344,28 @@ struct PoolChanges: Equatable {
 }
 
 /// A machine of a pool, with the facts that decide what happens to it.
-private struct Member {
-    var entry: MachineEntry
-    var situation: MachineSituation
+private final class Member {
+    let entry: MachineEntry
+    let situation: MachineSituation
     /// The field in which the machine differs from its pool's spec.
-    var outdated: Reason?
+    let outdated: Reason?
     /// Whether the machine exists, as opposed to only its intent.
     var isCreated: Bool { entry.providerID != nil || situation.record != nil }
     /// Whether the node accepts new pods. Removing one that doesn't costs no capacity.
-    var serves: Bool
+    let serves: Bool
     /// Whether the node will accept pods if it is kept.
-    var isHealthy: Bool
+    let isHealthy: Bool
     /// Whether the machine is broken, even if its node still accepts pods. An unreachable host doesn't count, because it can't be released.
     var isFailing: Bool { situation.isBroken && !situation.isSilentHost }
     /// The number of pods that a drain would move.
-    var pods: Int
+    let pods: Int
     /// Whether a persistent volume is on the machine's disk.
-    var hasVolume: Bool
+    let hasVolume: Bool
 
     init(_ entry: MachineEntry, spec: PoolSpec?, input: PlanningInput) {
         self.entry = entry
-        situation = MachineSituation(entry.design, input: input)
+        let situation = MachineSituation(entry.design, input: input)
+        self.situation = situation
         serves = situation.takesPods && !situation.lacksKubelet
         isHealthy = situation.willTakePods
         pods = input.seen.pods[entry.name]?.count { DrainVerdict($0, options: DrainOptions()) != .leave } ?? 0

@@ -70,7 +70,7 @@ extension NodeRenderer {
         return values
     }
 
-    private var kubeletCommand: CommandText {
+    var kubeletCommand: CommandText {
         var command = CommandText("\(NodePaths.binaries)/kubelet")
         command.flag("cert-dir", NodePaths.kubeletPKI)
         // These values depend on the machine, and flags override the configuration file. Later releases use a drop-in instead.

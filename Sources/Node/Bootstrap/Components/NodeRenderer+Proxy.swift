@@ -2,9 +2,16 @@ import ClusterModel
 import Templates
 
 extension NodeRenderer {
+    private static let proxyConfigurationPath = "\(NodePaths.kubernetes)/kube-proxy.yaml"
+
+    var proxyCommand: CommandText {
+        var command = CommandText("\(NodePaths.binaries)/kube-proxy")
+        command.flag("config", Self.proxyConfigurationPath)
+        return customized(command, as: .kubeProxy)
+    }
+
     mutating func addProxy() throws {
         let kubeconfig = "\(NodePaths.kubernetes)/kube-proxy.kubeconfig"
-        let configuration = "\(NodePaths.kubernetes)/kube-proxy.yaml"
         let certificate = "\(NodePaths.pki)/kube-proxy"
         let request = CertificateRequest(name: "kube-proxy", authority: .kubernetes, commonName: "system:kube-proxy", usages: [.client])
         guard input.network.runsKubeProxy else {
@@ -17,10 +24,9 @@ extension NodeRenderer {
             kubeconfig, server: "https://\(input.apiHost):\(NodePorts.api)", certificate: certificate + ".crt", key: certificate + ".key",
             part: .pool, effect: .restart([.proxy]))
         addConfiguration(
-            configuration, try YAMLText.text(proxyConfiguration(kubeconfig: kubeconfig)), part: .machine, effect: .restart([.proxy]))
-        var command = CommandText("\(NodePaths.binaries)/kube-proxy")
-        command.flag("config", configuration)
-        command = customized(command, as: .kubeProxy)
+            Self.proxyConfigurationPath, try YAMLText.text(proxyConfiguration(kubeconfig: kubeconfig)), part: .machine,
+            effect: .restart([.proxy]))
+        let command = proxyCommand
         commands.append(command)
         addUnit(.proxy, part: .pool, try unitText(NodeTemplates.proxyUnit, values: ["command": command.text]))
     }

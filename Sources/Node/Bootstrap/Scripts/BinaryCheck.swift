@@ -10,7 +10,7 @@ public enum BinaryCheck {
     /// - Parameter staged: the binaries that are at their `stagedPath`. They are removed if the check fails.
     public static func script(for input: NodeContentInput, staged: [NodeBinary]) throws -> HostScript {
         var renderer = try NodeRenderer(input)
-        try renderer.addComponents()
+        try renderer.addCommands()
         let binaries = NodeBinaries(for: input.role, input.version, companions: input.companions, ecr: false).all
         let checks = binaries.compactMap { binary -> [String]? in
             // Etcd is started through a script, so the binary isn't always the first word.

@@ -19,6 +19,8 @@ enum YAMLText {
         private let null: Yams.Tag, bool: Yams.Tag, int: Yams.Tag
         /// The implicit tag, used to check whether a string would resolve to another type.
         private let open: Yams.Tag
+        /// Every machine's files repeat the same quantities and durations.
+        private static let resolvesToString = Memo<String, Bool>(limit: 512)
 
         init() {
             // Constructors are used only for decoding.
@@ -47,7 +49,9 @@ enum YAMLText {
 
         /// Returns a string node, quoted if it would otherwise be read as a number, date or other type.
         private func scalar(_ text: String) -> Node {
-            let isText = Self.isDefinitelyString(text) || Resolver.default.resolveTag(of: Node(text, open)) == .str
+            let isText =
+                Self.isDefinitelyString(text)
+                || Self.resolvesToString.value(for: text) { Resolver.default.resolveTag(of: Node(text, open)) == .str }
             return Node(text, string, isText || text.contains("\n") ? .any : .singleQuoted)
         }
 
