@@ -100,7 +100,8 @@ import Testing
     @Test func bastionCanBeRolledByName() async throws {
         try await withCluster { harness in
             let options = RollCluster.Options(selection: .pool("bastion"))
-            #expect(try await RollCluster(harness.context)("demo", options: options, yes: true) { _ in }.plan.isEmpty, "it is up to date")
+            let wholePool = try await RollCluster(harness.context)("demo", options: options, yes: true) { _ in }
+            #expect(wholePool.plan.isEmpty, "it is up to date")
             let one = RollCluster.Options(selection: .machine(Self.bastion))
             _ = try await RollCluster(harness.context)("demo", options: one, yes: true) { _ in }
             #expect(try await harness.state().machines.keys.filter { $0.contains("bastion") } == ["demo-bastion-a-2"])

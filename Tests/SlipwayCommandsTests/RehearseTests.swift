@@ -56,7 +56,8 @@ import Testing
             #expect((10...16).contains(wide.concurrency["machine"] ?? 0) && narrow.concurrency["machine"] == 1)
             #expect(narrow.duration > wide.duration * 2)
             let copies = wide.steps.filter { $0.action == .installBinaries && $0.address.name.contains("nodes") }.map(\.duration)
-            #expect(copies.reduce(0, +) / 9 > 6.5, "a worker's two binaries of about 3.6 s each share one connection")
+            let copyTime: Double = copies.reduce(0, +)
+            #expect(copyTime / 9 > 6.5, "a worker's two binaries of about 3.6 s each share one connection")
             for rehearsal in [wide, narrow] {
                 let ends = Dictionary(uniqueKeysWithValues: rehearsal.steps.map { ($0.id, $0) })
                 let path = try rehearsal.criticalPath.map { try #require(ends[$0]) }
