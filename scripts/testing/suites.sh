@@ -5,8 +5,8 @@
 # shellcheck disable=SC2034 # the scripts that source this use the lists
 
 # Suites on machines, each a process. The longest come first, so that the last ones end together.
-readonly stories=(EndToEndTests HighAvailabilityTests AWSClusterTests HostsClusterTests RecoveryTests RollingControlPlaneTests
-  HealthCheckTests UpgradeTests RollingFailureTests others benchmarks)
+readonly stories=(EndToEndTests HighAvailabilityTests RecoveryTests AWSClusterTests HostsClusterTests HealthCheckTests UpgradeTests others
+  benchmarks)
 # How many of them run at a time: machines wait a third of the time.
 readonly lanes=2
 
@@ -26,8 +26,8 @@ long_stories="EndToEndTests[.]($(IFS='|' && echo "${long_suites[*]}"))/|$long_te
 declare -rA archives=([AutoscalerTests]=SLIPWAY_TEST_AUTOSCALER [AWSAddonTests]='SLIPWAY_TEST_POD_IDENTITY SLIPWAY_TEST_LB_CONTROLLER')
 readonly long_units='thirtyDaysOfFaultsEndHealthy|tenThousandRoundsLeakNothing|ReportBrowserTests'
 # Stories and unit tests that try more with --long.
-readonly longer_suites=(AWSClusterTests HostsClusterTests HealthCheckTests RollingFailureTests RecoveryTests)
-readonly longer_tests='apiAddressFailsOver|noRequestFailsDuringRoll|concurrentlyCreatedClustersAreIsolated'
+readonly longer_suites=(AWSClusterTests HostsClusterTests HealthCheckTests RecoveryTests)
+readonly longer_tests='apiAddressFailsOver|controlPlaneShrinksFromThreeToOne|noRequestFailsDuringRoll|concurrentlyCreatedClustersAreIsolated'
 readonly longer_units='RotateTests|IssuerSwitchTests|OperationsTests[.]KeeperTests|ScalingTests|KeeperRulesTests|ReportBrowserTests|twoHundredWorkersFitAScreen|RootCauseTests|FailedAddonTests|NarrowCommandTests|WorkerPropertyTests|HostPropertyTests|TornWriteTests|S3SessionTests|CertificateLifetimeTests|OperationsTests[.]ClockTests|KeeperPolicyTests|unavailableBinaryBlocksCreate|interruptedPlanResumes|rollResumesAfterFailureAtAnyChange|createResumesAfterFailureAtAnyChange|OperationsTests[.]TrustTests|RollScheduleTests|NodeDigestsTests|SpecPropertyTests|SpecFuzzTests|ConversionTests'
 # Tests in which the code has a limit of true seconds. They do not run among the unit tests, which get only what others leave of the processors.
 readonly timed_tests='SSHTests|AWSServerTests|SharedStoreTests|MisbehavingServerTests|SignOnRenewalTests|timeoutStopsTheCommand|slowResponsesTimeOut|worksAgainAfterATimeout|stalledHandshakeTimesOut|HealthTests/timeoutIsUnreachable|tooSlowDownloadIsRetried|persistentlySlowServerIsAbandoned|stalledDownloadIsRetried'
