@@ -115,7 +115,8 @@ import Yams
         let harmless = """
             admission-control-config-file audit-log-maxage audit-log-maxbackup audit-log-maxsize audit-policy-file \
             cipher-suites enable-admission-plugins feature-gates kube-api-burst kube-api-qps log-outputs logger profiling request-timeout \
-            service-account-extend-token-expiration service-account-lookup terminated-pod-gc-threshold tls-cipher-suites tls-min-version
+            service-account-extend-token-expiration service-account-lookup terminated-pod-gc-threshold tls-cert-file tls-cipher-suites \
+            tls-min-version tls-private-key-file
             """
         #expect(open.sorted().joined(separator: " ") == harmless)
     }

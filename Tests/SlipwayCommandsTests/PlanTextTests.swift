@@ -207,7 +207,8 @@ import Testing
         let plan = Plan(intent: .update, cluster: Fixtures.state.identity, steps: [step])
         let page = Page(width: 200, color: false)
         for text in [PlanText(plan: plan, page: page).text, PlanOutline(plan: plan, page: page).text] {
-            #expect(text.contains("  ~  network") && text.contains("the tunnel is down") && text.contains("1 step: 1 to change"), "\(text)")
+            #expect(
+                text.contains("  ~  network") && text.contains("broken on 192.0.2.1") && text.contains("1 step: 1 to change"), "\(text)")
         }
     }
 
