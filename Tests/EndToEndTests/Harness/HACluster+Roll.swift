@@ -39,7 +39,7 @@ extension HACluster {
                     try await delayRoute(program, besides: known, by: Self.routeDelay) {
                         try await requireAvailable(Traffic.replicas)
                     }
-                    return try await releaseDrains(of: Array(old.prefix(2)), in: program, poolSize: count)
+                    return try await releaseDrains(of: old, in: program)
                 }
                 try await program.reach(Moment("a drain begins") { $0.kind == .stepStarted && $0.action == .drainNode })
                 let kills = "for pid in $(pidof traffic); do kill -9 $pid; done"
@@ -81,17 +81,23 @@ extension HACluster {
             Self.name, "patch", "poddisruptionbudget", "web", "--type=merge", "-p", #"{"spec":{"minAvailable":\#(pods)}}"#)
     }
 
-    /// Waits until these nodes are both being drained, and then lets them compete for a budget of one pod. Until then, the budget must
-    /// allow no eviction, because the first drain would usually end before the second machine has joined.
-    private func releaseDrains(of nodes: [String], in program: RunningProgram, poolSize: Int) async throws {
-        for node in nodes { try await program.reach(Moment("\(node) is drained", .stepStarted, "node/\(node)", "drain-node")) }
+    /// Waits until two nodes are being drained, and then lets them compete for a budget of one pod. Until then, the budget must allow no
+    /// eviction, because the first drain would usually end before the second machine has joined.
+    private func releaseDrains(of nodes: [String], in program: RunningProgram) async throws {
+        var undrained = nodes
+        for _ in 0..<2 {
+            let drains = undrained.map { Moment("\($0) is drained", .stepStarted, "node/\($0)", "drain-node") }
+            let reached = try await program.reach(drains)
+            undrained.removeAll { reached.title == "\($0) is drained" }
+        }
         let lines = try await store.kubectl(
             Self.name, "get", "nodes", "-l", "slipway.dev/pool=nodes", "-o",
             #"jsonpath={range .items[*]}{.metadata.name} {.spec.unschedulable}{"\n"}{end}"#
         ).split(separator: "\n")
         let cordoned: [String] = lines.filter { $0.hasSuffix(" true") }.map { String($0.dropLast(" true".count)) }
         try await requireAvailable(Traffic.replicas - 1)
-        try check(cordoned == nodes && lines.count == poolSize + 2, "two workers are not replaced at once: \(lines)")
+        let drained: [String] = nodes.filter { !undrained.contains($0) }
+        try check(cordoned == drained && lines.count == nodes.count + 2, "two workers are not replaced at once: \(lines)")
     }
 
     /// Checks that a pod stays pending if it requests more memory than any node has.

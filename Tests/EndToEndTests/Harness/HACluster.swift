@@ -1,12 +1,12 @@
 import Foundation
 import Synchronization
-import TestSupport
 
 /// The cluster for the high availability tests.
 struct HACluster: Sendable {
     static let name = HighAvailabilityTests.name
-    /// The machines of the pool `nodes` once a test has added the last of them.
-    static let workers = ["ha-nodes-a-1", "ha-nodes-b-2"] + (TestDepth.isLong ? ["ha-nodes-c-3"] : [])
+    /// The machines of the pool `nodes` once a test has added the last of them. Two are drained at once only if a third keeps the
+    /// application up.
+    static let workers = ["ha-nodes-a-1", "ha-nodes-b-2", "ha-nodes-c-3"]
 
     let store: Store
     var machines: [Store.Machine]
