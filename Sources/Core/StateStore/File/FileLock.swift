@@ -11,10 +11,13 @@ final class FileLock: Sendable {
     private static let reserve: UInt64 = 256 << 10
 
     let owner: LockInfo
+    /// The contents of the owner file while it names this lock's owner.
+    let ownerBytes: [UInt8]
     private let file: Descriptor
 
-    private init(owner: LockInfo, file: Descriptor) {
+    private init(owner: LockInfo, file: Descriptor) throws {
         self.owner = owner
+        ownerBytes = try StateCoding.encode(owner) + [UInt8(ascii: "\n")]
         self.file = file
     }
 
@@ -26,7 +29,7 @@ final class FileLock: Sendable {
             guard let file = try files.open(folder.lock, O_RDWR | O_CREAT) else { continue }
             guard try files.tryLock(file) else { return nil }
             guard try files.isCurrent(file) else { continue }
-            let lock = FileLock(owner: owner, file: file)
+            let lock = try FileLock(owner: owner, file: file)
             if let free = files.freeBytes(folder.path), free < Self.reserve { ftruncate(file.number, 0) }
             try lock.writeOwner(folder, files)
             return lock
@@ -37,12 +40,12 @@ final class FileLock: Sendable {
     /// Writes the owner file. The lock is valid without it, as on a full disk, but a previous owner's file is then removed so that it isn't
     /// mistaken for the current one.
     private func writeOwner(_ folder: ClusterFolder, _ files: FileSystem) throws {
-        let note = try StateCoding.encode(owner) + [UInt8(ascii: "\n")]
-        do { try files.replace(folder.owner, note) } catch { try files.remove(folder.owner) }
+        do { try files.replace(folder.owner, ownerBytes) } catch { try files.remove(folder.owner) }
     }
 
-    static func readOwner(_ folder: ClusterFolder, _ files: FileSystem) -> LockInfo? {
-        guard let bytes = try? files.read(folder.owner) else { return nil }
+    /// - Parameter ignored: Contents to return nil for, which saves decoding them.
+    static func readOwner(_ folder: ClusterFolder, _ files: FileSystem, unless ignored: [UInt8]? = nil) -> LockInfo? {
+        guard let bytes = try? files.read(folder.owner), bytes != ignored else { return nil }
         return try? StateCoding.decode(LockInfo.self, bytes)
     }
 

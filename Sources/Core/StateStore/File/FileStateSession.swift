@@ -22,8 +22,6 @@ public actor FileStateSession: StateSession, JournalingSession {
     var foldedSequence = 0
     var documentSize = 0
     var failure: SlipwayError?
-    /// The contents of the owner file when it last named this session. Comparing them saves decoding it before every write.
-    private var ownerBytes: [UInt8]?
     /// The number of journal syncs.
     public private(set) var syncs = 0
 
@@ -246,12 +244,7 @@ public actor FileStateSession: StateSession, JournalingSession {
     /// Checks the owner file for a new holder. Network file systems can lose a lock silently, for example when their server restarts.
     /// - Throws: `.failed` if another process holds the lock. Nothing may be written after that.
     func checkLock() throws {
-        guard let bytes = try? files.read(folder.owner), bytes != ownerBytes, let holder = try? StateCoding.decode(LockInfo.self, bytes)
-        else { return }
-        guard holder.id != owner.id else {
-            ownerBytes = bytes
-            return
-        }
+        guard let holder = FileLock.readOwner(folder, files, unless: lock.ownerBytes), holder.id != owner.id else { return }
         throw SlipwayError(
             .failed, at: Address(.state, cluster), doing: "writing the state",
             cause: "the lock is held by \(holder) now: the file system of \(folder.path) lost this run's lock",
