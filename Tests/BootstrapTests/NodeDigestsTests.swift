@@ -34,7 +34,7 @@ import Testing
         }
     }
 
-    @Test func poolDigestsMatchFullRenderAndOmitOtherMachines() throws {
+    @Test func digestsOfManyMachinesMatchFullRenderAndFailSeparately() throws {
         let spec = Fixtures.cluster(zones: ["local-a", "local-b", "local-c"]).spec
         func machine(_ ordinal: Int, zone: String, name: String? = nil) -> DesiredMachine {
             DesiredMachine(
@@ -42,17 +42,21 @@ import Testing
                 instanceType: "local.small", podCIDR: Fixtures.cidr("10.244.\(ordinal).0/24"))
         }
         func input(_ machine: DesiredMachine) throws -> NodeContentInput {
-            try NodeContentInput(
+            guard machine.name != "broken" else { throw CancellationError() }
+            return try NodeContentInput(
                 cluster: ClusterIdentity(name: "demo", uid: "0011aabb"), spec: spec, machine: machine, secretsVersion: "one")
         }
         // Each of the two zones needs a second batch.
         let pooled: [DesiredMachine] = (1...70).map { machine($0, zone: $0.isMultiple(of: 2) ? "local-a" : "local-b") }
-        let others = [machine(71, zone: "local-c"), machine(72, zone: "local-a", name: "1e5")]
-        let digests = NodeDigests().poolDigests(of: pooled + others, input: input)
-        #expect(Set(digests.prefix(70).compactMap(\.self)).count == 70)
-        #expect(Array(digests.dropFirst(70)) == [nil, nil])
-        for index in [0, 1, 63, 64, 69] {
-            let expected = try NodeContent.specDigest(of: input(pooled[index]))
+        let others = [
+            machine(71, zone: "local-c"), machine(72, zone: "local-a", name: "broken"), machine(73, zone: "local-a", name: "1e5"),
+        ]
+        let machines = pooled + others
+        let digests: [String?] = NodeDigests().specDigests(of: machines, input: input).map { try? $0.get() }
+        #expect(Set(digests).count == 73)
+        #expect(digests[71] == nil)
+        for index in [0, 1, 63, 64, 69, 70, 72] {
+            let expected = try NodeContent.specDigest(of: input(machines[index]))
             #expect(digests[index] == expected)
         }
     }

@@ -22,7 +22,7 @@ struct ModelCluster {
     }
 
     static let content = DesiredContent(
-        specDigest: { "digest-of-\($0.name)" },
+        specDigests: { machines in machines.map { .success("digest-of-\($0.name)") } },
         node: { design in DesiredNode(podCIDR: design.podCIDR, labels: ["slipway.dev/pool": design.pool], taints: []) },
         manifestsDigest: "manifests", recoveryDigest: "kit")
 

@@ -50,22 +50,29 @@ extension Converge {
                 reason: Reason("status", old: "stopped", new: "running")))
     }
 
-    mutating func planContent(_ machine: MachineSituation) throws {
-        let name = machine.design.name
-        guard !changedInPlace.contains(name), let delivered = try deliver(machine, after: prepared[name] ?? prerequisites) else { return }
-        prepared[name] = delivered
+    mutating func planContent(_ machine: MachineSituation) throws { try planContent([machine]) }
+
+    mutating func deliver(_ machine: MachineSituation, after: [String]) throws -> [String]? {
+        try deliver(machine, digest: specDigest(of: machine), after: after)
+    }
+
+    mutating func planContent(_ machines: [MachineSituation]) throws {
+        let machines = machines.filter { !changedInPlace.contains($0.design.name) }
+        for (machine, digest) in zip(machines, input.content.specDigests(machines.map(\.design))) {
+            let name = machine.design.name
+            if let delivered = try deliver(machine, digest: digest.get(), after: prepared[name] ?? prerequisites) {
+                prepared[name] = delivered
+            }
+        }
     }
 
     /// Updates the active members one at a time, each after the previous one is healthy, so that a bad change doesn't spread.
     /// Nodes that need repair or are joining go first.
     mutating func planActiveMembers() throws {
         var turn = membership + controlPlane.filter { !isActiveMember($0) }.flatMap { prepared[$0.design.name] ?? [] }
-        for machine in controlPlane where isActiveMember(machine) {
-            let name = machine.design.name
-            guard !changedInPlace.contains(name), let delivered = try deliver(machine, after: prepared[name] ?? prerequisites, turn: turn)
-            else {
-                continue
-            }
+        for machine in controlPlane where isActiveMember(machine) && !changedInPlace.contains(machine.design.name) {
+            let (name, digest) = (machine.design.name, try input.content.specDigest(machine.design))
+            guard let delivered = try deliver(machine, digest: digest, after: prepared[name] ?? prerequisites, turn: turn) else { continue }
             prepared[name] = delivered
             turn = delivered
         }
@@ -79,10 +86,9 @@ extension Converge {
 
     /// Adds steps for binaries, files and certificates that differ. Returns nil if none do.
     /// - Parameter turn: The steps that must finish before anything restarts on this machine.
-    mutating func deliver(_ machine: MachineSituation, after: [String], turn: [String] = []) throws -> [String]? {
+    mutating func deliver(_ machine: MachineSituation, digest: String, after: [String], turn: [String] = []) throws -> [String]? {
         let name = machine.design.name
         let host = Address(.host, name)
-        let digest = try specDigest(of: machine)
         let facts = machine.facts
         let version = machine.design.version ?? version
         let companions = try companionBinaries(for: machine.design.role, version)

@@ -26,14 +26,13 @@ extension DesiredContent {
         }
         let region = spec.cloud.place.region
         self.init(
-            specDigest: { try digests.specDigest(of: input($0)) },
+            specDigests: { digests.specDigests(of: $0, input: input) },
             node: { DesiredNodes.node(for: $0, of: spec, version: version, region: region) },
             manifestsDigest: ClusterManifests.digest(cluster: cluster, version: version),
             addons: try Self.addons(of: desired, for: held, apiHost: state.network?.apiAddress),
             nextAddons: try held.map { _ in try Self.addons(of: desired, for: nil, apiHost: state.network?.apiAddress) },
             recoveryDigest: RecoveryBundle.digest(
                 cluster: cluster, desired: desired, secretsVersion: secretsVersion ?? "not made yet"))
-        poolDigests = { digests.poolDigests(of: $0, input: input) }
     }
 
     private static func addons(of desired: Cluster, for version: KubernetesVersion?, apiHost: String?) throws -> [DesiredAddon] {

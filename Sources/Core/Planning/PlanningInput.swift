@@ -105,9 +105,8 @@ extension Cluster {
 
 /// The desired content of the machines and the cluster, as digests and desired nodes. Computed by `Bootstrap`.
 public struct DesiredContent: Sendable {
-    public var specDigest: @Sendable (DesiredMachine) throws -> String
-    /// Returns the same digests as `specDigest` much faster, but only for machines in large pools. The others are nil.
-    var poolDigests: @Sendable ([DesiredMachine]) -> [String?] = { [String?](repeating: nil, count: $0.count) }
+    /// Returns the digest of each machine's content, in the same order. One call is much faster than a call for each machine.
+    public var specDigests: @Sendable ([DesiredMachine]) -> [Result<String, any Error>]
     public var node: @Sendable (DesiredMachine) -> DesiredNode
     public var manifestsDigest: String
     /// The add-ons for the control plane's oldest release, because newer add-ons may need APIs that it doesn't serve.
@@ -119,16 +118,21 @@ public struct DesiredContent: Sendable {
     public var issuer = IssuerFacts()
 
     public init(
-        specDigest: @escaping @Sendable (DesiredMachine) throws -> String, node: @escaping @Sendable (DesiredMachine) -> DesiredNode,
+        specDigests: @escaping @Sendable ([DesiredMachine]) -> [Result<String, any Error>],
+        node: @escaping @Sendable (DesiredMachine) -> DesiredNode,
         manifestsDigest: String, addons: [DesiredAddon] = [], nextAddons: [DesiredAddon]? = nil, recoveryDigest: String
     ) {
-        self.specDigest = specDigest
+        self.specDigests = specDigests
         self.node = node
         self.manifestsDigest = manifestsDigest
         self.addons = addons
         self.nextAddons = nextAddons
         self.recoveryDigest = recoveryDigest
     }
+
+    public func specDigest(_ machine: DesiredMachine) throws -> String { try specDigests([machine])[0].get() }
+
+    func poolDigests(_ machines: [DesiredMachine]) -> [String?] { specDigests(machines).map { try? $0.get() } }
 }
 
 /// The desired state of an add-on.

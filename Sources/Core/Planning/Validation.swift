@@ -201,15 +201,14 @@ public enum Validation {
         func files() -> ValidationReport.Condition {
             var problems: [ValidationReport.Problem] = []
             let nodes = nodeEntries
-            let digests = content.poolDigests(nodes.map(\.design))
-            for (entry, known) in zip(nodes, digests) {
+            for (entry, wanted) in zip(nodes, content.specDigests(nodes.map(\.design))) {
                 let address = Address(.host, entry.name)
                 guard let facts = observation.hosts[entry.name]?.facts else {
                     problems.append(unseen(address, of: entry))
                     continue
                 }
                 problems += damage(facts, at: address)
-                if let digest = known ?? (try? content.specDigest(entry.design)), facts.specDigest != digest {
+                if case .success(let digest) = wanted, facts.specDigest != digest {
                     problems.append(
                         facts.specDigest == nil
                             ? problem(address, "its content was not delivered yet", update)

@@ -50,12 +50,13 @@ public final class NodeDigests: Sendable {
         return digest
     }
 
-    /// Returns the digests of the machines in large pools, in the order of `machines`. For the others it returns nil, and
-    /// `specDigest(of:)` then has the digest or the error.
+    /// Returns each machine's digest or error, in the order of `machines`.
     ///
-    /// A machine's name comes early in its text, so each one takes hashing tens of kilobytes. All cores share that work.
+    /// A machine's name comes early in its text, so each one takes hashing tens of kilobytes. All cores share a large pool's work.
     /// - Parameter input: Returns a machine's input, which must not depend on its ordinal or on the machine that it replaces.
-    public func poolDigests(of machines: [DesiredMachine], input: (DesiredMachine) throws -> NodeContentInput) -> [String?] {
+    public func specDigests(
+        of machines: [DesiredMachine], input: (DesiredMachine) throws -> NodeContentInput
+    ) -> [Result<String, any Error>] {
         var groups: [DesiredMachine: [Int]] = [:]
         for (index, machine) in machines.enumerated() where Self.fitsPattern(machine.name, machine.podCIDR) {
             var shared = machine
@@ -73,7 +74,8 @@ public final class NodeDigests: Sendable {
                 }
             }
         }
-        return digests.withLock { $0 }
+        let pooled = digests.withLock { $0 }
+        return machines.indices.map { index in Result { try pooled[index] ?? specDigest(of: input(machines[index])) } }
     }
 
     private static func poolKey(of input: NodeContentInput) -> NodeContentInput {

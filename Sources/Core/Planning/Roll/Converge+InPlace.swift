@@ -102,7 +102,7 @@ extension Converge {
             before += route
         }
         let delivered =
-            try deliver(MachineSituation(design, input: input), after: before)
+            try deliver(MachineSituation(design, input: input), digest: input.content.specDigest(design), after: before)
             ?? [builder.add(Address(.host, name), .machine(.connect), after: before, reason: Reason("login", new: "verified"))]
         let all = (isControlPlane ? NodeService.controlPlane : []) + input.desired.spec.network.nodeServices
         let active = builder.add(
