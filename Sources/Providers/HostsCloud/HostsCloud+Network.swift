@@ -14,7 +14,11 @@ extension HostsCloud {
     /// Publishes the peer table. Claims have already added the machines, so the first route delivers all routes with one call per host.
     public func setRoute(_ cluster: ClusterIdentity, podCIDR: IPv4CIDR, machine: String) async throws {
         // Each claim that ends later sends a new table to every host, so wait up to a second for those in progress.
-        for _ in 0..<50 where runningClaims > 0 { try await Task.sleep(for: .milliseconds(20)) }
+        if runningClaims > 0 {
+            let wait = Task { try await Task.sleep(for: .seconds(1)) }
+            routeWaits.append(wait)
+            _ = await wait.result
+        }
         if unrouted.remove(machine) != nil { isPublished = false }
         try await publish(cluster)
         guard let member = members[machine] else { return }

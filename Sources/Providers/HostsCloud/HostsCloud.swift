@@ -29,7 +29,11 @@ public actor HostsCloud: CloudWithDefaults {
     /// The machines that were claimed in this run.
     var newMembers: Set<String> = []
     /// The number of claims in progress.
-    var runningClaims = 0
+    var runningClaims = 0 {
+        didSet { while runningClaims == 0, let wait = routeWaits.popLast() { wait.cancel() } }
+    }
+    /// The timers of the routes that wait for those claims. The last claim cancels them.
+    var routeWaits: [Task<Void, any Error>] = []
     /// The workers whose latest survey reported the control plane's role, before `HostTrust` corrected it.
     var impostors: Set<IPv4Address> = []
     /// The warnings that were already printed.
