@@ -58,16 +58,12 @@ extension MachineEntry {
     /// - Parameter record: The cloud's machine with this name, if any.
     func isLost(seen record: MachineRecord?) -> Bool { self.providerID != nil && (record == nil || record?.status == .terminated) }
 
-    /// Returns the words for the machine's loss. An existing host has no cloud that could lose it.
-    /// - Parameter inCloud: The words for a machine that a cloud provided.
-    public func loss(inCloud: String) -> String { self.host == nil ? inCloud : "its host is gone or was wiped" }
+    /// The words for a machine that its provider doesn't list. An existing host has no cloud that could lose it.
+    public var absence: String { self.host == nil ? "the cloud does not have it" : "its host is gone or was wiped" }
 }
 
 extension ClusterState {
-    /// The words that introduce a list of lost machines.
-    public var lossHeading: String {
-        desired.spec.cloud.provider.traits.usesExistingHosts ? "lost with their hosts" : "gone from the cloud"
-    }
+    var lossHeading: String { "these machines are lost" }
 }
 
 extension [MachineRecord] {

@@ -145,7 +145,7 @@ public enum Validation {
                 switch statuses[entry.name] {
                 case .running?: break
                 case let status?: problems.append(problem(address, "the machine is \(status.rawValue)", revive(entry)))
-                case nil: problems.append(problem(address, entry.loss(inCloud: "the cloud does not have it"), update))
+                case nil: problems.append(problem(address, entry.absence, update))
                 }
             }
             for machine in observation.cloud.machines where state.machines[machine.name] == nil && machine.status != .terminated {

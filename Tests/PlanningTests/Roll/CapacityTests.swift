@@ -115,7 +115,7 @@ import Testing
         let changes: Set<Action.Name> = [.createMachine, .deleteMachine, .deleteNode, .deleteRoute, .removeAddon, .drainNode]
         #expect(!plan.steps.contains { changes.contains($0.action.name) }, "\(plan.steps.map(\.id))")
         #expect(!plan.steps.contains { $0.id == "node/demo-nodes-a-1#admit-node" }, "the node's pool is no longer in the spec")
-        #expect(plan.warnings.contains { $0.contains("gone from the cloud: demo-nodes-a-2") })
+        #expect(plan.warnings.contains { $0.contains("these machines are lost: demo-nodes-a-2") })
     }
 
     // MARK: Volumes

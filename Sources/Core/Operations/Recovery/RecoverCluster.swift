@@ -159,9 +159,7 @@ public struct RecoverCluster: Sendable {
         if !taken.isEmpty { text += ", \(taken) from its control plane" }
         if !isBundleNewer { text += ", the spec as \(given == nil ? "it was stored" : "given")" }
         if isSpecLost { text += "; a newer spec was applied and is lost, so check the next plan before you apply it" }
-        if !rebuilt.lost.isEmpty {
-            text += "; \(rebuilt.state.lossHeading), and to be replaced by update: \(rebuilt.lost.joined(separator: ", "))"
-        }
+        if !rebuilt.lost.isEmpty { text += "; lost, and to be replaced by update: \(rebuilt.lost.joined(separator: ", "))" }
         let rotation = secrets.rotation == nil ? nil : "a key rotation was under way: slipway rotate cluster \(name) --yes finishes it"
         await say([text] + rebuilt.warnings + [warning, rotation].compactMap(\.self), log: session)
         // These lines stay out of the run log, because scripts and files may hold credentials.

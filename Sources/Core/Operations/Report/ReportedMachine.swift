@@ -28,7 +28,7 @@ extension ReportedMachine {
             let status = records[entry.name]?.first?.status
             var causes = problems[entry.name] ?? []
             if causes.isEmpty, observation != nil, status != .running, status != .stopped {
-                causes = [status.map { "the machine is \($0.rawValue)" } ?? entry.loss(inCloud: "the cloud does not have it")]
+                causes = [status.map { "the machine is \($0.rawValue)" } ?? entry.absence]
             }
             // Without the API, having no problem doesn't prove that a node works.
             let wasChecked = validation != nil && (!entry.isNode || nodes.contains(entry.name))
