@@ -112,7 +112,8 @@ extension Converge {
                     host, .machine(.installBinaries(version: version)), after: [connected] + uploads(before: machine),
                     reason: facts?.binaries == version
                         ? Reason(binaries: facts?.companions ?? [], changingTo: companions)
-                        : Reason("kubernetesVersion", old: unseen ? "not known" : facts?.binaries.map { "\($0)" }, new: "\(version)")))
+                        : Reason(
+                            "kubernetesVersion", old: unseen ? Reason.unknownValue : facts?.binaries.map { "\($0)" }, new: "\(version)")))
         }
         if differs || !damaged.isEmpty || renewal != nil {
             let reruns = !damaged.isEmpty && NodeSettings(of: machine.design, in: spec).rerunsSetupScript(after: damaged)
@@ -121,9 +122,9 @@ extension Converge {
                 damaged.isEmpty
                 ? !differs && renewal != nil
                     ? renewal ?? Reason("certificates")
-                    : Reason("content", old: unseen ? "not known" : facts?.specDigest.map(short), new: short(digest))
+                    : Reason("content", old: unseen ? Reason.unknownValue : facts?.specDigest.map(short), new: short(digest))
                 : Reason(
-                    "content", old: "missing or changed on the machine: \(damaged.joined(separator: ", "))\(rerun)", new: short(digest))
+                    "content", old: "missing or \(Reason.damage): \(damaged.joined(separator: ", "))\(rerun)", new: short(digest))
             done.append(
                 builder.add(
                     host, .machine(.installContent(specDigest: digest)), after: (isNew ? [connected] : done) + turn,

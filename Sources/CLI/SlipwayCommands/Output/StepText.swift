@@ -1,5 +1,6 @@
 import Bootstrap
 import ClusterModel
+import Planning
 
 /// Describes plan steps for the user.
 enum StepText {
@@ -89,9 +90,9 @@ enum StepText {
             // A flag's value means nothing without its name.
             return Bool(old) == nil ? " (\(old))" : " (\(step.reason))"
         case .installBinaries, .installContent:
-            if old == StepText.unknownValue { return " (compared once the machine is reachable)" }
-            return old.contains("changed on the machine") ? " (\(old))" : " (\(step.reason))"
-        case .keepRecoveryKit: return old == StepText.unknownValue ? " (compared once the machine is reachable)" : nil
+            if old == Reason.unknownValue { return " (compared once the machine is reachable)" }
+            return step.reason.listsDamage ? " (\(old))" : " (\(step.reason))"
+        case .keepRecoveryKit: return old == Reason.unknownValue ? " (compared once the machine is reachable)" : nil
         case .ensureNetwork, .createMachine, .resizeMachine, .setRoute, .connect, .startServices, .stopServices, .applyManifests,
             .applyAddon,
             .admitNode, .cordonNode,
@@ -99,9 +100,6 @@ enum StepText {
             return " (\(step.reason))"
         }
     }
-
-    /// The old value that a plan records for a stopped or unreachable machine.
-    private static let unknownValue = "not known"
 
     private static func list(_ services: [NodeService]) -> String { services.map(\.rawValue).joined(separator: ", ") }
 
