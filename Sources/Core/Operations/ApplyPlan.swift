@@ -31,10 +31,7 @@ public struct ApplyPlan: Sendable {
             let wanted = try await context.identifyingMovedHosts(in: (spec ?? state.desired).resolved(as: state.desired), state: state)
             let desired = try await context.versioningSecretFiles(in: context.readingMirrorVersions(of: wanted, state: state))
             return try await ClusterSession.open(context, session, place: session.known().place(towards: desired)) { open in
-                // Without the check, the plan would take hosts that refuse the login for hosts that are down.
-                if open.cloud.provider.traits.usesExistingHosts, !state.machines.isEmpty {
-                    try await open.cloud.preflight(desired.sized(by: state))
-                }
+                try await open.preflight(desired, from: state, isRequired: false)
                 var file: PlanFile
                 switch scope {
                 case .update: file = try await planned(towards: desired, by: open, drain: drain)
