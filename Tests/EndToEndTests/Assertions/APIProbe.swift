@@ -15,19 +15,25 @@ struct APIProbe: Decodable, Sendable {
     static func during(
         _ cluster: String, on harness: Harness, in mock: AWSMock? = nil, timeout: Int = 1, _ body: () async throws -> Void
     ) async throws -> APIProbe {
-        try await during(cluster, on: harness, aws: mock, hosts: nil, timeout: timeout, body)
+        try await probe(cluster, on: harness, timeout: timeout, during: body) { arguments, meanwhile in
+            guard let mock else { return try await harness.run("python3", arguments, meanwhile: meanwhile) }
+            return try await mock.run("python3", arguments, meanwhile: meanwhile)
+        }
     }
 
     /// Probes a cluster on the mock hosts from their router while `body` runs.
     static func during(_ cluster: String, amongHosts mock: HostsMock, _ body: () async throws -> Void) async throws -> APIProbe {
-        try await during(cluster, on: mock.harness, aws: nil, hosts: mock, timeout: 1, body)
+        try await probe(cluster, on: mock.harness, timeout: 1, during: body) { arguments, meanwhile in
+            try await mock.run(at: .router, "python3", arguments, meanwhile: meanwhile)
+        }
     }
 
-    private static func during(
-        _ cluster: String, on harness: Harness, aws: AWSMock?, hosts: HostsMock?, timeout: Int, _ body: () async throws -> Void
+    private static func probe(
+        _ cluster: String, on harness: Harness, timeout: Int, during body: () async throws -> Void,
+        runPython: @escaping ([String], (RunningProgram) async throws -> Void) async throws -> ProgramResult
     ) async throws -> APIProbe {
         let stop = "\(harness.folder)/probe-\(UUID().uuidString)"
-        func meanwhile(_ probe: RunningProgram) async throws {
+        let result = try await runPython(["-c", script, cluster, stop, "\(timeout)"]) { probe in
             _ = try await until("the probe has its first answer") { probe.errors.contains("began") ? true : nil }
             do {
                 try await body()
@@ -36,15 +42,6 @@ struct APIProbe: Decodable, Sendable {
                 throw error
             }
             try Data().write(to: URL(filePath: stop))
-        }
-        let arguments = ["-c", script, cluster, stop, "\(timeout)"]
-        let result: ProgramResult
-        if let aws {
-            result = try await aws.run("python3", arguments) { try await meanwhile($0) }
-        } else if let hosts {
-            result = try await hosts.run(at: .router, "python3", arguments) { try await meanwhile($0) }
-        } else {
-            result = try await harness.run("python3", arguments) { try await meanwhile($0) }
         }
         let found = try result.expect(0).json(APIProbe.self)
         try check(found.answered > 0, "the probe got no answer")

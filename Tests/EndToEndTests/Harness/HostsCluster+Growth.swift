@@ -26,8 +26,7 @@ extension HostsCluster {
         let controlPlane = try await machines().filter { $0.role == "control-plane" }.sorted { $0.name < $1.name }
         let addresses = controlPlane.compactMap(\.address)
         try check(addresses == Host.controlPlane.map(\.address), "the control plane's machines are on \(addresses)")
-        let members = LocalControlPlane.members(in: try await mock.on(.cp3, HighAvailabilityTests.etcdctl("member list")))
-        try check(members == controlPlane.map(\.name), "etcd's members are \(members)")
+        try await LocalControlPlane.expectEtcdMembers(controlPlane.map(\.name)) { try await mock.on(.cp3, $0) }
         for address in addresses.dropFirst() {
             let word = try await kubectl("--server=https://\(address):6443", "get", "configmap", "treasure", "-o", "jsonpath={.data.word}")
             try check(word == "kept", "at \(address), the ConfigMap has: \(word)")

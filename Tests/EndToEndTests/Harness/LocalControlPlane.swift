@@ -49,9 +49,12 @@ struct LocalControlPlane: Sendable {
         try await expectNothingToDo()
     }
 
-    /// Returns the names in the output of `etcdctl member list`, in order.
-    static func members(in list: String) -> [String] {
-        list.split(separator: "\n").compactMap { line in line.split(separator: ", ").dropFirst(2).first.map(String.init) }.sorted()
+    /// Checks that etcd's members are exactly these machines, which must be in order.
+    /// - Parameter run: Runs a script on a control plane node.
+    static func expectEtcdMembers(_ names: [String], run: (String) async throws -> String) async throws {
+        let lines = try await run(HighAvailabilityTests.etcdctl("member list")).split(separator: "\n")
+        let members = lines.compactMap { line in line.split(separator: ", ").dropFirst(2).first.map(String.init) }.sorted()
+        try check(members == names, "etcd's members are \(members), and the machines are \(names)")
     }
 
     /// Checks that an object survives `change`, and that etcd's members are then the control plane's machines.
@@ -62,8 +65,7 @@ struct LocalControlPlane: Sendable {
         try await change()
         let names = try await store.machines(cluster).filter { $0.role == "control-plane" }.map(\.name).sorted()
         let first = try unwrap(names.first, "there is no control plane machine")
-        let members = Self.members(in: try await store.on(first, of: cluster, HighAvailabilityTests.etcdctl("member list")))
-        try check(members == names, "etcd's members are \(members), and the machines are \(names)")
+        try await Self.expectEtcdMembers(names) { try await store.on(first, of: cluster, $0) }
         let word = try await store.kubectl(cluster, "get", "configmap", object, "-o", "jsonpath={.data.word}")
         try check(word == "kept", "the ConfigMap has: \(word)")
         return names
