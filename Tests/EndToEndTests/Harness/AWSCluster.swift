@@ -91,12 +91,13 @@ struct AWSCluster: Sendable {
         }
     }
 
-    /// Adds a second pool for the clients, which must not be rolled. The roll's checks then prove that its node works.
+    /// Adds a second pool for the clients, which must not be rolled.
     func addPool() async throws {
         let path = "\(harness.folder)/aws.yaml"
         try Data(specification(type: "t3.medium").utf8).write(to: URL(filePath: path))
         try await store.slipway("replace", "-f", path).expect(0)
         try await store.slipway("update", "cluster", Self.name, "--yes").expect(0)
+        try await store.expectHealthy(Self.name, wait: "8m")
     }
 
     /// Rolls the pool to another instance type under continuous load.
