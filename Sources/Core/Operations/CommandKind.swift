@@ -107,8 +107,8 @@ enum CommandKind: Equatable {
     /// Whether the steps themselves were reviewed, so that they are never planned again.
     var hasFixedSteps: Bool { if case .apply = self { true } else { false } }
 
-    /// Whether every machine is replaced, whether or not it differs from the spec.
-    var rollsAll: Bool { self == .roll(.all) || self == .rotateMachines }
+    /// Whether every machine of the cluster, a pool or a role is replaced, whether or not it differs from the spec.
+    var rollsAll: Bool { if case .roll(let selection) = self { selection.isForced } else { self == .rotateMachines } }
 
     /// The command that accepts the flags which allow the loss of pods, or nil if this one accepts them itself.
     func commandAcceptingLosses(on cluster: String) -> String? {

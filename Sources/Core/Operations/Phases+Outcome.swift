@@ -109,13 +109,7 @@ extension Phases {
     private static func skipped(of selection: RollSelection, in state: ClusterState) -> [Gap] {
         state.requiredRolls.sorted { $0.key < $1.key }.compactMap { name, reason in
             guard let entry = state.machines[name] else { return nil }
-            let isSelected =
-                switch selection {
-                case .differing, .all, .upTo: true
-                case .pool(let pool): pool == entry.pool
-                case .machine(let machine): machine == name
-                }
-            return isSelected ? Gap(machine: name, cause: "was skipped (\(reason))", remedy: .roll) : nil
+            return selection.includes(entry) ? Gap(machine: name, cause: "was skipped (\(reason))", remedy: .roll) : nil
         }
     }
 

@@ -39,8 +39,9 @@ enum UpgradeRules {
     static func check(_ selection: RollSelection, _ input: PlanningInput) throws {
         let behind = input.state.machines.controlPlane.filter { $0.version != nil }.map(\.name).min()
         let isAboutWorkers =
-            switch selection {
-            case .differing, .all, .upTo: false
+            switch selection.group {
+            case .differing, .all, .every, .upTo: false
+            case .role(let role): role != .controlPlane
             case .pool(let name): name != MachineRole.controlPlanePool
             case .machine(let name): input.state.machines[name]?.role == .worker
             }

@@ -28,12 +28,43 @@ public enum RollSelection: Sendable, Equatable {
     case differing
     /// The machines of this pool that differ from the spec.
     case pool(String)
+    /// The machines with this role that differ from the spec.
+    case role(MachineRole)
     /// This machine, whether or not it differs.
     case machine(String)
     /// Every machine of every pool, whether it differs or not.
     case all
-    /// Every machine up to its pool's given ordinal, which are the machines that an `all` update started with.
-    case upTo([String: Int])
+    /// Every machine of a pool or a role, whether it differs or not.
+    indirect case every(of: RollSelection)
+    /// Every machine of a group up to its pool's given ordinal, which are the machines that a forced update started with.
+    indirect case upTo([String: Int], of: RollSelection = .all)
+
+    /// Whether machines that are up to date are rolled too, so that a rerun needs to know which ones the update started with.
+    public var isForced: Bool {
+        switch self {
+        case .all, .every: true
+        case .differing, .pool, .role, .machine, .upTo: false
+        }
+    }
+
+    /// The selection that names the pool or role of a forced update. Any other selection is its own group.
+    var group: RollSelection {
+        switch self {
+        case .every(let group), .upTo(_, let group): group
+        case .differing, .pool, .role, .machine, .all: self
+        }
+    }
+
+    /// Returns whether the machine is rolled if it differs from the spec.
+    public func includes(_ entry: MachineEntry) -> Bool {
+        switch self {
+        case .differing, .all: true
+        case .pool(let pool): pool == entry.pool
+        case .role(let role): role == entry.role
+        case .machine(let name): name == entry.name
+        case .every(let group), .upTo(_, let group): group.includes(entry)
+        }
+    }
 }
 
 /// The user's overrides for drains and data loss. Nil values fall back to the pool's spec.

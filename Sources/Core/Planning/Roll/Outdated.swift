@@ -106,13 +106,11 @@ extension RollSelection {
     /// Returns why a machine is rolled, or nil if it isn't.
     /// - Parameter differs: The machine's difference from the spec, if any.
     func reason(_ entry: MachineEntry, differs: Reason?) -> Reason? {
-        switch self {
-        case .differing: differs
-        case .pool(let chosen): chosen == entry.pool ? differs : nil
-        case .machine(let name): name == entry.name ? differs ?? Reason("asked for", new: "a new machine") : nil
-        case .all: differs ?? Reason("asked for", new: "a new machine")
-        case .upTo(let ordinals) where entry.ordinal > ordinals[entry.pool] ?? 0: differs
-        case .upTo: differs ?? Reason("asked for", new: "a new machine")
+        guard includes(entry) else { return nil }
+        return switch self {
+        case .differing, .pool, .role: differs
+        case .upTo(let ordinals, _) where entry.ordinal > ordinals[entry.pool] ?? 0: differs
+        case .machine, .all, .every, .upTo: differs ?? Reason("asked for", new: "a new machine")
         }
     }
 }
