@@ -53,7 +53,7 @@ extension Converge {
     mutating func planContent(_ machine: MachineSituation) throws { try planContent([machine]) }
 
     mutating func deliver(_ machine: MachineSituation, after: [String]) throws -> [String]? {
-        try deliver(machine, digest: specDigest(of: machine), after: after)
+        try deliver(machine, digest: input.content.specDigest(machine.design), after: after)
     }
 
     mutating func planContent(_ machines: [MachineSituation]) throws {
