@@ -18,7 +18,10 @@ import Testing
                 await client.health()
                     == APIHealth(
                         status: .notReady,
-                        details: ["etcd failed", "poststarthook/rbac/bootstrap-roles failed", "shutdown failed: process is shutting down"]))
+                        details: [
+                            "etcd failed", "poststarthook/rbac/bootstrap-roles hasn't finished",
+                            "shutdown failed: process is shutting down",
+                        ]))
         }
     }
 

@@ -168,6 +168,8 @@ public struct APIHealth: Codable, Sendable, Equatable {
         let withheldSuffix = ": reason withheld"
         return report.split(whereSeparator: \.isNewline).filter { $0.hasPrefix("[-]") }.map { line in
             let failure = line.dropFirst(3).drop { $0 == " " }
+            // The server lists a hook as failed until it returns, and exits if the hook really fails.
+            if failure.hasPrefix("poststarthook/") { return "\(failure.prefix { $0 != " " }) hasn't finished" }
             return String(failure.hasSuffix(withheldSuffix) ? failure.dropLast(withheldSuffix.count) : failure)
         }
     }
