@@ -95,7 +95,7 @@ struct Converge {
     }
 
     /// - Parameters:
-    ///   - updatesRecoveryBundles: Whether to update the recovery bundles on control plane machines.
+    ///   - updatesRecoveryBundles: Whether to update outdated recovery bundles. New control plane machines always get theirs.
     ///   - forgetsNodes: Whether to delete nodes that a backup restored and whose machines no longer exist.
     ///   - removesAddons: Whether to remove add-ons that are no longer in the spec.
     mutating func build(updatesRecoveryBundles: Bool, forgetsNodes: Bool, removesAddons: Bool) throws {
@@ -139,7 +139,7 @@ struct Converge {
         if nextAddons == nil { planAddons(input.content.addons, after: ready) }
         if removesAddons { planAddonRemovals(after: ready) }
         if forgetsNodes {
-            planForgottenNodes()
+            builder.deleteStaleNodes(input, after: apiReady)
             planNodesOfReturnedHosts()
         }
         planUnfinishedUpgrades()
@@ -152,7 +152,7 @@ struct Converge {
             addonsUpgraded = planAddons(nextAddons, after: controlPlaneSettled + ready.filter { !successors.contains($0) })
         }
         try planPoolChanges()
-        if updatesRecoveryBundles { planRecoveryBundles() }
+        planRecoveryBundles(updatesOutdated: updatesRecoveryBundles)
         planBastionSwap()
         orderSettingsChanges()
         builder.sort()

@@ -58,7 +58,7 @@ public enum Planner {
         // Don't remove machines whose workload is unknown, because they may be in use.
         let isBlocked = !input.knowsWorkload && fleet.disruptsMachines
         if isBlocked { fleet = try Fleet(input, scope: .grow) }
-        let unknownNodes = deferralForUnknownNodes(input, intent: intent)
+        let unknownAddons = deferralForUnknownAddons(input, intent: intent)
         var converge = try Converge(input, fleet: fleet)
         if stoppedEtcdMachines.isEmpty {
             // A repair only replaces what was lost, and a start changes nothing.
@@ -68,7 +68,7 @@ public enum Planner {
                 // Also without a recorded restore, because an older copy of the store doesn't know about it.
                 forgetsNodes: isFullUpdate || input.state.restoring != nil,
                 // The next plan will see which add-ons are installed.
-                removesAddons: intent != .start && unknownNodes != .restore)
+                removesAddons: intent != .start && unknownAddons != .restore)
         } else {
             try converge.buildStart(ofEtcdOn: stoppedEtcdMachines)
         }
@@ -90,9 +90,9 @@ public enum Planner {
         }
         var deferrals = fleet.deferrals
         if !stoppedEtcdMachines.isEmpty { deferrals.append(.etcdStopped) }
-        if isBlocked, unknownNodes != .apiDown { deferrals.append(.apiDown) }
-        if let unknownNodes { deferrals.append(unknownNodes) }
-        if intent != .repair, try leavesZone(fleet, input) { deferrals.append(.networkZones) }
+        if isBlocked, unknownAddons != .apiDown { deferrals.append(.apiDown) }
+        if let unknownAddons { deferrals.append(unknownAddons) }
+        if scope != .repair, try leavesZone(fleet, input) { deferrals.append(.networkZones) }
         // A failed publication would block a rolling update's replacements.
         let publishes: Bool = [.create, .update, .restore].contains(intent) || (intent == .roll && !converge.mark.isInitialised)
         if stoppedEtcdMachines.isEmpty, publishes {
@@ -114,9 +114,9 @@ public enum Planner {
             networkSummary: converge.networkSummary)
     }
 
-    /// Returns the reason to plan again once the API is back, if the command has to delete nodes that the state doesn't list. Only the API
-    /// knows them: a backup may have brought them back, or an older or rebuilt state may lack their lost machines.
-    private static func deferralForUnknownNodes(_ input: PlanningInput, intent: Plan.Intent) -> Deferral? {
+    /// Returns the reason to plan again once the API is back, if the command has to remove add-ons that the spec doesn't list. Only the API
+    /// knows which are installed, or which a backup has brought back.
+    private static func deferralForUnknownAddons(_ input: PlanningInput, intent: Plan.Intent) -> Deferral? {
         guard !input.knowsWorkload else { return nil }
         // An update or a rolling update also completes an interrupted restore.
         if input.state.restoring != nil, [.update, .restore, .roll].contains(intent) { return .restore }

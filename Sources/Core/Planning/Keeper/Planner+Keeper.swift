@@ -66,11 +66,7 @@ extension Planner {
             let names = Set(members.map(\.name))
             if let fixed { input.desired.spec.pools[fixed].count += members.count { names.contains($0.replaces ?? "") } }
             // Don't use `repair` here: once a lost machine is out of the state, only an update notices that it is missing.
-            guard repair.pool == MachineRole.controlPlanePool else { return try converge(input, intent: .repair) }
-            // Only a full update gives the new machine its recovery bundle.
-            var plan = try converge(input, intent: .update)
-            plan.intent = .repair
-            return plan
+            return try converge(input, intent: .repair)
         }
         if let fixed, !successors.isEmpty, members.contains(where: { $0.name == hung.name }) {
             input.desired.spec.pools[fixed].count = min(facts.desired.spec.pools[fixed].count, members.count - 1)

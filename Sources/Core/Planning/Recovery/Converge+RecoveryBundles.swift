@@ -1,9 +1,11 @@
 import ClusterModel
 
 extension Converge {
-    /// Updates the recovery bundle on each control plane machine. No step waits for this, and it restarts nothing.
-    mutating func planRecoveryBundles() {
+    /// Gives each new control plane machine its recovery bundle. No step waits for this, and it restarts nothing.
+    /// - Parameter updatesOutdated: Whether the other machines get the current bundle too.
+    mutating func planRecoveryBundles(updatesOutdated: Bool) {
         for machine in controlPlane where machine.facts?.recoveryKit != input.content.recoveryDigest {
+            guard updatesOutdated || machine.awaitsFirstBundle else { continue }
             let host = Address(.host, machine.design.name)
             // Run as soon as the login works and the other content is delivered.
             let last = [Action.Name.installContent, .connect].map { Step.id(host, $0) }.first { builder.contains($0) }
@@ -18,4 +20,9 @@ extension Converge {
             Address(.host, machine), .machine(.keepRecoveryKit(digest: input.content.recoveryDigest)), after: after,
             reason: Reason("recovery kit", old: old, new: short(input.content.recoveryDigest)))
     }
+}
+
+extension MachineSituation {
+    /// No step waits for a bundle, so a failed run may have put the machine in service without one.
+    fileprivate var awaitsFirstBundle: Bool { needsCreation || entry?.isNew == true || (!lacksFacts && facts?.recoveryKit == nil) }
 }

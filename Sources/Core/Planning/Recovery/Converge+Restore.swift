@@ -104,18 +104,4 @@ extension Converge {
             "pods that watch the API, such as operators, have to be restarted afterwards: etcd of this release cannot tell them that it "
                 + "went back")
     }
-
-    /// Deletes nodes that a backup brought back and whose machines no longer exist. Manually joined nodes are left alone.
-    mutating func planForgottenNodes() {
-        // Until a node is admitted, the startup taint is the only sign that it is Slipway's.
-        for node in input.observation.cluster.nodes
-        where (node.annotations[DesiredNode.labelsAnnotation] != nil || !node.isAdmitted) && input.state.machines[node.name] == nil
-            && input.seen.machines[node.name].map({ $0.status == .terminated }) ?? true
-        {
-            builder.add(
-                Address(.node, node.name), .cluster(.deleteNode), after: apiReady,
-                reason: Reason("node", old: "its machine is gone")
-            )
-        }
-    }
 }
