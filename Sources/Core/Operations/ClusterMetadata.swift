@@ -18,6 +18,8 @@ struct ClusterMetadata: Codable, Equatable, Sendable {
     var upgradeTarget: KubernetesVersion?
     /// The applications that `start` has to bring back. See `StoppedApplications`.
     var stoppedApplications: [Application]?
+    /// True from the first step of a plan that was created while the API was down until the nodes have been checked for stale ones.
+    var hasUncheckedNodes: Bool?
     /// The progress of the saved plan with limits that was started last.
     var planProgress: PlanProgress?
     /// The most recent saved plans that have begun, oldest first.

@@ -104,7 +104,11 @@ public struct PlanFile: Codable, Sendable, Equatable {
         let things = Set(plan.steps.map(\.machineName))
         return [stored, desired].contains(now.stored)
             && now.plan.steps.allSatisfy { step in
-                guard let planned = steps[step.id] else { return step.onlyBringsUp && things.contains(step.machineName) }
+                guard let planned = steps[step.id] else {
+                    // A plan that was created without the API can't list the stale nodes that its run deletes.
+                    if step.action.name == .deleteNode, plan.isDeferred(by: .apiDown) { return true }
+                    return step.onlyBringsUp && things.contains(step.machineName)
+                }
                 return (step.deletes ?? []).allSatisfy { planned.deletes?.contains($0) == true }
             }
     }

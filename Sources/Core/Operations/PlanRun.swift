@@ -135,7 +135,8 @@ struct Phases {
         }
         // A spec that takes no step still replaces the stored one, which may have pending changes.
         if results.isEmpty, try await session.known().desired != desired { try await storeSpec() }
-        // This comes before the run's marks are cleared, so that a rerun after an interrupt doesn't roll or restore again.
+        // These come before the run's marks are cleared, so that a rerun after an interrupt doesn't roll or restore again.
+        try await deleteStaleNodes()
         try await verifyOutcome(of: results)
         if command.rollsAll, try await session.known().rolling != nil { try await session.record(.rolling(nil)) }
         if command.appliesSpec { try await AppliedSpec.finish(on: try await session.known(), in: open.context.store) }
@@ -241,6 +242,7 @@ struct Phases {
         }
         let name = run.planners.count > 1 ? "\(command.name)-\(plan.intent.rawValue)" : command.name
         let seen = try await open.lastObservation()
+        try await recordUncheckedNodes(plannedWith: seen)
         let report: RunReport
         do {
             report = try await open.runCleaningUpOnFailure(audited, operation: name, removes: run.consents.contains(.removeFailedMachines))

@@ -1,0 +1,41 @@
+import ClusterModel
+import Engine
+import PlanAudit
+import Planning
+import StateStore
+
+/// Deletes the stale nodes that a command couldn't see because the API was down.
+extension Phases {
+    private var deletesStaleNodes: Bool {
+        switch run.command {
+        // A stop or a delete ends without an API, and the keeper touches only the machines that it repairs.
+        case .stop, .delete, .keeper: false
+        default: true
+        }
+    }
+
+    /// Call this before a plan's first step. The record outlasts a kill, after which the rerun may find the API up.
+    func recordUncheckedNodes(plannedWith seen: Observation) async throws {
+        let state = try await open.session.known()
+        guard deletesStaleNodes, state.etcd.isInitialised, seen.cluster.api.status != .ready else { return }
+        try await ClusterMetadata.update(for: state, in: open.context.store) { $0.hasUncheckedNodes = true }
+    }
+
+    /// Runs a plan that only deletes nodes, because the command's own planner might roll or replace machines again. If the API is still
+    /// down, the next command does it.
+    func deleteStaleNodes() async throws {
+        guard deletesStaleNodes else { return }
+        let (state, store) = (try await open.session.known(), open.context.store)
+        guard try await ClusterMetadata.read(for: state, in: store).hasUncheckedNodes == true else { return }
+        // There is rarely a stale node, so the first check logs in to no machine and reads no pods.
+        let seen = try await open.clients.observe(state, inspecting: Observer.Inspection(logins: []))
+        guard seen.cluster.api.status == .ready else { return }
+        if !seen.staleNodes(of: state).isEmpty {
+            let plan = try await open.plan(desired, drain: run.drain) { Planner.deleteStaleNodes($0) }
+            guard !plan.isEmpty else { return }
+            open.context.say("deleting nodes whose machines are gone: \(plan.targets(of: .deleteNode).sorted().joined(separator: ", "))")
+            _ = try await open.run(open.audit(plan, permissions: []), operation: "\(run.command.name)-stale-nodes")
+        }
+        try await ClusterMetadata.update(for: state, in: store) { $0.hasUncheckedNodes = nil }
+    }
+}
