@@ -72,10 +72,8 @@ extension OperationContext {
         if run.needsImages { try await ImageStore(state.name, in: store).check(desired, stored: state.desired) }
         if yes, command.appliesSpec { try await replaceUnusedFutureCAs(in: session) }
         return try await ClusterSession.open(self, session, place: state.place(towards: desired)) { open in
-            // Without the check, a preview would take hosts that refuse the login for hosts that are down.
-            let isOnHosts = open.cloud.provider.traits.usesExistingHosts && !state.machines.isEmpty
-            if command.checksCloud, yes || isOnHosts || open.cloud.provider.traits.isCheckedInPreview {
-                try await open.cloud.preflight(desired.sized(by: state))
+            if command.checksCloud {
+                try await open.preflight(desired, from: state, isRequired: yes || open.cloud.provider.traits.isCheckedInPreview)
             }
             if let file = run.savedPlan { try await open.adopt(file) }
             let phases = Phases(run: run, open: open, desired: desired)

@@ -20,8 +20,6 @@ struct Converge {
     let changedInPlace: Set<String>
     /// The `NodeSettings.summary` that each pool's machines should have.
     let settingsSummaries: [String: [String: String]]
-    /// The content digests that were computed in advance, for machines in `all`.
-    private var digests: [ObjectIdentifier: String] = [:]
     private var knownCompanions: [MachineRole: [KubernetesVersion: [String]]] = [:]
     var builder = PlanBuilder()
     var grants: [TokenGrant] = []
@@ -83,10 +81,6 @@ struct Converge {
     var taggedMark: EtcdMark { ControlPlaneRules.taggedMark(input) }
     var name: String { input.state.name }
 
-    func specDigest(of machine: MachineSituation) throws -> String {
-        try digests[ObjectIdentifier(machine)] ?? input.content.specDigest(machine.design)
-    }
-
     mutating func companionBinaries(for role: MachineRole, _ version: KubernetesVersion) throws -> [String] {
         if let known = knownCompanions[role]?[version] { return known }
         let companions = try NodeBinaries(for: role, version, of: spec).companions
@@ -120,10 +114,7 @@ struct Converge {
         }
         for machine in all { try planMachine(machine) }
         for machine in all { try planRoute(machine) }
-        for (machine, digest) in zip(workers, input.content.poolDigests(workers.map(\.design))) {
-            digests[ObjectIdentifier(machine)] = digest
-        }
-        for machine in all where !isActiveMember(machine) { try planContent(machine) }
+        try planContent(all.filter { !isActiveMember($0) })
         planDeadControlPlaneNodes()
         planEtcd()
         // A machine runs one command at a time, so the control plane's runtime comes after etcd, which the API server is waiting for.
@@ -169,7 +160,7 @@ struct Converge {
         for machine in all { try planRoute(machine) }
         let stoppedEtcdMachines = Set(machines)
         for machine in controlPlane where stoppedEtcdMachines.contains(machine.design.name) {
-            try planContent(machine)
+            try planContent([machine])
             builder.add(
                 Address(.service, "\(machine.design.name)/etcd"), .machine(.startEtcd),
                 after: prepared[machine.design.name] ?? prerequisites + bastionSteps,

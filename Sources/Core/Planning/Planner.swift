@@ -26,7 +26,7 @@ public enum Planner {
         try check(selection, input)
         try UpgradeRules.check(selection, input)
         // An interrupted rolling update continues with the machines it started with.
-        let chosen = selection == .all ? RollSelection.upTo(input.state.rolling ?? input.state.highWater) : selection
+        let chosen = selection.isForced ? RollSelection.upTo(input.state.rolling ?? input.state.highWater, of: selection.group) : selection
         return try plan(input, intent: .roll, scope: .roll(chosen))
     }
 
@@ -84,7 +84,7 @@ public enum Planner {
             let lost = input.state.machines.values.filter { $0.isLost(seen: input.seen.machines[$0.name]) }.map(\.name).sorted()
             if !lost.isEmpty {
                 converge.warnings.append(
-                    "\(input.state.lossHeading): \(lost.joined(separator: ", ")); "
+                    "these machines are lost: \(lost.joined(separator: ", ")); "
                         + "slipway update cluster \(input.state.name) --yes replaces them")
             }
         }
@@ -140,7 +140,7 @@ public enum Planner {
 
     private static func check(_ selection: RollSelection, _ input: PlanningInput) throws {
         let missing: (what: String, known: [String])? =
-            switch selection {
+            switch selection.group {
             case .pool(let name) where !input.desired.spec.poolNames.contains(name):
                 ("pool '\(name)'", input.desired.spec.poolNames)
             case .machine(let name) where input.state.machines[name] == nil:

@@ -11,7 +11,8 @@ extension Converge {
             let last = [Action.Name.installContent, .connect].map { Step.id(host, $0) }.first { builder.contains($0) }
             let after = last.map { [$0] } ?? prepared[machine.design.name] ?? prerequisites
             let unseen = machine.lacksFacts && machine.entry?.providerID != nil
-            keepRecoveryKit(on: machine.design.name, old: unseen ? "not known" : machine.facts?.recoveryKit.map(short), after: after)
+            keepRecoveryKit(
+                on: machine.design.name, old: unseen ? Reason.unknownValue : machine.facts?.recoveryKit.map(short), after: after)
         }
     }
 

@@ -42,7 +42,7 @@ extension Converge {
         for machine in members {
             try planMachine(machine)
             try planRoute(machine)
-            if hasLeader { try planContent(machine) } else { try planContentWhileStopped(machine) }
+            if hasLeader { try planContent([machine]) } else { try planContentWhileStopped(machine) }
         }
         var ready = members.flatMap { prepared[$0.design.name] ?? [] }
         // A re-created network has no mark yet. Without it, a rebuilt state would take the restored cluster for a new one.
@@ -80,10 +80,11 @@ extension Converge {
         let services = [NodeService.apiserver, .controllerManager, .scheduler, .etcd].filter {
             machine.facts?.services[$0].map { $0 != "inactive" } ?? false
         }
-        guard !services.isEmpty else { return try planContent(machine) }
+        guard !services.isEmpty else { return try planContent([machine]) }
         let before = prepared[name] ?? prerequisites
         let address = Address(.service, "\(name)/control-plane")
-        guard let delivered = try deliver(machine, after: before + [Step.id(address, .stopServices)]) else { return }
+        let digest = try input.content.specDigest(machine.design)
+        guard let delivered = try deliver(machine, digest: digest, after: before + [Step.id(address, .stopServices)]) else { return }
         builder.add(
             address, .machine(.stopServices(services: services)), after: before,
             reason: Reason("services", old: "without a quorum", new: "stopped for new content"))
