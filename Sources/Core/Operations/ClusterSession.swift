@@ -18,6 +18,10 @@ struct ClusterSession: Sendable {
     private var digests: NodeDigests { context.digests }
     let memory = Memory()
     let fullZones = FullZones()
+    /// The observation that a preview plans with, so that it doesn't observe the cluster again for each phase.
+    var fixedObservation: Observation?
+    /// Plans that a preview takes as applied. Further plans are then predictions, which only serve to list disruptions.
+    var assumedPlans: [Plan] = []
 
     /// Results that the session keeps between plans.
     actor Memory {
@@ -143,13 +147,19 @@ struct ClusterSession: Sendable {
     ) async throws -> Plan {
         let desired = try await clients.objects.loading(into: desired)
         let version = try await secretsCache.existing()?.versionID
-        let state = try await session.known()
+        let stored = try await session.known()
+        var observation = observation ?? fixedObservation
+        var prediction: Prediction?
+        if let seen = observation, !assumedPlans.isEmpty {
+            prediction = try Prediction(after: assumedPlans, towards: desired, state: stored, seen: seen)
+            observation = prediction?.observation
+        }
+        let state = prediction?.state ?? stored
         var content = try DesiredContent(desired: desired, state: state, secretsVersion: version, digests: digests)
         content.issuer = try await issuerFacts(state, desired: desired)
         let full = await fullZones.byPool
         // A pool may be short of machines between two plans of one command. That must not lower its desired size.
-        let sized = desired.sized(by: await memory.first(or: state))
-        var observation = observation
+        let sized = desired.sized(by: await memory.first(or: stored))
         if let names = drain.resetsAddons {
             let seen = if let observation { observation } else { try await observe() }
             observation = try await addingEdits(of: names, to: seen, desired: desired)
@@ -161,6 +171,7 @@ struct ClusterSession: Sendable {
             input.fullZones = full
             return Planner.addingLastSteps(to: try planner(input), input)
         }
+        guard assumedPlans.isEmpty else { return made.plan }
         let seen = made.seen
         var plan = made.plan
         try RollbackGuard.check(plan, seen: seen)

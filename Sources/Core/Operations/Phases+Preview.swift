@@ -9,32 +9,16 @@ extension Phases {
             guard var plan = try await firstPlan(ofPhase: index, isFirstShown: true) else { continue }
             var newRelease = try await open.audit(plan, towards: desired, permissions: run.command.permissions).newRelease
             var forecast = Forecast()
-            let isRollPhase = if case .lastPhase = run.laterRoll { true } else { false }
-            switch isRollPhase && index == run.planners.count - 1 ? nil : try await laterRoll() {
-            case .success(let roll):
-                let shown = Set(plan.disruptions.map(\.machine))
-                let more = roll.plan.disruptions.filter { !shown.contains($0.machine) }
-                newRelease = newRelease ?? roll.newRelease
-                // An upgrade creates missing machines with the running release, and a rotation with the old keys.
-                let rolledToo = isRollPhase ? (plan.newMachines + roll.plan.newMachines).filter { $0.version != nil } : plan.newMachines
-                let restarted = Self.disruptions(ofMachinesStartedBy: plan, resizedBy: roll.plan)
-                if isRollPhase, !more.isEmpty {
-                    // A roll includes everything that the phases before it do.
-                    plan = roll.plan
-                } else {
-                    forecast = Forecast(disruptions: more, unknown: roll.plan.deferrals?.map(\.explanation) ?? [])
-                    let later = (roll.plan.outages ?? []).filter { plan.outages?.contains($0) != true }
-                    if !later.isEmpty { plan.outages = (plan.outages ?? []) + later }
-                    plan.consents = plan.consents ?? roll.plan.consents
+            if !isRollPhase || index < run.planners.count - 1 {
+                var seen = open
+                // Pods aren't read for an empty plan, and the roll needs them.
+                if !plan.isEmpty { seen.fixedObservation = await open.memory.observation }
+                let phases = Phases(run: run, open: seen, desired: desired)
+                if let roll = try await phases.laterRoll() {
+                    if case .success(let audited) = roll { newRelease = newRelease ?? audited.newRelease }
+                    let later = try await phases.predictedPlans(after: plan, ofPhase: index)
+                    (plan, forecast) = summary(of: plan, roll: roll.map(\.plan), predicted: later)
                 }
-                if run.command != .restore, rolledToo.contains(where: \.role.isNodeRole) {
-                    forecast.unknown.append("the machines that are added first are rolled as well")
-                }
-                forecast.disruptions += restarted
-            // Until a restore has put etcd back, nothing else can be planned, as `unplanned` says.
-            case .failure where run.command == .restore: break
-            case .failure(let error): forecast.unknown = ["the rolling update isn't possible yet: \(error.cause)"]
-            case nil: break
             }
             if newRelease != nil || run.command == .upgrade {
                 try await open.checkRemovedAPIs(of: desired, run: run)
@@ -51,11 +35,68 @@ extension Phases {
         return []
     }
 
-    /// Planned now, the roll resizes a stopped machine without draining it. By the time it runs, the machine is back in service.
-    private static func disruptions(ofMachinesStartedBy plan: Plan, resizedBy roll: Plan) -> [Disruption] {
-        plan.targets(of: .startMachine).intersection(roll.targets(of: .resizeMachine))
-            .subtracting(plan.targets(of: .resizeMachine)).subtracting(roll.targets(of: .stopMachine))
-            .sorted().map { Disruption(machine: $0, actions: [.drainNode, .stopMachine]) }
+    private var isRollPhase: Bool { if case .lastPhase = run.laterRoll { true } else { false } }
+
+    /// Returns the plan to show for the command, and the forecast of what that plan leaves out.
+    /// - Parameters:
+    ///   - roll: the roll as it would be planned now.
+    ///   - predicted: the plans that follow `first`, or nil if they can't be predicted. Then `roll` is the best estimate.
+    private func summary(
+        of first: Plan, roll: Result<Plan, SlipwayError>, predicted: Result<[Plan], SlipwayError>?
+    ) -> (Plan, Forecast) {
+        let current = try? roll.get()
+        let later: [Plan]
+        var forecast = Forecast()
+        switch predicted ?? roll.map({ [$0] }) {
+        case .success(let plans):
+            later = plans
+            forecast.unknown = plans.last?.deferrals?.map(\.explanation) ?? []
+        case .failure(let error):
+            later = current.map { [$0] } ?? []
+            // Until a restore has put etcd back, nothing else can be planned, as `unplanned` says.
+            if run.command != .restore { forecast.unknown = ["the rolling update isn't possible yet: \(error.cause)"] }
+        }
+        let own = first.disruptionsByMachine
+        let all = later.reduce(own) { known, plan in known.merging(plan.disruptionsByMachine) { earlier, _ in earlier } }
+        var plan = first
+        if isRollPhase, let current, current.represents(all, beyond: own) {
+            plan = current
+        } else {
+            let outages = (current?.outages ?? []).filter { first.outages?.contains($0) != true }
+            if !outages.isEmpty { plan.outages = (first.outages ?? []) + outages }
+            plan.consents = first.consents ?? current?.consents
+            if isRollPhase, all.count > own.count {
+                let known = Set(first.warnings)
+                plan.warnings += (later.last?.warnings ?? []).filter { !known.contains($0) }
+            }
+        }
+        let shown = plan.disruptionsByMachine
+        forecast.disruptions = all.filter { !Set(shown[$0.key] ?? []).isSuperset(of: $0.value) }.sorted { $0.key < $1.key }
+            .map { Disruption(machine: $0.key, actions: $0.value) }
+        if predicted == nil, let current, run.command != .restore {
+            // An upgrade creates missing machines with the running release, and a rotation with the old keys.
+            let added = isRollPhase ? (first.newMachines + current.newMachines).filter { $0.version != nil } : first.newMachines
+            if added.contains(where: \.role.isNodeRole) { forecast.unknown.append("the machines that are added first are rolled as well") }
+        }
+        return (plan, forecast)
+    }
+
+    /// Plans what follows a phase, each plan against what the earlier ones leave. Returns nil if the observation doesn't allow that.
+    private func predictedPlans(after first: Plan, ofPhase index: Int) async throws -> Result<[Plan], SlipwayError>? {
+        guard run.command != .restore, let seen = open.fixedObservation, Prediction.isPossible(from: seen) else { return nil }
+        var assuming = open
+        assuming.assumedPlans = [first]
+        return try await Self.catchingBlocker {
+            for next in run.planners.indices.dropFirst(index + 1) {
+                let phases = Phases(run: run, open: assuming, desired: desired)
+                if let plan = try await phases.firstPlan(ofPhase: next, isFirstShown: false) { assuming.assumedPlans.append(plan) }
+            }
+            if case .separateRun(_, let planner) = run.laterRoll {
+                let roll = try await planner(assuming, desired, nil)
+                assuming.assumedPlans.append(roll)
+            }
+            return Array(assuming.assumedPlans.dropFirst())
+        }
     }
 
     /// Refuses a command whose later roll would lose pods or lacks a permission, before the command has changed anything.
@@ -77,12 +118,34 @@ extension Phases {
         case .separateRun(let command, let predictor): (roll.command, planner) = (command, predictor)
         }
         guard let planner else { return nil }
-        let plan: Plan
+        switch try await Self.catchingBlocker({ try await planner(open, desired, nil) }) {
+        case .success(let plan): return .success(try await open.audit(plan, towards: desired, permissions: roll.command.permissions))
+        case .failure(let error): return .failure(error)
+        }
+    }
+
+    /// Returns the errors that depend on the cluster's condition, and throws the others.
+    private static func catchingBlocker<Value>(_ plan: () async throws -> Value) async throws -> Result<Value, SlipwayError> {
         do {
-            plan = try await planner(open, desired, nil)
+            return .success(try await plan())
         } catch let error as SlipwayError where error.code != .invalidSpec && error.code != .tryAgain {
             return .failure(error)
         }
-        return .success(try await open.audit(plan, towards: desired, permissions: roll.command.permissions))
+    }
+}
+
+extension Plan {
+    fileprivate var disruptionsByMachine: [String: [Action.Name]] {
+        Dictionary(disruptions.map { ($0.machine, $0.actions) }, uniquingKeysWith: { first, _ in first })
+    }
+
+    /// Returns whether this roll can be shown for the whole command. It includes the work of the earlier phases, but after those it may
+    /// choose other machines or treat them differently.
+    /// - Parameters:
+    ///   - all: the disruptions of the whole command.
+    ///   - first: those of its first plan.
+    fileprivate func represents(_ all: [String: [Action.Name]], beyond first: [String: [Action.Name]]) -> Bool {
+        let own = disruptions
+        return own.contains { first[$0.machine] == nil } && own.allSatisfy { Set(all[$0.machine] ?? []).isSuperset(of: $0.actions) }
     }
 }

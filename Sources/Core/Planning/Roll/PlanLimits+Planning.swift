@@ -10,7 +10,9 @@ extension PlanLimits {
         var state = input.state
         state.desired = input.desired
         let reasons = state.rollReasons
-        var (drains, deletes) = (planned.drains, planned.deletes)
+        // Another command may take the name of a machine that doesn't exist yet, so the run records those that it has created.
+        let added = Set(plans.flatMap(\.newMachines).map(\.name).filter { input.state.machines[$0] == nil })
+        var (drains, deletes) = (planned.drains.filter { !added.contains($0) }, planned.deletes.filter { !added.contains($0) })
         for (pool, entries) in Dictionary(grouping: state.machines.values.filter { !known.contains($0.name) }, by: \.pool) {
             let hosts = PoolHosts(pool, of: spec)
             for entry in entries {

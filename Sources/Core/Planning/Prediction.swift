@@ -1,0 +1,126 @@
+import Bootstrap
+public import ClusterModel
+
+/// The state and the observation that plans leave if they succeed. A preview plans the later phases of a command against them.
+///
+/// It covers machines, nodes and etcd's members, which decide what a later plan disrupts. Pods stay where they were observed, because
+/// only the scheduler knows where they go.
+public struct Prediction {
+    public private(set) var state: ClusterState
+    public private(set) var observation: Observation
+    private var records: [String: MachineRecord]
+    private var nodes: [String: NodeObservation]
+    private var members: [EtcdFacts.Member]
+
+    /// Returns whether enough was observed. Machines that are started or reached later may reveal any workload and any members.
+    public static func isPossible(from seen: Observation) -> Bool {
+        seen.cluster.api.status == .ready && ControlPlaneMembers.known(seen) != nil
+    }
+
+    /// - Parameter desired: the spec that the plans lead to. A run stores it before its first step.
+    public init(after plans: [Plan], towards desired: Cluster, state: ClusterState, seen: Observation) throws {
+        self.state = state.refreshed(by: seen.cloud)
+        observation = seen
+        records = Dictionary(seen.cloud.machines.map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
+        nodes = Dictionary(seen.cluster.nodes.map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
+        members = ControlPlaneMembers.known(seen) ?? []
+        self.state.apply(.desired(desired))
+        for plan in plans {
+            for step in plan.steps { try apply(step.action, to: step.machineName) }
+        }
+        observation.cloud.machines = Array(records.values).sorted(byText: \.name)
+        observation.cluster.nodes = Array(nodes.values).sorted(byText: \.name)
+        let etcd = EtcdFacts(id: 0, leader: 0, members: members)
+        for entry in self.state.machines.controlPlane where observation.hosts[entry.name]?.facts != nil {
+            changeFacts(of: entry.name) { $0.etcd = etcd }
+        }
+    }
+
+    /// The switch has no default, so a new action has to state its effect.
+    private mutating func apply(_ action: Action, to name: String) throws {
+        switch action {
+        case .cloud(.createMachine(let design)): create(design)
+        case .cloud(.startMachine): records[name]?.status = .running
+        case .cloud(.stopMachine):
+            records[name]?.status = .stopped
+            observation.hosts[name] = nil
+        case .cloud(.resizeMachine(let type)):
+            records[name]?.instanceType = type
+            state.apply(.machineResized(name: name, instanceType: type))
+        case .cloud(.deleteMachine):
+            records[name] = nil
+            observation.hosts[name] = nil
+            state.apply(.machineGone(name: name))
+        case .cloud(.setRoute(let range, let machine)): observation.cloud.routes["\(range)"] = machine
+        case .cloud(.deleteRoute(let range)): observation.cloud.routes["\(range)"] = nil
+        case .machine(.connect): changeFacts(of: name) { _ in }
+        case .machine(.installBinaries(let version)):
+            let companions = try NodeBinaries(for: state.machines[name]?.role ?? .worker, version, of: state.desired.spec).companions
+            changeFacts(of: name) { ($0.binaries, $0.companions) = (version, companions) }
+        case .machine(.installContent(let digest)):
+            changeFacts(of: name) { ($0.specDigest, $0.damagedFiles, $0.certificatesUntil, $0.certificatesFrom) = (digest, [], nil, nil) }
+        case .machine(.startServices(let services)): set(services, to: "active", on: name)
+        case .machine(.stopServices(let services)): set(services, to: "inactive", on: name)
+        case .etcd(.joinEtcd):
+            // A member that was added but never started has no name.
+            members = members.filter { $0.name != name && !$0.name.isEmpty } + [EtcdFacts.Member(id: 0, name: name)]
+            changeFacts(of: name) { ($0.hasEtcdData, $0.isFormingEtcd) = (true, false) }
+            set([.etcd], to: "active", on: name)
+        case .etcd(.leaveEtcd): members.removeAll { $0.name == name }
+        case .cluster(.admitNode(let design)): admit(name, as: design)
+        case .cluster(.deleteNode): nodes[name] = nil
+        case .cluster(.uncordonNode):
+            if nodes[name]?.annotations.removeValue(forKey: DesiredNode.cordonAnnotation) != nil { nodes[name]?.unschedulable = false }
+            nodes[name]?.taints.removeAll { $0 == DesiredNode.leavingTaint }
+        case .cluster(.validateNode): state.apply(.machineUpgraded(name: name))
+        // A later step of the same plan completes or reverts these.
+        case .machine(.stageBinaries), .etcd(.handOverEtcd), .cluster(.taintNode), .cluster(.cordonNode), .cluster(.drainNode): break
+        // These belong to plans after which nothing is predicted.
+        case .machine(.startEtcd), .machine(.upgradePackages), .machine(.rebootMachine), .etcd(.formEtcd), .etcd(.restoreEtcd): break
+        // A later plan may repeat these, which disrupts no machine.
+        case .cloud(.ensureNetwork), .cloud(.deleteNetwork), .cloud(.deleteVolume), .cloud(.publishIssuer), .cloud(.withdrawIssuers),
+            .machine(.keepRecoveryKit), .cluster(.waitForAPI), .cluster(.applyManifests), .cluster(.applyAddon), .cluster(.removeAddon),
+            .cluster(.spreadDNS), .record:
+            break
+        }
+    }
+
+    /// Adds a running machine. Its id and address are placeholders, because the planner only checks that it has them.
+    private mutating func create(_ design: DesiredMachine) {
+        let (name, address) = (design.name, IPv4Address(rawValue: 0))
+        let make = state.machines[name]?.make ?? state.desired.spec.template(of: design.pool)
+        // A host is matched with the spec by its address, so it must not get the placeholder.
+        let entry = MachineEntry(design, make: make, token: name, providerID: name, address: design.host == nil ? address : nil)
+        state.apply(.machineIntended(entry))
+        records[name] = MachineRecord(
+            name: name, providerID: name, zone: design.zone, role: design.role, instanceType: design.instanceType, market: design.market,
+            address: address, status: .running, tags: [:])
+    }
+
+    private mutating func admit(_ name: String, as design: DesiredNode) {
+        var node = nodes[name] ?? NodeObservation(name: name)
+        let replaced = design.staleTaints(on: node) + design.taints + [DesiredNode.startupTaint]
+        node.labels = NodeChange(of: node, to: design).labels
+        node.taints = node.taints.filter { !replaced.contains($0) } + design.taints
+        node.annotations.merge(design.annotations) { $1 }
+        node.providerID = state.machines[name]?.providerID
+        node.podCIDR = "\(design.podCIDR)"
+        node.conditions = [NodeObservation.Condition(type: "Ready", status: "True")]
+        nodes[name] = node
+        state.apply(.machineServes(name: name))
+    }
+
+    private mutating func set(_ services: [NodeService], to status: String, on name: String) {
+        changeFacts(of: name) { facts in
+            for service in services { facts.services[service] = status }
+        }
+    }
+
+    /// Changes the facts of a machine. One that was stopped, unreachable or absent accepts logins from here on.
+    private mutating func changeFacts(of name: String, _ change: (inout HostFacts) -> Void) {
+        let isMember = members.contains { $0.name == name }
+        var facts = observation.hosts[name]?.facts ?? HostFacts(specDigest: nil, services: [:], hasEtcdData: isMember)
+        change(&facts)
+        observation.hosts[name] = .reached(facts)
+    }
+}
