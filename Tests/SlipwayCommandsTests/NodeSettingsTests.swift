@@ -24,6 +24,7 @@ import Testing
             #expect(plan.contains("set apiServer.flags.event-ttl to 2h; restarts kube-apiserver") && !plan.contains("hunter2"), "\(plan)")
             #expect(
                 plan.contains("add file /etc/app.conf, set kubelet.maxPods to 200, add setupScript; runs setupScript; restarts kubelet"))
+            #expect(plan.contains("other services restart too if their files have changed"), "\(plan)")
             #expect(await shell.run("update", "cluster", "demo", "--yes").code == 0)
             #expect(await shell.run("update", "cluster", "demo", "--detailed-exit-code").code == 0)
 

@@ -175,6 +175,7 @@ struct ClusterSession: Sendable {
         let seen = made.seen
         var plan = made.plan
         try RollbackGuard.check(plan, seen: seen)
+        if let note = plan.noteOnOtherRestarts { plan.notes = (plan.notes ?? []) + [note] }
         // For existing machines these warnings would come too late.
         if plan.steps.contains(where: { [.createMachine, .resizeMachine].contains($0.action.name) }) {
             plan.warnings += try await cloud.warnings(on: sized.fallingBack(from: full))
