@@ -120,12 +120,16 @@ struct APIProber: Sendable {
     private func kubeletTest(_ nodes: [String]) -> Test {
         {
             let failures = Failures()
-            _ = try await nodes.concurrentMap(atOnce: Self.kubeletsAtOnce) { node in
-                guard failures.byNode.withLock({ $0.count < Self.kubeletFailureLimit }) else { return }
+            let reached = try await nodes.concurrentMap(atOnce: Self.kubeletsAtOnce) { node -> String? in
+                guard failures.byNode.withLock({ $0.count < Self.kubeletFailureLimit }) else { return nil }
                 let failure = try await access.probe(.kubelet(node: node))
                 failures.byNode.withLock { $0[node] = failure }
+                return failure == nil ? node : nil
             }
-            return { $0.kubeletFailures = failures.byNode.withLock(\.self) }
+            return { api in
+                api.reachedKubelets = Set(reached.compactMap(\.self))
+                api.kubeletFailures = failures.byNode.withLock(\.self)
+            }
         }
     }
 

@@ -9,6 +9,17 @@ extension ProbeRules {
         }
     }
 
+    /// Nodes with other problems aren't tested, so the summary says how many were, and names one of the rest.
+    var trafficSummary: String {
+        let all = state.machines.values.filter(\.isNode).map(\.name)
+        let (reached, failures) = (probes.api?.reachedKubelets ?? [], probes.api?.kubeletFailures ?? [:])
+        let skipped = all.filter { !reached.contains($0) && failures[$0] == nil }
+        let count = "\(reached.count) of \(all.count)"
+        guard let first = skipped.min() else { return "pods, Services and \(count) kubelets are reachable" }
+        guard skipped.count < all.count else { return "not checked, because every node has another problem" }
+        return "\(count) nodes reachable; not checked: \(first)" + (skipped.count > 1 ? " and \(skipped.count - 1) more" : "")
+    }
+
     /// Returns the network problems. One problem fails several tests, so only root causes are reported.
     func traffic() -> [Problem] {
         var problems: [Problem] = []

@@ -27,7 +27,7 @@ public struct ProbeRules: Sendable {
             all += [
                 ("controllers", "the scheduler and the controllers have a leader", controllers),
                 ("extensions", "webhooks and aggregated APIs answer", extensions()),
-                ("traffic", "pods, Services and kubelets are reachable", traffic()),
+                ("traffic", trafficSummary, traffic()),
             ]
         }
         if !probes.machines.isEmpty {

@@ -49,6 +49,8 @@ public struct Probes: Sendable {
         public var queuedPods: Set<String> = []
         /// The APIService objects of aggregated APIs.
         public var apiServices: [JSONValue] = []
+        /// The nodes whose kubelet the API server reaches.
+        public var reachedKubelets: Set<String> = []
         /// Why the API server can't reach a kubelet, by node.
         public var kubeletFailures: [String: String] = [:]
         /// A permission that the scheduler, the controller manager or kube-proxy needs, but lacks.
