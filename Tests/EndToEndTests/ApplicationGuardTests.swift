@@ -80,6 +80,27 @@ struct ApplicationGuardTests {
         }
     }
 
+    @Test("validate names a node whose kubelet is stopped, and its drain doesn't wait for pods that can't terminate")
+    func nodeWithoutKubeletIsDrained() async throws {
+        try await withCluster { cluster in
+            try await cluster.kubectl("apply", "-f", "-", input: "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: shop}\n")
+            try await cluster.kubectl("apply", "-f", "-", input: Self.shop)
+            let pods = try await ReadyPods(of: "shop", in: cluster)
+            _ = try await until("both pods are ready") { try await pods.count() == 2 ? true : nil }
+            let worker = try unwrap(try await cluster.workers().last, "the cluster has no worker")
+            try await cluster.store.on(worker, of: Self.name, "systemctl stop kubelet")
+
+            let report = try await cluster.store.slipway("validate", "cluster", Self.name, "-o", "json").expect(2).output
+            try check(report.contains("2 of 3 nodes reachable; not checked: \(worker)"), "traffic doesn't name the node:\n\(report)")
+
+            let type = try await changeInstanceType(in: cluster)
+            try await pods.run("rolling-update", keeping: 1).expect(0).expectErrors(contain: "kubelet isn't running: not waiting for")
+            try check(try await pods.count() == 2, "the roll ended before the last pod was ready")
+            try check(try await instanceTypes(in: cluster) == [type, type], "the pool isn't two workers of type \(type)")
+            try await cluster.expectSettled()
+        }
+    }
+
     // MARK: Steps
 
     /// Runs a test on the suite's cluster. Then deletes its workloads and restores the spec with `assignment`, even if the test failed.

@@ -32,6 +32,20 @@ import Testing
         }
     }
 
+    /// Stops a node's kubelet right after the first change that starts with `trigger`.
+    private func stopKubelet(on node: String, after trigger: String, in harness: Harness) {
+        let isStopped = Mutex(false)
+        harness.simulator.fail { [simulator = harness.simulator, clock = harness.clock] call, isDone in
+            guard isDone, call.hasPrefix(trigger), !isStopped.withLock({ $0 }) else { return nil }
+            isStopped.withLock { $0 = true }
+            simulator.machine(node) { machine in
+                machine.services[.kubelet] = "inactive"
+                machine.seemsReadyUntil = clock.now.addingTimeInterval(90)
+            }
+            return nil
+        }
+    }
+
     private func resize(_ harness: Harness, isInPlace: Bool, selection: RollSelection = .differing) async throws {
         var spec = Fixtures.cluster(workers: 2)
         spec.spec.pools[0].instanceType = "local.medium"
@@ -45,6 +59,19 @@ import Testing
 
     private static func readyPods(_ simulator: Simulator) -> [String] {
         simulator.with { $0.networks.values.flatMap(\.pods) }.filter(\.isServing).map(\.name)
+    }
+
+    // MARK: Health
+
+    @Test func trafficSummaryNamesTheNodeThatWasNotChecked() async throws {
+        try await Self.cluster.copy { harness in
+            deleteKubeletUnit(on: Self.first, in: harness)
+            let report = try await ValidateCluster(harness.context)("demo")
+            let traffic = report.conditions.first { $0.name == "traffic" }
+            #expect(traffic?.summary == "2 of 3 nodes reachable; not checked: \(Self.first)")
+            #expect(traffic?.passed == true)
+            #expect(!report.isHealthy)
+        }
     }
 
     // MARK: Updates
@@ -124,6 +151,49 @@ import Testing
             let least: Int = fewest.withLock { $0 }
             #expect(least == 1)
             #expect(resizedCount(harness) == 2)
+            #expect(Self.readyPods(harness.simulator).count == 2)
+        }
+    }
+
+    @Test(arguments: [false, true]) func drainWaitsForReplacementsButNotForEvictedPods(isInPlace: Bool) async throws {
+        try await Self.cluster.copy { harness in
+            var web = Simulator.Workload("web")
+            web.startSeconds = 15
+            try await deploy(web, on: [Self.first, Self.second], in: harness)
+            deleteKubeletUnit(on: Self.first, in: harness)
+            try await resize(harness, isInPlace: isInPlace)
+            let events: [RunEvent] = harness.events.all.filter { $0.action == .drainNode && $0.address?.name == Self.first }
+            let seconds: Double = events.compactMap(\.duration).last ?? 0
+            let lines: [String] = events.map(\.message)
+            #expect(seconds >= 15 && seconds < 40)
+            #expect(lines.contains("kubelet isn't running: not waiting for 1 pod to terminate"), "\(lines)")
+            #expect(Self.readyPods(harness.simulator).count == 2)
+        }
+    }
+
+    /// The first plan only stops kubelet before it deletes the node, which would leave the old containers running.
+    @Test func machineWhoseKubeletStopsDuringTheRollIsStoppedBeforeItsNodeIsDeleted() async throws {
+        try await Self.cluster.copy { harness in
+            try await deploy(Simulator.Workload("db", kind: .statefulSet), on: [Self.first, Self.second], in: harness)
+            stopKubelet(on: Self.first, after: "createMachine", in: harness)
+            harness.simulator.changes.clear()
+            try await resize(harness, isInPlace: false)
+            let expected = ["stopMachine \(Self.first)", "api delete node \(Self.first)", "api delete pod default/db-0"]
+            let order: [String] = harness.simulator.changes.all.filter { expected.contains($0) }
+            #expect(order == expected)
+            #expect(resizedCount(harness) == 2)
+            #expect(Self.readyPods(harness.simulator).count == 2)
+        }
+    }
+
+    @Test func podWhoseKubeletStopsDuringTheRollDoesNotLetTheOtherOneGo() async throws {
+        try await Self.cluster.copy { harness in
+            try await deploy(Simulator.Workload("web"), on: [Self.first, Self.second], in: harness)
+            stopKubelet(on: Self.second, after: "api patch node \(Self.first)", in: harness)
+            harness.simulator.changes.clear()
+            try await resize(harness, isInPlace: true)
+            let resizes: [String] = harness.simulator.changes.all("resizeMachine")
+            #expect(resizes == ["resizeMachine \(Self.second)", "resizeMachine \(Self.first)"])
             #expect(Self.readyPods(harness.simulator).count == 2)
         }
     }

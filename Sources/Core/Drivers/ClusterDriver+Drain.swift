@@ -77,10 +77,11 @@ extension ClusterDriver {
                 state.machines[name]?.role == .worker ? try await find(name, cluster)?.isExcludedFromLoadBalancers == true : false
             let targets = TargetWait(isExcludedFromLoadBalancers ? cloud?.loadBalancerService : nil)
             try await targets.untilDraining(name, state: state, context: context)
-            let wait = ApplicationWait(node: name, state: state, cluster: cluster, context: context)
-            try await evict(from: wait, options)
+            let wait = ApplicationWait(node: name, state: state, cluster: cluster, context: context, kubelets: kubelets)
+            let hasKubelet = try await evict(from: wait, options)
             try await applications?.finishDrain(wait)
-            try await waitForVolumes(toLeave: name, cluster: cluster, context: context)
+            // Only kubelet unmounts volumes.
+            if hasKubelet { try await waitForVolumes(toLeave: name, cluster: cluster, context: context) }
             try await targets.untilDeregistered(name, state: state, context: context)
             return .changed
         } catch  where (error as? SlipwayError)?.retry != .transient {

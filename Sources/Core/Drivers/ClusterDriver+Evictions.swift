@@ -4,16 +4,22 @@ import Planning
 
 extension ClusterDriver {
     private static let drainPause: Duration = .milliseconds(500)
+    /// The seconds between two checks of a node's kubelet while pods remain.
+    private static let kubeletInterval = 5.0
 
     /// Evicts a node's pods within their disruption budgets and the guard's rules, and waits until they are gone.
+    /// - Returns: false if the node's kubelet has stopped. The evicted pods then stay terminating, and their containers keep running. They
+    ///   aren't deleted, so that no StatefulSet starts a second copy.
+    @discardableResult
     func evict(
         from wait: ApplicationWait, _ options: DrainOptions, where isEvicted: @Sendable (PodObservation) -> Bool = { _ in true }
-    ) async throws {
+    ) async throws -> Bool {
         let (name, state, cluster, context) = (wait.node, wait.state, wait.cluster, wait.context)
         let lines = ProgressOnChange(context.progress)
         var drain = Drain(options: options, start: context.run.now())
         var lastAnswer = context.run.now()
         var heldSince: [String: Date] = [:]
+        var nextKubeletCheck = Date.distantPast
         while true {
             do {
                 let snapshot = try await RunContext.waiting { () -> NodeSnapshot? in
@@ -21,11 +27,20 @@ extension ClusterDriver {
                     let pods = try await cluster.pods(onNode: name).filter(isEvicted)
                     return NodeSnapshot(isReady: node.isReady, pods: pods, orphans: try await orphans(among: pods, cluster: cluster))
                 }
-                guard let snapshot else { return }
+                guard let snapshot else { return drain.hasKubelet }
+                let left = snapshot.pods.count { DrainVerdict($0, options: options) == .evict }
+                if left > 0, context.run.now() >= nextKubeletCheck {
+                    drain.hasKubelet = try await kubelets?.isStopped(onDrainedNode: wait) != true
+                    nextKubeletCheck = context.run.now().addingTimeInterval(Self.kubeletInterval)
+                }
                 lastAnswer = context.run.now()
                 let pods = snapshot.isReady ? evictionOrder.first(among: snapshot.pods, on: name, options) : snapshot.pods
                 switch drain.next(pods: pods, orphans: snapshot.orphans, nodeIsReady: snapshot.isReady, now: context.run.now()) {
-                case .done: return
+                case .done:
+                    if left > 0, !drain.hasKubelet {
+                        context.progress("kubelet isn't running: not waiting for \(TerminalText.counted(left, "pod")) to terminate")
+                    }
+                    return drain.hasKubelet
                 case .wait: break
                 case .evict(let due):
                     let (allowed, held) = (snapshot.isReady ? try await applications?.evictable(among: due, wait) : nil) ?? (due, [])

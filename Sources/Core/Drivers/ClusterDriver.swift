@@ -19,6 +19,8 @@ public struct ClusterDriver: Driver {
     /// The guard for applications, or nil if the user has waived it.
     package var applications: ApplicationGuard?
     package var evictionOrder = EvictionOrder()
+    /// The check for stopped kubelets, or nil if the run has no observation to compare them with.
+    package var kubelets: KubeletCheck?
     /// The user's options, for the evictions that a taint needs.
     package var overrides = DrainOverrides()
     /// The cloud's API token, for the add-ons that need it.

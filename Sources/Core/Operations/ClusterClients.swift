@@ -91,6 +91,7 @@ package struct ClusterClients: Sendable {
         cluster.loadingObjects = { [objects] in try await objects.loading(into: $0) }
         cluster.cloudToken = infrastructure.cloudToken
         cluster.evictionOrder = EvictionOrder(for: plan, seen: seen)
+        cluster.kubelets = seen.map { KubeletCheck(login: login, seen: $0) }
         return cluster.guarding([
             .cloud: CloudDriver(
                 cloud: cloud, secretsCache: secretsCache, assets: assets, store: store, storeID: storeID, machines: plan.newMachines),

@@ -113,6 +113,7 @@ enum MachineScript {
         // Services
         case .startServices(let services): machine.start(services, &etcd, moment)
         case .stopServices(let services): machine.stop(services)
+        case .readKubeletState: return .success((machine.status(of: .kubelet, moment) ?? "inactive") + "\n")
         case .watchServices(let services): return .success(machine.watch(services))
         case .listUnhealthyServices(let services, let skipsStopped):
             return .success(machine.unhealthy(services, skipsStopped: skipsStopped, hasQuorum: contents.hasQuorum(cluster, moment), moment))
@@ -176,7 +177,7 @@ extension HostScript.Name {
             .checkBinaries, .findImage, .releaseImages, .readCertificates, .readSettings, .readRecoveryBundle, .readRecoveryDigest,
             .watchServices, .listUnhealthyServices, .waitForKubelet, .createEtcdUser, .checkEtcdData, .checkEtcdHealth, .checkEtcdResponds,
             .listEtcdMembers, .listBackups, .readBackup, .readBackupDigest, .readHighestRevision, .checkRestore, .listUpgrades,
-            .checkUpgrade, .readBootID:
+            .checkUpgrade, .readBootID, .readKubeletState:
             false
         case .installPackages, .stageHostKey, .activateHostKey, .fetchBinaries, .retireBinaries, .activateBinaries, .removeOldBinaries,
             .activateKeeper, .importImage, .pullImage, .deliver, .repair, .runSetupScript, .checkRuntimes, .reloadUnits, .applyChanges,

@@ -159,6 +159,34 @@ import Testing
         #expect(drain.next(pods: pods, nodeIsReady: false, now: start + 16) == .done)
     }
 
+    @Test(arguments: [true, false]) func stoppedKubeletLeavesOnlyTheWaitForServices(nodeIsReady: Bool) {
+        var drain = drain(DrainOptions(timeout: Seconds(2)))
+        drain.hasKubelet = false
+        let pods = [pod("a", kind: "StatefulSet")]
+        #expect(drain.next(pods: pods, nodeIsReady: nodeIsReady, now: start) == .evict(pods))
+        drain.answered(pods[0], .accepted, now: start)
+        #expect(drain.next(pods: pods, nodeIsReady: nodeIsReady, now: start + 4) == .wait, "a short timeout doesn't end this wait")
+        #expect(drain.progress(pods) == "kubelet isn't running: waiting 5 seconds for Services to stop using the evicted pods")
+        #expect(drain.next(pods: pods, nodeIsReady: nodeIsReady, now: start + 5) == .done)
+    }
+
+    @Test func budgetHoldsWithoutKubeletWhileTheNodeShowsAsReady() {
+        var drain = drain()
+        drain.hasKubelet = false
+        let pods = [pod("a")]
+        drain.answered(pods[0], .blocked(reason: "budget"), now: start)
+        #expect(drain.next(pods: pods, now: start + 30) == .evict(pods))
+        #expect(drain.next(pods: pods, nodeIsReady: false, now: start + 31) == .evict(pods))
+        #expect(drain.next(pods: pods, nodeIsReady: false, now: start + 37) == .done)
+    }
+
+    @Test func waitOnAnUnreadyNodeIsExplained() {
+        var drain = drain()
+        let pods = [pod("a") { $0.isEnding = true }]
+        #expect(drain.next(pods: pods, nodeIsReady: false, now: start) == .wait)
+        #expect(drain.progress(pods).contains("the node isn't ready, but may still be stopping shop/a: waiting out its grace period"))
+    }
+
     @Test func gracePeriodIsCappedOnADeadKubelet() {
         var drain = drain()
         let pods = [pod("a") { $0.gracePeriod = Seconds(3600) }]

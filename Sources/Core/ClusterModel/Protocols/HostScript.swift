@@ -35,7 +35,7 @@ public struct HostScript: Sendable, Equatable {
 
         case startServices([NodeService]), stopServices([NodeService]), watchServices([NodeService])
         case listUnhealthyServices([NodeService], skipsStopped: Bool)
-        case restartKubelet, waitForKubelet, readKubeletStartTime
+        case restartKubelet, waitForKubelet, readKubeletStartTime, readKubeletState
 
         case createEtcdUser, deliverAndStartEtcd, finishEtcdFormation, checkEtcdData, wipeEtcd(disables: Bool)
         case checkEtcdHealth, checkEtcdResponds, listEtcdMembers, moveEtcdLeader

@@ -33,6 +33,8 @@ package final class ApplicationGuard: Sendable {
         var needsRoom: String?
         /// Applications that have been checked for pods that don't start.
         var checked: Set<Application> = []
+        /// For each node without kubelet, the UIDs of the pods that its applications had before the first eviction.
+        var earlierPods: [String: [Application: Set<String>]] = [:]
         /// Requested, and replaced, whenever a reservation or a restart ends.
         var change = Interrupt()
     }
@@ -164,11 +166,15 @@ package final class ApplicationGuard: Sendable {
         let node = wait.node
         let groups = state.withLock { state in due.filter(state.ledger.mayServe) }.guarded
         let statuses = try await read(groups.mapValues(\.count), from: wait.cluster)
+        try await checkSurvivors(of: statuses, wait)
         return state.withLock { state in
             var held: [(pod: PodObservation, obstacle: ApplicationWait.Obstacle)] = []
             for status in statuses {
                 let pods = groups[status.application] ?? []
                 state.ledger.reserve(pods, status, on: node)
+                if state.ledger.nodesWithoutKubelet.contains(node), state.earlierPods[node]?[status.application] == nil {
+                    state.earlierPods[node, default: [:]][status.application] = status.pods.map { Set($0.map(\.uid)) }
+                }
                 let staying = status.pods?.contains { pod in
                     pod.node == node && state.ledger.isUp(pod) && !pods.contains { $0.uid == pod.uid }
                 }
@@ -192,6 +198,7 @@ package final class ApplicationGuard: Sendable {
             guard try await wait.cluster.node(node)?.isReady == true else { return nil }
             let groups = try await wait.cluster.pods(onNode: node).guarded
             let statuses = try await read(groups.mapValues(\.count), from: wait.cluster)
+            try await checkSurvivors(of: statuses, wait)
             return state.withLock { state in
                 if let last = statuses.first(where: { state.ledger.isLast($0, on: node) && !isAnnounced($0.application, on: node) }) {
                     return .pods(last, Self.lastPodProblem(last, on: node), isProgressing: false)
@@ -200,6 +207,20 @@ package final class ApplicationGuard: Sendable {
                 return nil
             }
         }
+    }
+
+    /// Checks that kubelet still runs on the nodes whose pods keep the applications up. One node for each application is enough.
+    /// - Throws: a stale plan's error if one has stopped. The next plan takes that node first, and its guard doesn't count those pods.
+    private func checkSurvivors(of statuses: [ApplicationStatus], _ wait: ApplicationWait) async throws {
+        guard !isForced, let kubelets = wait.kubelets else { return }
+        func survivors() -> Set<String> {
+            state.withLock { state in Set(statuses.compactMap { state.ledger.survivor(of: $0, besides: wait.node) }) }
+        }
+        let stopped: [String?] = try await survivors().sorted().concurrentMap(atOnce: 8) { node in
+            try await kubelets.staysStopped(on: node, wait) ? node : nil
+        }
+        // Another step may have reserved a node's pods and stopped its kubelet in the meantime.
+        if let node = survivors().intersection(stopped.compactMap(\.self)).min() { throw KubeletCheck.stalePlan(stoppedOn: node) }
     }
 
     private static func lastPodProblem(_ status: ApplicationStatus, on node: String) -> String {
@@ -223,8 +244,26 @@ package final class ApplicationGuard: Sendable {
     /// Ends a drain. If the node is being removed, waits until its evicted pods are ready elsewhere.
     func finishDrain(_ wait: ApplicationWait) async throws {
         change { if $0.needsRoom == wait.node { $0.needsRoom = nil } }
+        try await awaitStartingReplacements(wait)
         guard returnPoints.removed.contains(wait.node) else { return }
         try await settle(applications(on: wait.node).filter { !$0.isDaemonSet && announced[$0]?.cause != .noOtherNode }, wait)
+    }
+
+    /// Gives the replacements for the pods of a node without kubelet time to start. The wait never fails, and it leaves out pods that have
+    /// no node or need a volume, because those may start only once the machine has stopped.
+    private func awaitStartingReplacements(_ wait: ApplicationWait) async throws {
+        guard let earlier = state.withLock({ $0.earlierPods.removeValue(forKey: wait.node) }) else { return }
+        let start = wait.context.run.now()
+        try await wait.until("waiting for the node's pods to be ready again") {
+            guard wait.context.run.now().timeIntervalSince(start) < NewestPod.startTimeout else { return nil }
+            for status in try await read(earlier.mapValues { _ in 0 }, from: wait.cluster) {
+                let new = (status.pods ?? []).filter { earlier[status.application]?.contains($0.uid) == false && !$0.isEnding }
+                if let pod = new.first(where: { !$0.isReady && $0.node != nil && $0.claims == nil }) {
+                    return .delay("\(pod.title) is starting")
+                }
+            }
+            return nil
+        }
     }
 
     /// Waits until the applications have as many ready pods as before, or as many as they now want if that is fewer.

@@ -24,6 +24,7 @@ struct ApplicationWait: Sendable {
     let state: ClusterState
     let cluster: any ClusterAccess
     let context: StepContext
+    let kubelets: KubeletCheck?
     /// The time after which a wait that may give up does so.
     var drainTimeout = UpdateSpec().drainTimeout
     /// The seconds for which the API may be down, for example while its only server restarts.

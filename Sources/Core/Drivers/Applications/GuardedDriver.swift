@@ -103,7 +103,7 @@ extension ClusterDriver {
     func wait(on node: String, _ context: StepContext) async throws -> ApplicationWait {
         let state = await context.state()
         return ApplicationWait(
-            node: node, state: state, cluster: try await api.access(state), context: context,
+            node: node, state: state, cluster: try await api.access(state), context: context, kubelets: kubelets,
             drainTimeout: drainOptions(for: node, state: state).timeout)
     }
 }

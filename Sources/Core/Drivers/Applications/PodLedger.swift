@@ -52,6 +52,11 @@ struct PodLedger: Sendable {
         wanted(status) > 1 && available(status, to: node)?.contains { $0.node != node } == false
     }
 
+    /// Returns another node with a pod that keeps the application up while this node's pods end.
+    func survivor(of status: ApplicationStatus, besides node: String) -> String? {
+        available(status, to: node)?.first { $0.node != node }?.node
+    }
+
     /// Returns the counts if the application has yet to make up for the node's pods. Pods that other nodes have reserved are their
     /// concern, so each pod that becomes ready lets exactly one node move on.
     func shortfall(_ status: ApplicationStatus, on node: String) -> (ready: Int, least: Int)? {

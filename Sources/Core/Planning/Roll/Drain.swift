@@ -49,6 +49,11 @@ public struct Drain: Sendable {
     static let pause = 5.0
     /// The extra seconds to wait beyond a pod's grace period, such as on a dead node.
     private static let slack = 5.0
+    /// The seconds that kube-proxy and ingress controllers get to stop sending requests to an evicted pod that keeps running.
+    private static let withdrawal = 5
+
+    /// False while the node's kubelet is known to be stopped. Nothing signals its pods then, so their grace periods don't apply.
+    public var hasKubelet = true
 
     private let options: DrainOptions
     private var deadline: Date
@@ -68,7 +73,7 @@ public struct Drain: Sendable {
     /// - Parameters:
     ///   - pods: The pods that are currently bound to the node.
     ///   - orphans: The UIDs of pods whose DaemonSet does not exist.
-    ///   - nodeIsReady: Whether the node is ready. A dead kubelet never reports that a pod has terminated, so the drain only waits for
+    ///   - nodeIsReady: Whether the node is ready. A dead kubelet never reports that a pod has terminated, so the drain waits at most for
     ///     the grace period, even if a budget forbids the eviction. Budgets already count such a pod as unavailable.
     public mutating func next(
         pods: [PodObservation], orphans: Set<String> = [], nodeIsReady: Bool = true, now: Date
@@ -90,10 +95,14 @@ public struct Drain: Sendable {
             going.removeAll { pod in
                 guard evictedAt[pod.uid] != nil || blocked[pod.uid] != nil else { return false }
                 let since = max(silentSince, evictedAt[pod.uid] ?? silentSince)
-                return now.timeIntervalSince(since) > Double(pod.gracePeriod.value) + Drain.slack
+                return now.timeIntervalSince(since) > (hasKubelet ? Double(pod.gracePeriod.value) : 0) + Drain.slack
             }
         }
+        if !hasKubelet {
+            going.removeAll { pod in evictedAt[pod.uid].map { now.timeIntervalSince($0) >= Double(Drain.withdrawal) } == true }
+        }
         guard !going.isEmpty else { return .done }
+        if !hasKubelet, going.allSatisfy({ evictedAt[$0.uid] != nil }) { return .wait }
         let stuck = going.filter { pod in evictedAt[pod.uid].map { pod.isStuck(terminatingFor: now.timeIntervalSince($0)) } == true }
         if !stuck.isEmpty, now < deadline { return .forceDelete(stuck) }
         if now >= deadline, options.isForced == true { return force(going, now: now) }
@@ -153,6 +162,11 @@ public struct Drain: Sendable {
             return "\(count); \(held.title) is blocked: \(blocked[held.uid]?.reason ?? "")"
         }
         guard let first = left.first else { return count }
+        if !hasKubelet { return "kubelet isn't running: waiting \(Drain.withdrawal) seconds for Services to stop using the evicted pods" }
+        if silentSince != nil {
+            return "\(count); the node isn't ready, but may still be stopping \(first.title): "
+                + "waiting out its grace period of \(first.gracePeriod)"
+        }
         guard let finalizer = first.finalizers?.first else { return "\(count); waiting for \(first.title) to terminate" }
         return "\(count); waiting for \(first.title) and its finalizer \(finalizer)"
     }
