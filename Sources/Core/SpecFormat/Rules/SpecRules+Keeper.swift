@@ -77,7 +77,7 @@ extension SpecRules {
                 error(path, "only the add-on \(AddonSpec.autoscaler) has flags", "leave them out")
                 continue
             }
-            let known = AutoscalerFlags.names(for: spec.kubernetesVersion)
+            let known = KnownSettings.autoscalerFlags(for: spec.kubernetesVersion)
             for name in flags.keys.sorted() {
                 if !known.contains(name) {
                     let near = correctsTypos ? Suggestion.nearest(to: name, among: known) : nil
