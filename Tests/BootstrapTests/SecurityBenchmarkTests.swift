@@ -105,7 +105,11 @@ import Testing
             try Data(text.utf8).write(to: url)
         }
         #expect(text.contains(Benchmark.markdown), "the table in docs/reference/cis-benchmark.md is out of date")
-        let passed = Benchmark.checks.filter { $0.verdict == .passes }.count
+        let passed = Benchmark.checks.filter { $0.verdict != .deviates && $0.verdict != .users }.count
         #expect(text.contains("pass \(passed) of the \(Benchmark.checks.count) checks"))
+        let limits = try String(contentsOf: url.deletingLastPathComponent().appending(path: "kubernetes-1.20.md"), encoding: .utf8)
+        for check in Benchmark.checks {
+            if case .passesFrom = check.verdict { #expect(limits.contains("(\(check.id))"), "kubernetes-1.20.md omits \(check.id)") }
+        }
     }
 }

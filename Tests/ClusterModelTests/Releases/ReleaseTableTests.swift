@@ -24,9 +24,12 @@ import Testing
     }
 
     @Test func documentationHasTheSameTable() throws {
-        let file = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("../../../docs/reference/assets.md")
+        let folder = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("../../../docs/reference")
             .standardized
-        let lines = try String(contentsOf: file, encoding: .utf8).split(separator: "\n").filter { $0.hasPrefix("| 1.") }
+        let pages = try ["kubernetes-1.20.md", "assets.md"].map {
+            try String(contentsOf: folder.appendingPathComponent($0), encoding: .utf8)
+        }
+        let lines = pages.joined().split(separator: "\n").filter { $0.hasPrefix("| 1.") }
         let expected = ReleaseTable.rows.map { row in
             let versions = row.companions
             return

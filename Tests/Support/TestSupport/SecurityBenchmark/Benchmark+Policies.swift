@@ -19,7 +19,7 @@ extension Benchmark {
         BenchmarkCheck("5.1.12", "limit who can configure webhooks", "Slipway doesn't grant this permission", .users),
         BenchmarkCheck("5.1.13", "limit who can create tokens", "Slipway doesn't grant this permission", .users),
         BenchmarkCheck(
-            "5.2.1", "a pod security policy is enforced", "label your namespaces for Pod Security admission (Kubernetes 1.23 and later)",
+            "5.2.1", "a pod security policy is enforced", "label your namespaces for Pod Security admission",
             .users),
         BenchmarkCheck("5.2.2", "limit privileged containers", "use Pod Security admission", .users),
         BenchmarkCheck("5.2.3", "limit use of `hostPID`", "use Pod Security admission", .users),
@@ -33,13 +33,13 @@ extension Benchmark {
         BenchmarkCheck("5.2.11", "limit `hostPath` volumes", "use Pod Security admission", .users),
         BenchmarkCheck("5.2.12", "limit host ports", "use Pod Security admission", .users),
         BenchmarkCheck(
-            "5.3.1", "network policies are supported", "the `network-policy-enforcer` add-on enforces them (1.33 and later)", .users),
+            "5.3.1", "network policies are supported", "the `network-policy-enforcer` add-on enforces them", .users),
         BenchmarkCheck("5.3.2", "every namespace has network policies", "see 5.3.1", .users),
         BenchmarkCheck("5.4.1", "Secrets are mounted as files, not environment variables", "depends on your pods", .users),
         BenchmarkCheck("5.4.2", "Secrets are kept in an external store", "consider using one", .users),
         BenchmarkCheck("5.5.1", "images come only from trusted registries", "use `registries` and an admission controller", .users),
         BenchmarkCheck("5.6.1", "namespaces separate applications", "depends on your objects", .users),
-        BenchmarkCheck("5.6.2", "pods use seccomp", "on by default in 1.25 and later; see 4.2.14", .users),
+        BenchmarkCheck("5.6.2", "pods use seccomp", "on by default", .users),
         BenchmarkCheck("5.6.3", "pods have security contexts", "depends on your pods", .users),
         BenchmarkCheck("5.6.4", "the default namespace isn't used", "Slipway puts nothing there", .users),
     ]

@@ -6,14 +6,13 @@ public enum Benchmark {
     /// The checks that need the Kubernetes API instead of a node. The end-to-end tests verify them.
     public static let apiChecks: Set<String> = ["5.1.1", "5.1.2", "5.1.3", "5.1.4", "5.1.10", "5.1.11"]
 
-    /// The manual's table of checks that Slipway deviates from, passes only on some releases, or leaves to users.
+    /// The manual's table of checks that Slipway deviates from or leaves to users.
     public static var markdown: String {
         var text = "| Check | Requirement | Slipway |\n|---|---|---|\n"
         for check in checks {
             let verdict: String
             switch check.verdict {
-            case .passes: continue
-            case .passesFrom(let minor): verdict = "1.\(minor) and later: \(check.explanation)"
+            case .passes, .passesFrom: continue
             case .deviates: verdict = "**no**: \(check.explanation)"
             case .users: verdict = "up to you: \(check.explanation)"
             }
