@@ -103,7 +103,7 @@ public struct ClusterDriver: Driver {
         let ready = try await context.run.poll(every: .milliseconds(250), for: ClusterDriver.readyTimeout) {
             let health = await cluster.health()
             if health.status == .ready { return true }
-            lines.report(health.details.first ?? health.status.rawValue)
+            lines.report(health.progress)
             return nil
         }
         guard ready == nil else { return .changed }
