@@ -50,12 +50,6 @@ extension Converge {
                 reason: Reason("status", old: "stopped", new: "running")))
     }
 
-    mutating func planContent(_ machine: MachineSituation) throws { try planContent([machine]) }
-
-    mutating func deliver(_ machine: MachineSituation, after: [String]) throws -> [String]? {
-        try deliver(machine, digest: input.content.specDigest(machine.design), after: after)
-    }
-
     mutating func planContent(_ machines: [MachineSituation]) throws {
         let machines = machines.filter { !changedInPlace.contains($0.design.name) }
         for (machine, digest) in zip(machines, input.content.specDigests(machines.map(\.design))) {

@@ -62,10 +62,6 @@ extension MachineEntry {
     public var absence: String { self.host == nil ? "the cloud does not have it" : "its host is gone or was wiped" }
 }
 
-extension ClusterState {
-    var lossHeading: String { "these machines are lost" }
-}
-
 extension [MachineRecord] {
     /// - Throws: `.unreachable` if the cloud can't report the status of one of the machines.
     func refuseUnknown() throws {

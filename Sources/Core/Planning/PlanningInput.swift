@@ -131,8 +131,6 @@ public struct DesiredContent: Sendable {
     }
 
     public func specDigest(_ machine: DesiredMachine) throws -> String { try specDigests([machine])[0].get() }
-
-    func poolDigests(_ machines: [DesiredMachine]) -> [String?] { specDigests(machines).map { try? $0.get() } }
 }
 
 /// The desired state of an add-on.
