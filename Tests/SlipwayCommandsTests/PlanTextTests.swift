@@ -19,6 +19,7 @@ import Testing
                 try Golden.expect(run.output, equals: "plans/\(name)-\(width)\(suffix).txt")
                 // For the smallest cluster, the outline must fit on one screen even if everything changes.
                 if flags.isEmpty { #expect(run.output.split(separator: "\n", omittingEmptySubsequences: false).count <= 21) }
+                if flags.isEmpty, name != "no-changes" { expectTotalsMatchOutline(run.output) }
             }
         }
     }
@@ -97,6 +98,7 @@ import Testing
             #expect(preview.code == 0, "\(preview.messages)")
             expectFits(preview.output, 80)
             try Golden.expect(preview.output, equals: "plans/create-200.txt")
+            expectTotalsMatchOutline(preview.output)
             #expect(preview.output.split(separator: "\n", omittingEmptySubsequences: false).count <= 21)
             #expect(await shell.run(create + ["-v"]).output.split(separator: "\n").count > 1000)
 
@@ -208,7 +210,7 @@ import Testing
         let page = Page(width: 200, color: false)
         for text in [PlanText(plan: plan, page: page).text, PlanOutline(plan: plan, page: page).text] {
             #expect(
-                text.contains("  ~  network") && text.contains("broken on 192.0.2.1") && text.contains("1 step: 1 to change"), "\(text)")
+                text.contains("  ~  network") && text.contains("broken on 192.0.2.1") && text.contains("1 to change"), "\(text)")
         }
     }
 
@@ -273,6 +275,27 @@ import Testing
                   -  Deployment shop/web, Service shop/web
                 """
             #expect(text.contains(expected) && text.contains("1 can't be undone (marked !)"), "\(text)")
+        }
+    }
+
+    @Test func repairCountsOnlyWhatItsOutlineShows() async throws {
+        try await Shell.withCluster { shell in
+            shell.simulator.machine("demo-nodes-a-1") { $0.services[.kubelet] = "inactive" }
+            let outline = await shell.run("update", "cluster", "demo").output
+            expectTotalsMatchOutline(outline)
+            let full = await shell.run("update", "cluster", "demo", "-v").output
+            #expect(full.contains("admit node demo-nodes-a-1"), "\(full)")
+            #expect(!outline.contains("to create") && !full.contains("to create"), "\(outline)\(full)")
+        }
+    }
+
+    @Test func totalsMatchUnusualOutlines() {
+        var removal = Step(Address(.addon, "shop"), .cluster(.removeAddon), reason: Reason("add-on", old: "not in the spec"))
+        removal.deletes = [DeletedObject("Cluster shop/orders", holdsData: true), DeletedObject("Service shop/web")]
+        let routine = Step(Address(.cluster, "demo"), .cluster(.waitForAPI), reason: Reason("API", new: "ready"))
+        for steps in [Self.contentChange.steps, [removal, routine], [routine]] {
+            let plan = Plan(intent: .update, cluster: Self.contentChange.cluster, steps: steps)
+            expectTotalsMatchOutline(PlanOutline(plan: plan, page: Page(width: 80, color: false)).text)
         }
     }
 

@@ -13,6 +13,7 @@ import Testing
             await shell.expectSuccess("set", "cluster", "demo", "pools.nodes.instanceType=local.medium")
             let preview = await shell.run("rolling-update", "cluster", "demo").output
             expectFits(preview, 80)
+            expectTotalsMatchOutline(preview)
             try Golden.expect(preview, equals: "plans/roll-80-outline.txt")
 
             let json = await shell.run("rolling-update", "cluster", "demo", "-o", "json").output
@@ -26,6 +27,9 @@ import Testing
             let page = Page(width: 80, color: false)
             #expect(view.frame(page, height: 24, elapsed: 60)[0].hasSuffix("about 9.0 s left"))
             #expect(view.frame(page, height: 24, elapsed: 70)[0].hasSuffix("steps"))
+            var unsteady = view
+            unsteady.apply(RunEvent(time: time, elapsed: 60, kind: .stepDone))
+            #expect(unsteady.frame(page, height: 24, elapsed: 60)[0].hasSuffix("steps"))
             view.apply(RunEvent(time: time, elapsed: 60, kind: .runFinished, remaining: 9))
             try Golden.expect(view.frame(page, height: 24, elapsed: 60).joined(separator: "\n") + "\n", equals: "live/roll-80.txt")
         }

@@ -91,7 +91,12 @@ struct LiveView: Sendable {
     }
 
     mutating func apply(_ event: RunEvent) {
-        if let seconds = event.remaining { remaining = (seconds, event.elapsed) }
+        if let seconds = event.remaining {
+            remaining = (seconds, event.elapsed)
+        } else if event.kind == .stepDone {
+            // The engine withdraws its estimate if the pace changes.
+            remaining = nil
+        }
         if event.kind == .runFinished { remaining = nil }
         if event.kind == .interrupted { return skipWaitingSteps() }
         guard let address = event.address, let action = event.action, let place = places[Step.id(address, action)] else { return }

@@ -35,31 +35,35 @@ struct PlanOutline {
                 groups.append((change, [machine]))
             }
         }
-        var lines = [page.styled(whole.title, .bold), ""]
-        lines += before.filter(isWorthShowing).map(line)
+        var entries = before.map(entry)
         // If the cluster stays up, users need to see exactly which machines are disrupted.
         let disrupted = plan.takesClusterDown ? [] : Set(plan.disruptions.map(\.machine))
-        lines += groups.map { group in
+        entries += groups.map { group -> PlanEntry in
             var text = group.change.text(for: names.label(group.machines), count: group.machines.count)
             if group.machines.count > 3, group.machines.contains(where: disrupted.contains) {
                 text += ": " + names.list(group.machines)
             }
-            return whole.entry(group.change.verb, isIrreversible: group.change.isIrreversible, text)
+            return PlanEntry(verb: group.change.verb, isIrreversible: group.change.isIrreversible, text: text, count: group.machines.count)
         }
-        lines += after.filter(isWorthShowing).flatMap { [line($0)] + whole.objects($0) }
+        entries += after.filter(isWorthShowing).flatMap { [entry($0)] + whole.objects($0) }
+        if entries.isEmpty { entries = after.map(entry) }
+        var lines: [String] = [page.styled(whole.title, .bold), ""]
+        lines += entries.map(whole.line(for:))
         lines.append("")
         lines += notes
         lines += whole.warnings(plan.warnings.map(names.shortened) + whole.outages(naming: 5))
-        lines.append(whole.summary("; -v shows each"))
+        // The totals count the lines above. Counting steps would include some that those lines don't show.
+        let steps = plan.steps.count == 1 ? "the step" : "all \(plan.steps.count) steps"
+        lines.append(wrap("\(PlanEntry.totals(of: entries)); -v shows \(steps)", width: page.textWidth))
         lines += whole.forecast
         return lines.joined(separator: "\n") + "\n"
     }
 
     private var names: MachineNames { MachineNames(cluster: plan.cluster.name) }
 
-    private func line(_ step: Step) -> String {
+    private func entry(_ step: Step) -> PlanEntry {
         let text = names.shortened(StepText.text(step, in: plan)) + (StepText.note(step) ?? "")
-        return PlanText(plan: plan, page: page).entry(PlanVerb(of: step), isIrreversible: step.action.isIrreversible, text)
+        return PlanEntry(verb: PlanVerb(of: step), isIrreversible: step.action.isIrreversible, text: text)
     }
 
     /// Returns false for routine steps, which the outline omits.

@@ -16,12 +16,12 @@ struct PlanText {
             let steps = plan.steps.filter { PlanSection(of: $0) == section }
             guard !steps.isEmpty else { continue }
             lines.append("\(section.title):")
-            lines += section == .software ? software(steps) : steps.flatMap { [line($0)] + objects($0) }
+            lines += section == .software ? software(steps) : steps.flatMap { [line($0)] + objects($0).map(line(for:)) }
             lines.append("")
         }
         lines += (plan.notes ?? []).map { wrap($0, width: page.textWidth) }
         lines += warnings(plan.warnings + outages())
-        lines.append(summary())
+        lines.append(summary)
         lines += forecast
         return lines.joined(separator: "\n") + "\n"
     }
@@ -76,15 +76,9 @@ struct PlanText {
         }
     }
 
-    /// - Parameter more: Text to append to the summary.
-    func summary(_ more: String = "") -> String {
-        let verbs = plan.steps.map { PlanVerb(of: $0) }
-        let counts = PlanVerb.allCases.map { verb in (verb, verbs.count { $0 == verb }) }.filter { $0.1 > 0 }
-        let irreversible = plan.steps.count(where: \.isIrreversible)
-        let tail = irreversible == 0 ? "" : "; \(irreversible) can't be undone (marked !)"
-        return wrap(
-            "\(counted(plan.steps.count, "step")): " + counts.map { "\($0.1) to \($0.0.rawValue)" }.joined(separator: ", ") + tail + more,
-            width: page.textWidth)
+    private var summary: String {
+        let steps = plan.steps.map { PlanEntry(verb: PlanVerb(of: $0), isIrreversible: $0.isIrreversible, text: "") }
+        return wrap("\(counted(steps.count, "step")): \(PlanEntry.totals(of: steps))", width: page.textWidth)
     }
 
     // MARK: Lines
@@ -95,15 +89,16 @@ struct PlanText {
     }
 
     /// Lists what a step does with Kubernetes objects. Changed ones get a line each, with their fields.
-    func objects(_ step: Step) -> [String] {
+    func objects(_ step: Step) -> [PlanEntry] {
         let all = step.objects ?? []
-        func list(_ verb: PlanVerb, _ heading: String, _ objects: [ObjectChange]) -> [String] {
-            objects.isEmpty ? [] : [entry(verb, heading + objects.map(\.title).joined(separator: ", "))]
+        func list(_ verb: PlanVerb, _ heading: String, _ objects: [ObjectChange]) -> [PlanEntry] {
+            let text = heading + objects.map(\.title).joined(separator: ", ")
+            return objects.isEmpty ? [] : [PlanEntry(verb: verb, text: text, count: objects.count)]
         }
         var lines = list(.make, "", all.filter { $0.change == .create })
         lines += list(.change, "created or changed as needed: ", all.filter { $0.change == .apply })
         for object in all where object.change == .change {
-            lines.append(entry(.change, object.title + (object.detail.map { ": \($0)" } ?? "")))
+            lines.append(PlanEntry(verb: .change, text: object.title + (object.detail.map { ": \($0)" } ?? "")))
         }
         var hooks = all.filter { $0.change == .hook }
         while let time = hooks.first.map({ $0.detail ?? "" }) {
@@ -114,14 +109,17 @@ struct PlanText {
     }
 
     /// Lists the Kubernetes objects that a step deletes, with a separate entry for those that hold user data.
-    private func deletions(_ step: Step) -> [String] {
+    private func deletions(_ step: Step) -> [PlanEntry] {
         let objects = step.deletes ?? []
-        return [true, false].compactMap { holdsData in
+        return [true, false].compactMap { holdsData -> PlanEntry? in
             let titles = objects.filter { ($0.holdsData == true) == holdsData }.map(\.title)
             guard !titles.isEmpty else { return nil }
-            return entry(.remove, isIrreversible: holdsData, (holdsData ? "with its data: " : "") + titles.joined(separator: ", "))
+            let text = (holdsData ? "with its data: " : "") + titles.joined(separator: ", ")
+            return PlanEntry(verb: .remove, isIrreversible: holdsData, text: text, count: titles.count)
         }
     }
+
+    func line(for item: PlanEntry) -> String { entry(item.verb, isIrreversible: item.isIrreversible, item.text) }
 
     func entry(_ verb: PlanVerb, isIrreversible: Bool = false, _ text: String) -> String {
         let mark = isIrreversible ? "!" : " "
@@ -160,10 +158,12 @@ enum PlanVerb: String, CaseIterable {
         switch step.action.name {
         // The step also repairs and updates an existing network, and its reason then says what it found.
         case .ensureNetwork: self = step.reason.old == nil ? .make : .change
-        case .createMachine, .setRoute, .ensureSecrets, .formEtcd, .joinEtcd, .admitNode, .applyAddon: self = .make
+        case .createMachine, .setRoute, .ensureSecrets, .formEtcd, .joinEtcd, .applyAddon: self = .make
         case .deleteMachine, .deleteRoute, .deleteNetwork, .deleteVolume, .deleteNode, .leaveEtcd, .removeAddon, .forgetCluster,
             .withdrawIssuers:
             self = .remove
+        // Kubelet creates the node. Admission only patches it, and also follows every restart.
+        case .admitNode: self = .change
         case .startMachine, .connect, .stageBinaries, .installBinaries, .installContent, .keepRecoveryKit, .startEtcd, .startServices,
             .stopServices, .upgradePackages, .rebootMachine,
             .waitForAPI, .applyManifests,
