@@ -16,26 +16,35 @@ import Testing
         return Plan(intent: intent, cluster: ClusterIdentity(name: "demo", uid: "0011aabb"), steps: steps)
     }
 
-    @Test func estimateIsBasedOnFinishedMachines() throws {
-        var pace = RollPace(plan(.roll))
+    /// Returns the pace after machines have finished at the given seconds.
+    private func pace(after ends: [Double], _ intent: Plan.Intent = .roll) -> RollPace {
+        var pace = RollPace(plan(intent))
         pace.finished(step("a", .cloud(.stopMachine)), at: start)
-        #expect(pace.remaining(at: start.addingTimeInterval(5)) == nil, "none is done yet")
-        pace.finished(step("a", .cloud(.deleteMachine)), at: start.addingTimeInterval(30))
-        let after = try #require(pace.remaining(at: start.addingTimeInterval(30)))
-        #expect(abs(after - 90) < 1, "three more machines at thirty seconds each")
-        let later = try #require(pace.remaining(at: start.addingTimeInterval(40)))
-        #expect(abs(later - 80) < 1)
-        let late = try #require(pace.remaining(at: start.addingTimeInterval(300)))
-        #expect(abs(late - 60) < 1, "a slow machine doesn't shorten the estimate for the others")
-        for (index, machine) in ["b", "c", "d"].enumerated() {
-            pace.finished(step(machine, .cloud(.deleteMachine)), at: start.addingTimeInterval(Double(index + 2) * 30))
+        for (machine, end) in zip(["a", "b", "c", "d"], ends) {
+            pace.finished(step(machine, .cloud(.deleteMachine)), at: start.addingTimeInterval(end))
         }
-        #expect(pace.remaining(at: start.addingTimeInterval(120)) == 0)
+        return pace
+    }
+
+    @Test func estimateIsBasedOnFinishedMachines() throws {
+        let steady = pace(after: [30, 60])
+        let after = try #require(steady.remaining(at: start.addingTimeInterval(60)))
+        #expect(abs(after - 60) < 1, "two more machines at thirty seconds each")
+        let later = try #require(steady.remaining(at: start.addingTimeInterval(70)))
+        #expect(abs(later - 50) < 1)
+        let late = try #require(steady.remaining(at: start.addingTimeInterval(300)))
+        #expect(abs(late - 30) < 1, "a slow machine doesn't shorten the estimate for the others")
+        #expect(pace(after: [30, 60, 90, 120]).remaining(at: start.addingTimeInterval(120)) == 0)
+    }
+
+    /// A drain that waits a minute makes a turn take 82 seconds instead of 17. Machines that finish together are a single measurement.
+    @Test(arguments: [[], [82], [82, 99], [82, 99, 116], [17, 99], [30, 30.5]] as [[Double]])
+    func noEstimateWithoutASteadyPace(ends: [Double]) {
+        let now = start.addingTimeInterval(ends.last ?? 5)
+        #expect(pace(after: ends).remaining(at: now) == nil)
     }
 
     @Test func onlyRollsHaveAnEstimate() {
-        var pace = RollPace(plan(.delete))
-        pace.finished(step("a", .cloud(.deleteMachine)), at: start)
-        #expect(pace.remaining(at: start) == nil)
+        #expect(pace(after: [30, 60], .delete).remaining(at: start.addingTimeInterval(60)) == nil)
     }
 }

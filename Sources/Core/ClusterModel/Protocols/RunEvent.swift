@@ -28,7 +28,7 @@ public struct RunEvent: Codable, Sendable, Equatable {
     /// The number of finished steps and of all steps. Set for step events.
     public var done: Int?
     public var total: Int?
-    /// The estimated seconds left in a rolling update. Nil until the first machine is done, and in other runs.
+    /// The estimated seconds left in a rolling update. Nil unless two or more machines have finished at a steady pace, and in other runs.
     public var remaining: Double?
     /// The number of cloud API calls by operation. Set for `runFinished` if the cloud has an API.
     public var calls: [String: Int]?
