@@ -94,12 +94,12 @@ import Testing
             await shell.expectSuccess(
                 "create", "cluster", "demo", "--cloud", "local", "--assets", "/m", "--kubernetes-version", "\(old)", "--yes")
             let set = await shell.run("set", "cluster", "demo", "kubernetesVersion=\(new)")
-            #expect(set.messages.hasSuffix("next: slipway reconcile cluster demo\n"), "\(set.messages)")
+            #expect(set.messages.hasSuffix("next: slipway rolling-update cluster demo\n"), "\(set.messages)")
             #expect(await shell.run("get", "clusters").output.contains("\(old) (spec: \(new))"))
             #expect(await shell.run("status", "demo").output.contains("Kubernetes \(old) (spec: \(new))"))
             let summary = try json(await shell.run("get", "cluster", "demo", "-o", "json").output)
             #expect(summary["kubernetesVersion"] as? String == "\(old)")
-            await shell.expectSuccess("reconcile", "cluster", "demo", "--yes")
+            await shell.expectSuccess("rolling-update", "cluster", "demo", "--yes")
             let after = await shell.run("get", "clusters").output
             #expect(after.contains("\(new)") && !after.contains("\(old)"), "\(after)")
         }
