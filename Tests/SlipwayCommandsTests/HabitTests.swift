@@ -12,6 +12,8 @@ import Testing
         ("get ig --name demo", "get pools demo"), ("get instancegroups", "get pools demo"), ("get instances", "get machines demo"),
         ("get clusters demo", "get cluster demo"), ("validate cluster", "validate cluster demo"), ("plan cluster", "plan cluster demo"),
         ("rolling-update cluster demo --instance-group nodes", "rolling-update cluster demo --pool nodes"),
+        ("rolling-update cluster demo --force", "rolling-update cluster demo --all"),
+        ("rolling-update cluster demo --instance-group-roles=Node --force", "rolling-update cluster demo --role worker --force"),
         ("delete instance demo-nodes-a-1 --name demo", "rolling-update cluster demo --machine demo-nodes-a-1"),
         ("delete ig nodes --name demo", "delete pool demo nodes"), ("create ig more --name demo", "create pool demo more"),
         ("export kubecfg demo --admin", "export kubeconfig demo"),
@@ -29,7 +31,7 @@ import Testing
     }
 
     @Test(arguments: [
-        ("rolling-update cluster demo --force", "use --all"), ("rolling-update cluster demo --cloudonly", "--force-drain"),
+        ("rolling-update cluster demo --cloudonly", "--force-drain"),
         ("edit cluster demo --set a=b", "slipway set cluster"), ("edit ig nodes", "slipway edit cluster"),
         ("get ig nodes --name demo", "slipway get pools demo"),
         ("get all demo -o yaml", "slipway get spec"), ("toolbox dump", "slipway report"), ("promote keypair all", "slipway rotate"),

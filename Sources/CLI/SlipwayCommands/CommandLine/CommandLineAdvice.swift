@@ -27,9 +27,7 @@ enum CommandLineAdvice {
     /// Advice for options that Slipway doesn't have, keyed by the command that was given the option.
     private static let options: [String: [(options: Set<String>, advice: String)]] = [
         "rolling-update cluster": [
-            (["--force"], "to roll machines that are up to date, use --all"),
             (["--cloudonly"], "machines are always drained first; if pods can't be evicted, use --force-drain"),
-            (["--instance-group-roles"], "use --pool control-plane, or --pool with a pool's name"),
             (
                 ["--node-interval", "--master-interval", "--control-plane-interval", "--post-drain-delay", "--validation-timeout"],
                 "leave it out: Slipway waits until each machine is healthy and its pods run again"

@@ -13,7 +13,7 @@ enum KopsSynonyms {
 
     private static let options = [
         "-y": "--yes", "--instance-group": "--pool", "--master-size": "--control-plane-size", "--master-count": "--control-plane-count",
-        "--admin-access": "--access",
+        "--admin-access": "--access", "--instance-group-roles": "--role",
     ]
 
     /// The options that kops accepts before the verb, and whether each has a value.

@@ -13,6 +13,19 @@ enum OnFailure: String, ExpressibleByArgument, CaseIterable {
     case keep, remove
 }
 
+/// A machine's role, by Slipway's name or by kops'.
+struct RoleArgument: ExpressibleByArgument {
+    let role: MachineRole
+
+    static let defaultCompletionKind = CompletionKind.list(MachineRole.allCases.map(\.rawValue))
+    private static let kopsNames: [String: MachineRole] = ["node": .worker, "master": .controlPlane, "controlplane": .controlPlane]
+
+    init?(argument: String) {
+        guard let role = MachineRole(rawValue: argument.lowercased()) ?? Self.kopsNames[argument.lowercased()] else { return nil }
+        self.role = role
+    }
+}
+
 struct RollingUpdateCluster: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cluster",
@@ -26,6 +39,8 @@ struct RollingUpdateCluster: AsyncParsableCommand {
             The control plane comes first, one node at a time, always keeping etcd's quorum. Where update.strategy is inPlace, \
             and for the only control plane node, machines are drained, stopped, changed and started again instead.
 
+            Use at most one of --pool, --role, --machine and --all. Add --force to --pool or --role to include machines that are up to date.
+
             If a PodDisruptionBudget blocks a drain until it times out, the command uncordons the nodes and exits with 77. \
             If interrupted or killed, run the same command again to resume.
 
@@ -34,6 +49,8 @@ struct RollingUpdateCluster: AsyncParsableCommand {
               slipway rolling-update cluster demo --yes
               # replace this machine even if it is up to date
               slipway rolling-update cluster demo --machine demo-nodes-a-1 --yes
+              # replace every worker, but not the control plane
+              slipway rolling-update cluster demo --role worker --force --yes
             """)
 
     @Argument(help: "The cluster's name. Optional with -f.", completion: NameCompletion.clusters) var name: String?
@@ -41,8 +58,10 @@ struct RollingUpdateCluster: AsyncParsableCommand {
         []
     @Flag(help: "Let the file open the API or SSH to everyone.") var openToWorld = false
     @Option(name: .long, help: "Roll only this pool, or control-plane.", completion: NameCompletion.pools) var pool: String?
+    @Option(name: .long, help: "Roll only worker, control-plane or bastion machines.") var role: RoleArgument?
     @Option(name: .long, help: "Roll this machine, even if up to date.", completion: NameCompletion.machines) var machine: String?
     @Flag(name: .long, help: "Roll every machine, even if up to date.") var all = false
+    @Flag(name: .long, help: "Roll the selected machines, even if up to date.") var force = false
     @Option(name: .long, help: "If the roll fails, keep or remove new machines that never joined.")
     var onFailure: OnFailure = .keep
     @Flag(help: "Install a new release even if clients use APIs that it has removed.") var breakClients = false
@@ -52,15 +71,17 @@ struct RollingUpdateCluster: AsyncParsableCommand {
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     mutating func validate() throws {
-        guard [pool != nil, machine != nil, all].count(where: { $0 }) <= 1 else {
-            throw ValidationError("--pool, --machine and --all can't be combined")
+        guard [pool != nil, role != nil, machine != nil, all].count(where: { $0 }) <= 1 else {
+            throw ValidationError(
+                "--pool, --role, --machine and --all can't be combined; to roll up-to-date machines of a pool or role, use --force")
         }
     }
 
     private var selection: RollSelection {
-        if let pool { return .pool(pool) }
+        if let pool { return force ? .every(of: .pool(pool)) : .pool(pool) }
+        if let role = role?.role { return force ? .every(of: .role(role)) : .role(role) }
         if let machine { return .machine(machine) }
-        return all ? .all : .differing
+        return all || force ? .all : .differing
     }
 
     func run() async throws {

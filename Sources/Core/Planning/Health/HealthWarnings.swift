@@ -46,21 +46,23 @@ public struct HealthWarnings: Sendable {
 
     private var unfinished: [Warning] {
         let name = state.name
-        var work: [(cause: String, command: String)] = []
-        if state.deleting { work.append(("a delete didn't finish", "delete cluster \(name) --yes")) }
-        if let store = state.movingTo {
-            work.append(("a move of the state didn't finish", "state move \(name) \(command: "--to \(store)")"))
+        var work: [Warning] = []
+        func add(_ cause: String, _ command: String, lead: String = "finish it") {
+            work.append(warning("unfinished", cause, "\(lead): slipway \(command)"))
         }
-        if state.restoring != nil { work.append(("a restore didn't finish", "restore cluster \(name) --yes")) }
+        if state.deleting { add("a delete didn't finish", "delete cluster \(name) --yes") }
+        if let store = state.movingTo { add("a move of the state didn't finish", "state move \(name) \(command: "--to \(store)")") }
+        if state.restoring != nil { add("a restore didn't finish", "restore cluster \(name) --yes") }
         if history.isRotating {
-            work.append(("a rotation didn't finish, so the old keys are still valid", "rotate cluster \(name) --yes"))
+            add("a rotation didn't finish, so the old keys are still valid", "rotate cluster \(name) --yes")
         } else if state.rolling != nil {
-            work.append(("a rolling update of all machines didn't finish", "rolling-update cluster \(name) --all --yes"))
+            // The state doesn't record whether the update was limited to a pool or a role.
+            add(
+                "a forced rolling update didn't finish", "rolling-update cluster \(name) --all --yes",
+                lead: "run the same command again; or, for the rest of the whole cluster")
         }
-        if let target = history.upgradeTarget {
-            work.append(("the upgrade to Kubernetes \(target) didn't finish", "upgrade cluster \(name) --yes"))
-        }
-        return work.map { warning("unfinished", $0.cause, "finish it: slipway \($0.command)") }
+        if let target = history.upgradeTarget { add("the upgrade to Kubernetes \(target) didn't finish", "upgrade cluster \(name) --yes") }
+        return work
     }
 
     private var reboots: [Warning] {
