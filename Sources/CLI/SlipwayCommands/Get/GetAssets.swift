@@ -18,7 +18,7 @@ struct GetAssets: AsyncParsableCommand {
             --mirror writes everything to a folder in the layout of the official releases, for machines without internet access.
 
             Examples:
-              slipway get assets --kubernetes-version 1.20.15 --all
+              slipway get assets --kubernetes-version 1.36.3 --all
               slipway get assets --assets https://mirror.example/kubernetes --fetch
               slipway get assets --kubernetes-version 1.36.3 --mirror /srv/kubernetes
             """)
