@@ -26,7 +26,7 @@ struct BastionChanges: Equatable {
         defer { if scope == .start { (leaving, replaced) = ([], nil) } }
         var situations = entries.map { MachineSituation($0.design, input: input) }
         for lost in situations.filter(\.isLost).compactMap(\.entry) {
-            leaving.append((lost, Reason("bastion", old: "lost: " + lost.absence)))
+            leaving.append((lost, Reason("bastion", old: "lost: its cloud no longer has it")))
         }
         situations.removeAll(where: \.isLost)
         guard let type else {

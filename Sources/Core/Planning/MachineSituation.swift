@@ -59,7 +59,10 @@ extension MachineEntry {
     func isLost(seen record: MachineRecord?) -> Bool { self.providerID != nil && (record == nil || record?.status == .terminated) }
 
     /// The words for a machine that its provider doesn't list. An existing host has no cloud that could lose it.
-    public var absence: String { self.host == nil ? "the cloud does not have it" : "its host is gone or was wiped" }
+    public var absence: String { absence(inCloud: "the cloud does not have it") }
+
+    /// Steps keep their own words, because `apply` compares their reasons with the ones that an earlier release saved.
+    func absence(inCloud: String) -> String { self.host == nil ? inCloud : "its host is gone or was wiped" }
 }
 
 extension [MachineRecord] {

@@ -39,7 +39,7 @@ struct ControlPlaneChanges: Equatable {
             kept = left.filter { $0.providerID != nil }.map(\.design)
             return
         }
-        dead = context.lost.map { context.retirement($0, Reason("control plane", old: $0.absence)) }
+        dead = context.lost.map { context.retirement($0, Reason("control plane", old: $0.absence(inCloud: "gone from its cloud"))) }
         try removeSurplus(from: &left, context, ranges: &ranges)
         removeUnfinished(from: &left, context, ranges: &ranges)
         kept = left.map(\.design)

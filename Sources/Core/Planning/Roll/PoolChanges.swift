@@ -69,7 +69,7 @@ struct PoolChanges: Equatable {
             return
         }
         self.lost = lost.map {
-            $0.retirement(Reason("machine", old: "lost: " + $0.entry.absence), input)
+            $0.retirement(Reason("machine", old: "lost: " + $0.entry.absence(inCloud: "its cloud no longer has it")), input)
         }
 
         removeUnneeded(from: &members, input: input)
