@@ -71,7 +71,7 @@ extension Simulator.Network {
         for (index, pod) in pods.enumerated() {
             let node = pod.node.flatMap { self.node($0) }
             if pod.isEnding {
-                if pod.node == nil || node?.isReady == true && !host(pod.node ?? "").seemsReady, isDue(pod, moment) { gone.append(pod) }
+                if pod.node == nil || node?.isReady == true && host(pod.node ?? "").isUp, isDue(pod, moment) { gone.append(pod) }
                 continue
             }
             guard let name = pod.node, !pod.isFinished else { continue }
