@@ -6,6 +6,22 @@ import Testing
 @testable import SlipwayCommands
 
 @Suite struct RollOutputTests {
+    @Test func previewExplainsAndCountsASurplusMachine() async throws {
+        try await Shell.withCluster { shell in
+            try await shell.require("set pools.nodes.count=2")
+            try await shell.require("update --yes")
+            try await shell.require("set pools.nodes.count=1")
+            let update = await shell.run(Shell.arguments("update")).output.replacing(/\s+/, with: " ")
+            #expect(update.contains("(spec.pools[nodes].count: 2 -> 1)"), "\(update)")
+
+            try await shell.require("set pools.nodes.instanceType=local.medium")
+            let roll = await shell.run(Shell.arguments("rolling-update")).output.replacing(/\s+/, with: " ")
+            #expect(roll.contains("1 of 1 machines replaced, and 1 more removed;"), "\(roll)")
+            #expect(roll.contains(/order: demo-nodes-a-[12] -> demo-nodes-a-3, demo-nodes-a-[12] \(removed\)/), "\(roll)")
+            #expect(roll.contains("and 1 more drain; drains alone may take up to 30m"), "\(roll)")
+        }
+    }
+
     @Test func previewAndFinalTreeOfARoll() async throws {
         try await Shell.withCluster { shell in
             await shell.expectSuccess("set", "cluster", "demo", "pools.nodes.count=6")

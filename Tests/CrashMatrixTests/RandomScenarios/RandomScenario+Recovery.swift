@@ -92,7 +92,7 @@ extension RandomScenario {
         // Count the machines independently of the planner, unless it warns that the surplus waits for a roll.
         let spec = state.desired.spec
         let wanted = spec.pools.map { ($0.name, $0.count) } + [(MachineRole.controlPlanePool, spec.controlPlane.count)]
-        for (pool, count) in wanted where !next.warnings.contains(where: { $0.contains("surplus machines until") }) {
+        for (pool, count) in wanted where !next.warnings.contains(where: { $0.contains("until machines of its new instance type") }) {
             let there = state.machines.values.count { $0.pool == pool }
             if there != count { problems.append("\(pool) has \(there) machines, not \(count)") }
         }

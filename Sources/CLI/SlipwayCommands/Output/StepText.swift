@@ -87,8 +87,8 @@ enum StepText {
             return nil
         case .deleteMachine, .deleteNetwork, .deleteVolume, .deleteRoute, .deleteNode, .leaveEtcd, .restoreEtcd, .removeAddon,
             .publishIssuer, .withdrawIssuers, .spreadDNS:
-            // A flag's value means nothing without its name.
-            return Bool(old) == nil ? " (\(old))" : " (\(step.reason))"
+            // A flag's value or a number means nothing without its name.
+            return Bool(old) == nil && Int(old) == nil ? " (\(old))" : " (\(step.reason))"
         case .installBinaries, .installContent:
             if old == Reason.unknownValue { return " (compared once the machine is reachable)" }
             return step.reason.listsDamage ? " (\(old))" : " (\(step.reason))"

@@ -72,10 +72,13 @@ struct RollForecast {
     }
 
     private mutating func describeRoll(_ changeSet: PoolChanges, _ spec: PoolSpec?, cluster: String) {
+        let surplus = changeSet.leaving.filter(\.isCreated)
+        let removed = surplus.isEmpty ? "" : ", and \(surplus.count) more removed"
         if let budget = changeSet.budget, let reason = changeSet.changes.first?.machine.reason {
             let order = changeSet.changes.map(\.machine.entry.name).filter { !changeSet.broken.contains($0) }
             notes.append(
-                "pool \(changeSet.pool): \(changeSet.changes.count) of \(changeSet.count) machines changed in place; \(reason); "
+                "pool \(changeSet.pool): \(changeSet.changes.count) of \(changeSet.count) machines changed in place"
+                    + "\(changeSet.swaps.isEmpty ? removed : ""); \(reason); "
                     + "at most \(budget.unavailable) at a time"
                     + (changeSet.needsCanary && order.count > 1 ? "; \(order[0]) first and alone until it is healthy" : ""))
             if !order.isEmpty { notes.append("order: " + order.joined(separator: ", ")) }
@@ -85,28 +88,40 @@ struct RollForecast {
         }
         if let budget = changeSet.budget, let spec, !changeSet.swaps.isEmpty {
             let number = changeSet.swaps.count
-            var parts = ["pool \(changeSet.pool): \(number) of \(changeSet.count) machines replaced"]
+            var parts = ["pool \(changeSet.pool): \(number) of \(changeSet.count) machines replaced\(removed)"]
             for swap in changeSet.swaps.prefix(1) { parts.append("\(swap.old.reason)") }
             parts.append("at most \(budget.surge) more and \(budget.unavailable) fewer at a time")
             if changeSet.needsCanary, number > 1 { parts.append("\(changeSet.swaps[0].new.name) first and alone until it is healthy") }
             notes.append(parts.joined(separator: "; "))
-            notes.append(
-                "order: "
-                    + changeSet.swaps.map {
-                        "\($0.old.entry.name) -> \($0.new.name)\($0.style == .unavailable ? " (old one goes first)" : "")"
-                    }
-                    .joined(separator: ", "))
+            notes.append("order: " + Self.order(of: changeSet).joined(separator: ", "))
             let turns = (number + budget.surge + budget.unavailable - 1) / (budget.surge + budget.unavailable)
-            let longest = Seconds(turns * spec.update.drainTimeout.value)
+            let drains = surplus.count { $0.condition == .alive }
+            let more = drains == 0 ? "" : ", and \(TerminalText.counted(drains, "more drain"))"
+            let longest = Seconds((turns + drains) * spec.update.drainTimeout.value)
             notes.append(
-                "time: \(TerminalText.counted(turns, "turn")) of a machine's start and a drain; drains alone may take up to \(longest)")
+                "time: \(TerminalText.counted(turns, "turn")) of a machine's start and a drain\(more); "
+                    + "drains alone may take up to \(longest)")
         }
         if !changeSet.waiting.isEmpty {
             warnings.append(
-                "pool \(changeSet.pool) keeps \(changeSet.waiting.count) surplus machines until machines of its new instance type are ready: "
-                    + "slipway rolling-update cluster \(cluster)")
+                "pool \(changeSet.pool) keeps \(TerminalText.counted(changeSet.waiting.count, "surplus machine")) "
+                    + "until machines of its new instance type are ready: slipway rolling-update cluster \(cluster)")
         }
         describeOutdated(changeSet.outdated, strategy: spec?.update.strategy ?? .replace, cluster: cluster)
+    }
+
+    /// Lists a pool's replacements and removals. Machines that are stopped or already replaced don't wait for the replacements.
+    private static func order(of changeSet: PoolChanges) -> [String] {
+        var first: [String] = []
+        var last: [String] = []
+        for (index, machine) in changeSet.leaving.enumerated() where machine.isCreated {
+            let text = "\(machine.entry.name) (removed)"
+            if machine.condition == .dead || index < changeSet.succeeded { first.append(text) } else { last.append(text) }
+        }
+        let swaps: [String] = changeSet.swaps.map {
+            "\($0.old.entry.name) -> \($0.new.name)\($0.style == .unavailable ? " (old one goes first)" : "")"
+        }
+        return first + swaps + last
     }
 
     /// Describes the labels and taints that users added to replaced nodes. Replacements only inherit the labels.
