@@ -73,7 +73,7 @@ public struct Engine: Sendable {
                 case .step(let step, .failure(let error)):
                     report.errors.append(error)
                     for left in schedule.finish(step.id, .failed) {
-                        clock.emit(.stepSkipped, step: left, message: "\(step.address) failed")
+                        clock.emit(.stepSkipped, step: left, message: "\(step.address) failed", isOfStalePlan: error.isStalePlan)
                     }
                 }
                 startReady()
@@ -132,7 +132,9 @@ public struct Engine: Sendable {
             return .left(step)
         } catch {
             let error = SlipwayError(wrapping: error, doing: step.action.name.rawValue).at(step.address)
-            clock.emit(.stepFailed, step: step, message: error.cause, duration: run.now().timeIntervalSince(start))
+            clock.emit(
+                .stepFailed, step: step, message: error.cause, duration: run.now().timeIntervalSince(start),
+                isOfStalePlan: error.isStalePlan)
             return .step(step, .failure(error))
         }
     }

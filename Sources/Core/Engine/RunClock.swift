@@ -20,14 +20,16 @@ final class RunClock: Sendable {
     }
 
     func emit(
-        _ kind: RunEvent.Kind, step: Step? = nil, message: String = "", duration: Double? = nil, outcome: StepOutcome? = nil
+        _ kind: RunEvent.Kind, step: Step? = nil, message: String = "", duration: Double? = nil, outcome: StepOutcome? = nil,
+        isOfStalePlan: Bool = false
     ) {
         let now = run.now()
-        sink(
-            RunEvent(
-                time: now, elapsed: now.timeIntervalSince(start), kind: kind, address: step?.address, action: step?.action.name,
-                duration: duration, outcome: outcome, message: message, done: done.withLock { $0 }, total: total,
-                remaining: pace.withLock { $0.remaining(at: now) }))
+        var event = RunEvent(
+            time: now, elapsed: now.timeIntervalSince(start), kind: kind, address: step?.address, action: step?.action.name,
+            duration: duration, outcome: outcome, message: message, done: done.withLock { $0 }, total: total,
+            remaining: pace.withLock { $0.remaining(at: now) })
+        event.isOfStalePlan = isOfStalePlan
+        sink(event)
     }
 
     func finished(_ step: Step, after duration: Double, outcome: StepOutcome) {

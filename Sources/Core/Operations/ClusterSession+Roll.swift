@@ -1,5 +1,6 @@
 import ClusterModel
 import Engine
+import Foundation
 import PlanAudit
 import Planning
 
@@ -50,7 +51,10 @@ extension ClusterSession {
                     Planner.giveUp(input, made: removes ? plan.neverServed(failure.report, input) : [])
                 }
                 if !cleanup.isEmpty {
-                    context.say("cleaning up nodes after the failed run")
+                    var event = RunEvent(
+                        time: context.run.now(), elapsed: 0, kind: .message, message: "cleaning up nodes after the failed run")
+                    event.isOfStalePlan = failure.report.errors.allSatisfy(\.isStalePlan)
+                    context.emit(event)
                     _ = try await run(audit(cleanup, permissions: .removeMachines), operation: "\(operation)-give-up")
                 }
             } catch {

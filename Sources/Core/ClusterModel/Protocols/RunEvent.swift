@@ -32,6 +32,12 @@ public struct RunEvent: Codable, Sendable, Equatable {
     public var remaining: Double?
     /// The number of cloud API calls by operation. Set for `runFinished` if the cloud has an API.
     public var calls: [String: Int]?
+    /// Whether the event reports a failure only because the cluster has changed since it was planned. It isn't encoded.
+    public var isOfStalePlan = false
+
+    private enum CodingKeys: String, CodingKey {
+        case time, elapsed, kind, address, action, duration, outcome, message, done, total, remaining, calls
+    }
 
     public init(
         time: Date, elapsed: Double, kind: Kind, address: Address? = nil, action: Action.Name? = nil, duration: Double? = nil,
