@@ -41,10 +41,23 @@ import Testing
         }
     }
 
+    @Test(arguments: ["--all", "--role control-plane --force"])
+    func onlyControlPlaneNodeIsLeftWithAWarning(options: String) async throws {
+        try await Shell.withCluster { shell in
+            let run = await shell.run(Shell.arguments("rolling-update \(options)"))
+            let text = (run.output + run.messages).replacing(/\s+/, with: " ")
+            #expect(run.code == 0, "\(run)")
+            #expect(text.contains("is the only control plane node, and is left as it is"), "\(run)")
+            #expect(!text.contains("matches its spec"), "\(run)")
+        }
+    }
+
     @Test(
         arguments: [
             ("--pool nodes --all", 64, "use --force"), ("--role worker --machine demo-nodes-a-1", 64, "can't be combined"),
             ("--role etcd", 64, "etcd"), ("--pool other --force", 66, "no pool 'other'"),
+            ("--instance-group-roles=Master,Node", 64, "--role takes one role"), ("--role worker,etcd", 64, "is invalid"),
+            ("--role bastion --force", 66, "the cluster has no bastion"),
         ] as [(String, Int32, String)])
     func badSelectionIsRejected(options: String, code: Int32, message: String) async throws {
         try await Shell.withCluster { shell in

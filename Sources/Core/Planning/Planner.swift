@@ -21,7 +21,7 @@ public enum Planner {
     public static func start(_ input: PlanningInput) throws -> Plan { try plan(input, intent: .start, scope: .start) }
 
     /// Plans a rolling update, including everything that an update would do.
-    /// - Throws: `.notFound` for an unknown pool or machine, or any error from `converge`.
+    /// - Throws: `.notFound` for an unknown pool or machine or an unused role, or any error from `converge`.
     public static func roll(_ input: PlanningInput, _ selection: RollSelection) throws -> Plan {
         try check(selection, input)
         try UpgradeRules.check(selection, input)
@@ -143,6 +143,10 @@ public enum Planner {
             switch selection.group {
             case .pool(let name) where !input.desired.spec.poolNames.contains(name):
                 ("pool '\(name)'", input.desired.spec.poolNames)
+            case .role(.bastion) where !input.desired.spec.hasBastion:
+                ("bastion", input.desired.spec.poolNames)
+            case .role(.worker) where input.desired.spec.pools.isEmpty:
+                ("worker pool", input.desired.spec.poolNames)
             case .machine(let name) where input.state.machines[name] == nil:
                 ("machine '\(name)'", input.state.machines.keys.sorted())
             default: nil

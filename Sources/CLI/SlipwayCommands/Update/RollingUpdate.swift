@@ -13,16 +13,17 @@ enum OnFailure: String, ExpressibleByArgument, CaseIterable {
     case keep, remove
 }
 
-/// A machine's role, by Slipway's name or by kops'.
+/// A machine's role, by Slipway's name or by kops'. It also parses kops' lists of roles, so that the command can explain why it rejects them.
 struct RoleArgument: ExpressibleByArgument {
-    let role: MachineRole
+    let roles: [MachineRole]
 
     static let defaultCompletionKind = CompletionKind.list(MachineRole.allCases.map(\.rawValue))
     private static let kopsNames: [String: MachineRole] = ["node": .worker, "master": .controlPlane, "controlplane": .controlPlane]
 
     init?(argument: String) {
-        guard let role = MachineRole(rawValue: argument.lowercased()) ?? Self.kopsNames[argument.lowercased()] else { return nil }
-        self.role = role
+        let names: [String] = argument.lowercased().split(separator: ",").map { String($0) }
+        roles = names.compactMap { MachineRole(rawValue: $0) ?? Self.kopsNames[$0] }
+        guard !names.isEmpty, roles.count == names.count else { return nil }
     }
 }
 
@@ -75,11 +76,14 @@ struct RollingUpdateCluster: AsyncParsableCommand {
             throw ValidationError(
                 "--pool, --role, --machine and --all can't be combined; to roll up-to-date machines of a pool or role, use --force")
         }
+        if let role, role.roles.count > 1 {
+            throw ValidationError("--role takes one role; run the command once for each, or leave the option out to roll every role")
+        }
     }
 
     private var selection: RollSelection {
         if let pool { return force ? .every(of: .pool(pool)) : .pool(pool) }
-        if let role = role?.role { return force ? .every(of: .role(role)) : .role(role) }
+        if let role = role?.roles.first { return force ? .every(of: .role(role)) : .role(role) }
         if let machine { return .machine(machine) }
         return all || force ? .all : .differing
     }
