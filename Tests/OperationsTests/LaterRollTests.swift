@@ -77,6 +77,62 @@ import Testing
             #expect(!done.isEmpty)
             #expect(listed == done)
             #expect(unknown.isEmpty)
+            let machines = (preview.disruptions + (preview.forecast?.disruptions ?? [])).map(\.machine)
+            #expect(Set(machines).count == machines.count, "\(machines)")
+        }
+    }
+
+    @Test func resizeOfAHealthyClusterIsShownAsItsRoll() async throws {
+        try await Self.created.copy { harness in
+            let spec = Self.spec { $0.pools[0].instanceType = "local.medium" }
+            let preview = try await ReconcileCluster(harness.context)("demo", spec: spec, yes: false) { _ in }.finalResult.plan
+            #expect(preview.intent == .roll)
+            #expect(preview.forecast == nil)
+        }
+    }
+
+    /// `web` has a pod on each worker, so it stays up. The only pod of `blog` runs again after the start, and is then evicted.
+    @Test(arguments: [false, true]) func stoppedWorkerIsShownAsStartedAndThenRolled(isSaved: Bool) async throws {
+        try await Self.created.copy { harness in
+            let workers = ["demo-nodes-a-1", "demo-nodes-a-2"]
+            harness.simulator.network(try await harness.uid) { network in
+                network.pods = []
+                network.deploy(Simulator.Workload("web"), on: workers)
+                network.deploy(Simulator.Workload("blog", replicas: 1), on: [workers[1]])
+            }
+            try await harness.simulator.stopMachine(try await harness.state().identity, name: workers[1])
+            let spec = try await arrange(.grownAndResized, on: harness)
+            let (saved, reconcile) = (ApplyPlan(harness.context), ReconcileCluster(harness.context))
+            var file: PlanFile?
+            if isSaved { file = try await saved.plan("demo", spec: spec, scope: .reconcile(breaksClients: false)) }
+            var shown = file?.plan
+            if !isSaved { shown = try await reconcile("demo", spec: spec, yes: false) { _ in }.finalResult.plan }
+            let preview = try #require(shown)
+
+            let rolled = workers.map { Disruption(machine: $0, actions: [.drainNode, .deleteMachine]) }
+            let outages = (preview.outages ?? []).map { "\($0.application): \($0.cause.rawValue)" }
+            #expect(preview.targets(of: .startMachine) == [workers[1]])
+            #expect(preview.disruptions.isEmpty)
+            #expect(preview.forecast?.disruptions == rolled)
+            #expect(outages == ["Deployment default/blog: single-replica"])
+            guard let file else { return }
+            #expect(file.plan.limits == PlanLimits(deletes: workers))
+            let done = try await performed(on: harness) { _ = try await saved(file, yes: true) { _ in } }
+            #expect(announced(by: preview) == done)
+        }
+    }
+
+    @Test func lostWorkerIsReplacedFirstAndCausesNoOutage() async throws {
+        try await Self.created.copy { harness in
+            harness.simulator.network(try await harness.uid) { network in
+                network.pods = []
+                network.deploy(Simulator.Workload("web"), on: ["demo-nodes-a-1", "demo-nodes-a-2"])
+            }
+            let spec = try await arrange(.lostWorker, on: harness)
+            let preview = try await ReconcileCluster(harness.context)("demo", spec: spec, yes: false) { _ in }.finalResult.plan
+            #expect(preview.intent == .repair)
+            #expect(preview.forecast?.disruptions.count == 1)
+            #expect(preview.outages == nil)
         }
     }
 

@@ -514,7 +514,7 @@ import Testing
             _ = try await ReplaceSpec(harness.context)(wanted)
             let shown = Mutex<[Plan.Intent]>([])
             _ = try await ReconcileCluster(harness.context)("demo", yes: false) { plan in shown.withLock { $0.append(plan.intent) } }
-            #expect(shown.withLock { $0 } == [.roll], "the preview stands for the whole command")
+            #expect(shown.withLock { $0 } == [.repair], "the roll depends on the repair, so it is only forecast")
             let results = try await ReconcileCluster(harness.context)("demo", yes: true) { _ in }
             #expect(results.map(\.plan.intent) == [.repair, .update, .roll])
             #expect(try await harness.state().machines.values.allSatisfy { $0.pool != "nodes" || $0.instanceType == "local.medium" })

@@ -89,6 +89,8 @@ public struct ApplyPlan: Sendable {
                 hint: "drain and renew each machine: slipway rolling-update cluster \(state.name) --all --yes")
         }
         for outage in plans.flatMap({ $0.outages ?? [] }) where plan.outages?.contains(outage) != true {
+            // The preview of an earlier phase has the expected outages. `apply` also compares consents with the roll as planned now.
+            guard plan.intent == .roll || (outage.cause != .singleReplica && !drain.consents.isEmpty) else { continue }
             plan.outages = (plan.outages ?? []) + [outage]
         }
         plan.limits = PlanLimits(allowing: plans, andTheRestOf: input)
@@ -98,7 +100,9 @@ public struct ApplyPlan: Sendable {
     }
 
     /// The phases of a plan with limits. An update includes the repair that `reconcile` runs first, whose preview would hide the rest.
-    private static var phases: [(PlanningInput) throws -> Plan] { [{ try update($0) }, { try Planner.roll($0, .differing) }] }
+    private static var phases: [(PlanningInput) throws -> Plan] {
+        [{ try update($0).withoutRollAdvice }, { try Planner.roll($0, .differing) }]
+    }
 
     private static func update(_ input: PlanningInput) throws -> Plan {
         try Planner.converge(input, intent: input.state.isOnlyPlanned ? .create : .update)

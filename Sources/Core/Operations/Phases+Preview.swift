@@ -17,7 +17,7 @@ extension Phases {
                 if let roll = try await phases.laterRoll() {
                     if case .success(let audited) = roll { newRelease = newRelease ?? audited.newRelease }
                     let later = try await phases.predictedPlans(after: plan, ofPhase: index)
-                    (plan, forecast) = summary(of: plan, roll: roll.map(\.plan), predicted: later)
+                    (plan, forecast) = try await phases.summary(of: plan, roll: roll.map(\.plan), predicted: later)
                 }
             }
             if newRelease != nil || run.command == .upgrade {
@@ -43,7 +43,7 @@ extension Phases {
     ///   - predicted: the plans that follow `first`, or nil if they can't be predicted. Then `roll` is the best estimate.
     private func summary(
         of first: Plan, roll: Result<Plan, SlipwayError>, predicted: Result<[Plan], SlipwayError>?
-    ) -> (Plan, Forecast) {
+    ) async throws -> (Plan, Forecast) {
         let current = try? roll.get()
         let later: [Plan]
         var forecast = Forecast()
@@ -58,11 +58,22 @@ extension Phases {
         }
         let own = first.disruptionsByMachine
         let all = later.reduce(own) { known, plan in known.merging(plan.disruptionsByMachine) { earlier, _ in earlier } }
+        // The roll treats a machine that is down differently once the first plan has started or replaced it.
+        let down = try await open.lastObservation().downMachines(of: try await open.session.known())
+        let returning = down.intersection(first.steps.map(\.machineName))
         var plan = first
-        if isRollPhase, let current, current.represents(all, beyond: own) {
+        if isRollPhase, returning.isEmpty, let current, current.represents(all, beyond: own) {
             plan = current
         } else {
-            let outages = (current?.outages ?? []).filter { first.outages?.contains($0) != true }
+            var outages = current?.outages ?? []
+            if !returning.isEmpty {
+                // Only a real plan has checked whether the user has exempted an application.
+                let checked = (first.outages ?? []) + outages
+                outages = try await expectedOutages(of: [first] + later, returning: returning).map { expected in
+                    checked.first { $0.application == expected.application && $0.cause == expected.cause } ?? expected
+                }
+            }
+            outages.removeAll { first.outages?.contains($0) == true }
             if !outages.isEmpty { plan.outages = (first.outages ?? []) + outages }
             plan.consents = first.consents ?? current?.consents
             if isRollPhase, all.count > own.count {
@@ -71,7 +82,7 @@ extension Phases {
             }
         }
         let shown = plan.disruptionsByMachine
-        forecast.disruptions = all.filter { !Set(shown[$0.key] ?? []).isSuperset(of: $0.value) }.sorted { $0.key < $1.key }
+        forecast.disruptions = all.filter { shown[$0.key] == nil }.sorted { $0.key < $1.key }
             .map { Disruption(machine: $0.key, actions: $0.value) }
         if predicted == nil, let current, run.command != .restore {
             // An upgrade creates missing machines with the running release, and a rotation with the old keys.
@@ -79,6 +90,11 @@ extension Phases {
             if added.contains(where: \.role.isNodeRole) { forecast.unknown.append("the machines that are added first are rolled as well") }
         }
         return (plan, forecast)
+    }
+
+    private func expectedOutages(of plans: [Plan], returning: Set<String>) async throws -> [Outage] {
+        let (seen, state) = (try await open.lastObservation(), try await open.session.known())
+        return OutageForecast.outages(ofPhases: plans, returning: returning, seen: seen, state: state, spec: desired.spec, drain: run.drain)
     }
 
     /// Plans what follows a phase, each plan against what the earlier ones leave. Returns nil if the observation doesn't allow that.
@@ -104,7 +120,14 @@ extension Phases {
     @discardableResult
     func checkLaterRoll() async throws -> AuditedPlan? {
         guard case .success(let roll) = try await laterRoll() else { return nil }
-        try await open.refuseLosses(roll.plan, accepting: run.savedPlan?.planCommand)
+        var plan = roll.plan
+        let stopped = Set(try await open.lastObservation().cloud.machines.filter { $0.status == .stopped }.map(\.name))
+        if isRollPhase, !stopped.isEmpty {
+            // An earlier phase starts these machines. If an outage remains after all, the roll is refused when its turn comes.
+            let remaining = Set(try await expectedOutages(of: [plan], returning: stopped).filter(\.needsConsent).map(\.application))
+            plan.outages?.removeAll { !remaining.contains($0.application) }
+        }
+        try await open.refuseLosses(plan, accepting: run.savedPlan?.planCommand)
         return roll
     }
 
@@ -135,6 +158,14 @@ extension Phases {
 }
 
 extension Plan {
+    /// The plan for a command that rolls the machines itself, and so shouldn't advise the user to.
+    var withoutRollAdvice: Plan {
+        let advice = ": slipway rolling-update cluster \(cluster.name)"
+        var plan = self
+        plan.warnings = warnings.map { $0.hasSuffix(advice) ? String($0.dropLast(advice.count)) : $0 }
+        return plan
+    }
+
     fileprivate var disruptionsByMachine: [String: [Action.Name]] {
         Dictionary(disruptions.map { ($0.machine, $0.actions) }, uniquingKeysWith: { first, _ in first })
     }
@@ -146,6 +177,6 @@ extension Plan {
     ///   - first: those of its first plan.
     fileprivate func represents(_ all: [String: [Action.Name]], beyond first: [String: [Action.Name]]) -> Bool {
         let own = disruptions
-        return own.contains { first[$0.machine] == nil } && own.allSatisfy { Set(all[$0.machine] ?? []).isSuperset(of: $0.actions) }
+        return own.contains { first[$0.machine] == nil } && own.allSatisfy { Set(all[$0.machine] ?? []) == Set($0.actions) }
     }
 }

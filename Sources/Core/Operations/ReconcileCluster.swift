@@ -17,7 +17,8 @@ public struct ReconcileCluster: Sendable {
         preview: @Sendable (Plan) -> Void
     ) async throws -> [OperationResult] {
         let planners: [(PlanningInput) throws -> Plan] = [
-            { try Planner.repair($0) }, { try Planner.converge($0, intent: .update) }, { try Planner.roll($0, options.selection) },
+            { try Planner.repair($0).withoutRollAdvice }, { try Planner.converge($0, intent: .update).withoutRollAdvice },
+            { try Planner.roll($0, options.selection) },
         ]
         let run = PlanRun(
             command: .reconcile,

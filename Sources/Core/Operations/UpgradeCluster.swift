@@ -46,7 +46,7 @@ public struct UpgradeCluster: Sendable {
             var run = PlanRun(
                 command: .upgrade,
                 planners: [
-                    { open, desired, _ in try await open.plan(desired, intent: .update, drain: options.drain) },
+                    { open, desired, _ in try await open.plan(desired, intent: .update, drain: options.drain).withoutRollAdvice },
                     { open, desired, _ in try await open.plan(desired, drain: options.drain) { try Planner.roll($0, .differing) } },
                 ],
                 desired: { [seen = state.desired.spec.kubernetesVersion] state in

@@ -46,13 +46,21 @@ public struct ConsentedLosses {
                 Loss(subject: $0.owner, explanation: "the pod \($0.title) has no controller that re-creates it")
             }
         case .deleteVolumes:
-            Planner.deletedVolumes(plan, seen: seen).map { volume in
+            deletedVolumes.map { volume in
                 let (claim, nodes) = ("\(volume.namespace)/\(volume.claim)", volume.nodes.joined(separator: ", "))
                 return Loss(subject: claim, explanation: "the volume of claim \(claim) is on the disk of \(nodes)")
             }
         // The plan's steps or limits name these objects, and `apply` checks those separately.
         case .deleteCustomObjects, .deleteManifestData: []
         }
+    }
+
+    /// The volumes that go with their machines, in the plan or in the later phases that it forecasts.
+    private var deletedVolumes: [BoundVolume] {
+        let later = Set((plan.forecast?.disruptions ?? []).filter { $0.actions.contains(.deleteMachine) }.map(\.machine))
+        let volumes = seen.cluster.workload?.boundVolumes ?? []
+        return Planner.deletedVolumes(plan, seen: seen)
+            + volumes.filter { $0.isOfMachine && !$0.nodes.isEmpty && later.isSuperset(of: $0.nodes) }
     }
 
     private func outages(where matters: (Outage.Cause) -> Bool) -> [Loss] {

@@ -1,0 +1,50 @@
+public import ClusterModel
+
+extension OutageForecast {
+    /// Finds the applications that the consecutive plans of one command take down.
+    /// - Parameter returning: machines that are down, and that are started or replaced before the last plan. Their pods count as ready.
+    public static func outages(
+        ofPhases plans: [Plan], returning: Set<String>, seen: Observation, state: ClusterState, spec: ClusterSpec, drain: DrainOverrides
+    ) -> [Outage] {
+        guard var whole = plans.last else { return [] }
+        let deleted = whole.targets(of: .deleteMachine)
+        // A machine that is admitted only to be deleted is no destination, and the drain of one that is down ends no ready pod.
+        let earlier = plans.dropLast().flatMap(\.steps).filter { step in
+            !deleted.contains(step.machineName) && !(step.action.name == .drainNode && returning.contains(step.machineName))
+        }
+        whole.steps = earlier + whole.steps
+        return outages(of: whole, seen: seen.reviving(returning, of: state), state: state, spec: spec, drain: drain)
+    }
+}
+
+extension Observation {
+    /// Returns the machines that are stopped or lost, or whose node doesn't serve.
+    public func downMachines(of state: ClusterState) -> Set<String> {
+        let running = Set(cloud.machines.filter { $0.status == .running }.map(\.name))
+        let serving = Set(cluster.nodes.filter(\.isServing).map(\.name))
+        let down = state.machines.values.filter { !running.contains($0.name) || ($0.role.isNodeRole && !serving.contains($0.name)) }
+        return Set(down.map(\.name))
+    }
+
+    /// Returns the observation as if these machines and their pods were running. The records have a placeholder for an address.
+    fileprivate func reviving(_ names: Set<String>, of state: ClusterState) -> Observation {
+        var seen = self
+        seen.cloud.machines.removeAll { names.contains($0.name) }
+        for name in names.sorted() {
+            guard let design = state.machines[name]?.design else { continue }
+            seen.cloud.machines.append(
+                MachineRecord(
+                    name: name, providerID: name, zone: design.zone, role: design.role, instanceType: design.instanceType,
+                    address: IPv4Address(rawValue: 0), status: .running, tags: [:]))
+        }
+        for (index, node) in cluster.nodes.enumerated() where names.contains(node.name) {
+            seen.cluster.nodes[index].conditions = [NodeObservation.Condition(type: "Ready", status: "True")]
+        }
+        for (index, pod) in (cluster.workload?.pods ?? []).enumerated() where names.contains(pod.node ?? "") && pod.crash == nil {
+            seen.cluster.workload?.pods[index].isReady = true
+            // Other controllers have already replaced a terminating pod. A StatefulSet does so only once the pod is gone.
+            if pod.controller?.kind == "StatefulSet" { seen.cluster.workload?.pods[index].isEnding = false }
+        }
+        return seen
+    }
+}
