@@ -61,6 +61,20 @@ struct Preview: Sendable {
         }
     }
 
+    /// Reports the plans of one command, with one line for all that were applied.
+    func finish(phases results: [OperationResult]) throws {
+        let reports = results.compactMap(\.report)
+        if var total = reports.first {
+            for (index, report) in reports.enumerated().dropFirst() {
+                // A step's id is unique only within its plan.
+                for (id, outcome) in report.outcomes { total.outcomes["\(index) \(id)"] = outcome }
+                total.skipped += report.skipped
+            }
+            console.say("finished: \(total.summary)")
+        }
+        for result in results where result.report == nil { try finish(result) }
+    }
+
     /// Call this if the command has nothing to do, but machines differ from the spec.
     /// - Throws: `SilentExit.no` with `detailedExitCode`.
     func reportPendingWork(in cluster: String) throws {

@@ -43,7 +43,7 @@ struct ReconcileClusterCommand: AsyncParsableCommand {
             let results = try await ReconcileCluster(context)(
                 name, spec: spec, opensToWorld: openToWorld, options: options, yes: run.yes
             ) { preview.show($0) }
-            for result in results { try preview.finish(result) }
+            try preview.finish(phases: results)
             if results.isEmpty { console.say("no changes: cluster \(name) matches its spec") }
         }
     }

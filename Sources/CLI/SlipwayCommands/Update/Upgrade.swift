@@ -40,7 +40,7 @@ struct UpgradeClusterCommand: AsyncParsableCommand {
             breaksClients: breakClients)
         try await CommandContext.with(store, run: run, interactive: interactive) { context in
             let results = try await UpgradeCluster(context)(name, options: options, yes: run.yes) { preview.show($0) }
-            for result in results { try preview.finish(result) }
+            try preview.finish(phases: results)
             guard results.isEmpty else { return }
             console.say("no changes: cluster \(name) already runs the newest release available to it")
             if let version = try await Inspect(context).spec(name).spec.kubernetesVersion, version < SupportedVersions.example,
