@@ -22,7 +22,10 @@ extension ClusterDriver {
         let digest = addon.storedDigest(input) ?? digest
         let before = try await addonRecord(of: name, state: state, cluster: cluster)
         let lacksToken = try await addon.lacks(cloudToken, in: access)
-        if !resets, !lacksToken, let before, before.digest == digest, try await AddonRecord.lostObjects(of: [before], in: access).isEmpty {
+        let lacksImages = (before?.machinesWithoutImages ?? []).contains { state.machines[$0] != nil }
+        if !resets, !lacksToken, !lacksImages, let before, before.digest == digest,
+            try await AddonRecord.lostObjects(of: [before], in: access).isEmpty
+        {
             return .unchanged
         }
         let isUpgrade = before?.wasInstalled ?? false
@@ -31,7 +34,7 @@ extension ClusterDriver {
         let objects = all.filter { ChartHook($0)?.isFor(upgrade: isUpgrade) != false }
         let ownership = AddonOwnership(name: name, state: state, access: access, run: context.run)
         let present = try await ownership.check(objects)
-        try await importImages(of: addon, for: version, state: state, context: context)
+        let withoutImages = try await importImages(of: addon, for: version, state: state, context: context)
         if name == Addon.imagesName { try await restartPodsWaitingForImages(state: state, cluster: cluster, context: context) }
         let wanted = objects.map(AddonRecord.Reference.init)
         // Keep objects that install hooks created, because upgrades rely on them.
@@ -83,7 +86,8 @@ extension ClusterDriver {
         if name == AddonSpec.dns, !isUpgrade, try await hasNetwork(state, access) {
             _ = try await spreadDNS(state: state, cluster: access, context: context)
         }
-        let done = AddonRecord(name: name, digest: digest, objects: wanted.filter { !ended.contains($0) } + earlier)
+        var done = AddonRecord(name: name, digest: digest, objects: wanted.filter { !ended.contains($0) } + earlier)
+        done.machinesWithoutImages = withoutImages
         try await cluster.apply(done.object(cluster: state.identity))
         return .changed
     }
@@ -104,9 +108,10 @@ extension ClusterDriver {
     /// Unpins images that are no longer needed, so that kubelet can remove them when the disk fills up.
     private func releaseImages(_ state: ClusterState) async throws {
         guard let images else { return }
-        _ = try await state.machines.values.filter { $0.providerID != nil && $0.isNode }.concurrentMap { machine in
+        let machines = state.machines.values.filter { $0.providerID != nil && $0.isNode && !absent.isDown($0.name) }
+        _ = try await machines.concurrentMap { machine in
             // An unreachable machine catches up on its next image import.
-            try? await images.release(on: machine.name, state: state)
+            try? await absent.unlessRemoved(machine.name) { try await images.release(on: machine.name, state: state) }
         }
     }
 
@@ -115,27 +120,45 @@ extension ClusterDriver {
     }
 
     /// Imports the add-on's images on existing machines, which were created without them.
-    private func importImages(of addon: Addon, for version: KubernetesVersion?, state: ClusterState, context: StepContext) async throws {
-        guard let images else { return }
+    /// - Returns: The machines that were left out, and that a later plan has to bring the images to.
+    private func importImages(
+        of addon: Addon, for version: KubernetesVersion?, state: ClusterState, context: StepContext
+    ) async throws -> [String] {
+        guard let images else { return [] }
         let spec = state.desired.spec
-        let machines = state.machines.values.filter { $0.providerID != nil && !spec.images(of: addon, on: $0.role, for: version).isEmpty }
-        guard !machines.isEmpty else { return }
-        context.progress("copying its images to \(TerminalText.counted(machines.count, "machine"))")
-        _ = try await machines.concurrentMap { machine in
-            // This worker has an upgrade pending, which must not be blocked by a failed login or a full disk.
-            let isLeaving = machine.role == .worker && machine.version != nil && state.heldVersion == nil
+        let all = state.machines.values.filter { $0.providerID != nil && !spec.images(of: addon, on: $0.role, for: version).isEmpty }
+        let machines = all.filter { !absent.isDown($0.name) }
+        if !machines.isEmpty { context.progress("copying its images to \(TerminalText.counted(machines.count, "machine"))") }
+        let missed = try await machines.concurrentMap { machine -> String? in
+            let name = machine.name
+            // This worker has an upgrade pending, which imports the images and must not be blocked by a failed login or a full disk.
+            let awaitsUpgrade = machine.role == .worker && machine.version != nil && state.heldVersion == nil
             let wanted = spec.images(of: addon, on: machine.role, for: version)
             for attempt in 1...3 {
                 do {
-                    return try await images.bring(wanted, for: addon.name, to: machine.name, state: state)
-                } catch let error as SlipwayError where machine.host != nil && error.code != .failed {
-                    // An unreachable host must not block the run. It pulls the images itself when it returns.
-                    return context.progress("could not copy images to \(machine.name): \(error.cause)")
-                } catch let error as SlipwayError where isLeaving {
-                    if attempt == 3 { context.progress("could not copy images to \(machine.name): \(error.cause)") }
+                    try await absent.unlessRemoved(name) { try await images.bring(wanted, for: addon.name, to: name, state: state) }
+                    return nil
+                } catch let error as SlipwayError {
+                    let isDown = await hasGoneDown(machine, after: error, state: state)
+                    guard isDown || awaitsUpgrade || absent.planRemoves(name) else { throw error }
+                    guard isDown || attempt == 3 else { continue }
+                    context.progress("could not copy images to \(name): \(error.cause)")
+                    break
                 }
             }
+            // A machine imports all images when Slipway starts its kubelet.
+            return awaitsUpgrade || absent.planStarts(name) ? nil : name
         }
+        return (all.map(\.name).filter(absent.isDown) + missed.compactMap(\.self)).sorted()
+    }
+
+    /// Returns whether an error means that the machine has gone down since the plan was created.
+    private func hasGoneDown(_ machine: MachineEntry, after error: SlipwayError, state: ClusterState) async -> Bool {
+        // No cloud reports the status of a host.
+        guard machine.host == nil else { return error.code != .failed }
+        guard error.code == .unreachable, let seen = try? await cloud?.observe(state.identity, only: [machine.name]) else { return false }
+        let status: MachineRecord.Status = seen.machines.first { $0.name == machine.name }?.status ?? .terminated
+        return status == .stopped || status == .terminated
     }
 
     /// Kubelet waits up to five minutes before it retries a pod that crashed or lacked its image. A new pod uses the loaded image at once.

@@ -19,6 +19,7 @@ public struct ClusterDriver: Driver {
     /// The guard for applications, or nil if the user has waived it.
     package var applications: ApplicationGuard?
     package var evictionOrder = EvictionOrder()
+    package var absent = AbsentMachines()
     /// The check for stopped kubelets, or nil if the run has no observation to compare them with.
     package var kubelets: KubeletCheck?
     /// The user's options, for the evictions that a taint needs.
@@ -84,6 +85,7 @@ public struct ClusterDriver: Driver {
             }
             return try await admit(step.address.name, design, cluster: cluster, context: context)
         case .deleteNode:
+            absent.markRemoved(step.address.name)
             try await VolumeHandover(of: step.address.name, state: state, cluster: cluster)?.recordVolumes()
             try await cluster.deleteNode(step.address.name)
             // No kubelet is left to terminate these pods. Kubernetes takes a minute to notice, and Services route to them until then.

@@ -49,8 +49,9 @@ extension MachineDriver {
         guard state.desired.spec.cloud.provider.traits.needsAPIServerList else { return }
         let workers: [String] = state.machines.values.filter { $0.role == .worker && $0.address != nil && $0.isNew != true }.map(\.name)
         let missed = try await workers.sorted().concurrentMap { worker -> String? in
+            guard !absent.isDown(worker) else { return absent.planRemoves(worker) ? nil : worker }
             do {
-                try await sendAPIServers(to: worker, state: state)
+                try await absent.unlessRemoved(worker) { try await sendAPIServers(to: worker, state: state) }
                 return nil
             } catch let error as SlipwayError where error.code != .tryAgain {
                 // A worker that is down must not block a repair of the control plane.

@@ -18,6 +18,7 @@ public struct MachineDriver: Driver {
     public var program: (@Sendable () async throws -> [AssetFile])?
     /// The cloud's API token, for the keeper.
     package var cloudToken: Secret?
+    package var absent = AbsentMachines()
     let addressMoves = AddressMoves()
     let freshImports = FreshImports()
     /// Detects that a machine has died before the login times out.

@@ -85,11 +85,13 @@ package struct ClusterClients: Sendable {
             login: login, assets: assets, secretsCache: secretsCache, cloud: cloud, watchesBoots: watchesBoots, digests: digests)
         machines.program = infrastructure.program
         machines.cloudToken = infrastructure.cloudToken
+        machines.absent = AbsentMachines(for: plan, seen: seen)
         var cluster = ClusterDriver(
             api: api, machines: login, images: machines.images, cloud: cloud, runID: runID, problems: problems, blockers: blockers)
         (cluster.applications, cluster.overrides) = (applications, drain)
         cluster.loadingObjects = { [objects] in try await objects.loading(into: $0) }
         cluster.cloudToken = infrastructure.cloudToken
+        cluster.absent = machines.absent
         cluster.evictionOrder = EvictionOrder(for: plan, seen: seen)
         cluster.kubelets = seen.map { KubeletCheck(login: login, seen: $0) }
         return cluster.guarding([

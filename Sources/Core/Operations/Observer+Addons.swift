@@ -6,11 +6,14 @@ import Planning
 extension Observer {
     typealias IdleObject = ClusterObservation.IdleObject
 
-    /// Returns the installed add-ons' digests, missing objects and dependencies. For a validation, also returns their objects that aren't
-    /// running.
+    /// Returns the installed add-ons' digests, missing objects and dependencies, and the machines that lack their images. For a
+    /// validation, also returns their objects that aren't running.
     func addons(
         _ access: any ClusterAccess, of state: ClusterState
-    ) async throws -> (digests: [String: String]?, lost: [String: [String]]?, needs: [String: [String]]?, idle: [String: [IdleObject]]?) {
+    ) async throws -> (
+        digests: [String: String]?, lost: [String: [String]]?, needs: [String: [String]]?, idle: [String: [IdleObject]]?,
+        withoutImages: [String: [String]]?
+    ) {
         let addonRecords = AddonRecord.all(in: try await access.get(path: AddonRecord.listPath), cluster: state.identity)
         return try await withChildTasks { tasks in
             let lost = tasks.start {
@@ -18,7 +21,14 @@ extension Observer {
             }
             let idle = workload == .health ? try await idleObjects(of: addonRecords, spec: state.desired.spec, access) : [:]
             let needs = AddonOrder.needs(of: addonRecords).filter { !$0.value.isEmpty }.mapValues { $0.sorted() }
-            return (addonRecords.isEmpty ? nil : addonRecords.digests, try await lost.value.nilIfEmpty, needs.nilIfEmpty, idle.nilIfEmpty)
+            var withoutImages: [String: [String]] = [:]
+            for record in addonRecords where !record.machinesWithoutImages.isEmpty {
+                withoutImages[record.name] = record.machinesWithoutImages
+            }
+            return (
+                addonRecords.isEmpty ? nil : addonRecords.digests, try await lost.value.nilIfEmpty, needs.nilIfEmpty, idle.nilIfEmpty,
+                withoutImages.nilIfEmpty
+            )
         }
     }
 

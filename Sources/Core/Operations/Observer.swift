@@ -135,7 +135,7 @@ package struct Observer: Sendable {
                     api: health, controlPlane: controlPlane, nodes: try await nodes.value,
                     manifestsDigest: ClusterManifests.digest(in: try await marker.value, cluster: state.identity), names: await names.value,
                     workload: try await workload.value)
-                (seen.addons, seen.lostObjects, seen.addonNeeds, seen.idleObjects) = try await addons.value
+                (seen.addons, seen.lostObjects, seen.addonNeeds, seen.idleObjects, seen.machinesWithoutImages) = try await addons.value
                 if self.workload != .nothing, seen.addons?[AddonSpec.dns] != nil {
                     seen.dnsPlacement = try? await DNSPods(in: access).placement(among: seen.nodes)
                 }

@@ -11,6 +11,14 @@ extension Converge {
         return apiReady + [manifests].compactMap { $0 } + nodes
     }
 
+    /// The machines that were down when an add-on's images were copied, and that are back or about to be started, by add-on.
+    private var returnedWithoutImages: [String: [String]] {
+        (input.observation.cluster.machinesWithoutImages ?? [:]).compactMapValues { names -> [String]? in
+            let returned = names.filter { name in situations[name].map { $0.needsStart || !$0.lacksFacts } ?? false }
+            return returned.isEmpty ? nil : returned
+        }
+    }
+
     /// Adds steps for add-ons that are missing, outdated, incomplete or to be reset, and returns their IDs.
     @discardableResult
     mutating func planAddons(_ addons: [DesiredAddon], after: [String]) -> [String] {
@@ -19,8 +27,10 @@ extension Converge {
         let resets = input.drain.resetsAddons ?? []
         let edited = (input.observation.cluster.editedObjects ?? [:]).filter { resets.contains($0.key) }
         let tokens = input.observation.cluster.outdatedTokens ?? []
+        let returned = returnedWithoutImages
         let due = addons.filter {
             there[$0.name] != $0.digest || lost[$0.name] != nil || edited[$0.name] != nil || tokens.contains($0.name)
+                || returned[$0.name] != nil
         }
         // Built-in add-ons wait for a pod network that is among the manifests, so they must not use up the parallelism before it starts.
         let spec = input.desired.spec
@@ -32,6 +42,9 @@ extension Converge {
                 lost[addon.name].map { "without \($0.joined(separator: ", "))" }
                 ?? edited[addon.name].map { "edited " + $0.map { "\($0.title): \($0.summary)" }.joined(separator: "; ") }
             let token: String? = tokens.contains(addon.name) ? "with another cloud token" : nil
+            let machines: [String]? = there[addon.name] == addon.digest ? returned[addon.name] : nil
+            let images: String? = machines.map { "without its images on \($0.joined(separator: ", "))" }
+            let incomplete: String? = old ?? token ?? images
             // The network may be among the loaded images, whose upload can outlast the wait for it.
             let needs = waitsForNetwork(addon) ? addon.needs.union([Addon.imagesName]) : addon.needs
             steps[addon.name] = builder.add(
@@ -39,7 +52,7 @@ extension Converge {
                 .cluster(.applyAddon(digest: addon.digest, version: addon.version, resets: resets.contains(addon.name) ? true : nil)),
                 after: after + needs.sorted().compactMap { steps[$0] },
                 reason: Reason(
-                    "add-on", old: old ?? token ?? there[addon.name].map { $0.isEmpty ? "not finished" : short($0) },
+                    "add-on", old: incomplete ?? there[addon.name].map { $0.isEmpty ? "not finished" : short($0) },
                     new: short(addon.digest)))
         }
         return steps.values.sorted()

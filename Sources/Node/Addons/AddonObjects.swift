@@ -75,6 +75,8 @@ public struct AddonRecord: Sendable, Equatable {
     public var wasInstalled: Bool
     /// References to the add-on's objects.
     public var objects: [Reference]
+    /// The machines that were down when the images were copied.
+    public var machinesWithoutImages: [String] = []
 
     public struct Reference: Sendable, Hashable {
         public var apiVersion: String
@@ -146,6 +148,7 @@ public struct AddonRecord: Sendable, Equatable {
         self.init(
             name: name, digest: data["digest"]?.text ?? "", wasInstalled: data["firstInstallation"] == nil,
             objects: (data["objects"]?.text ?? "").split(separator: "\n").compactMap { Reference(text: $0) })
+        machinesWithoutImages = (data["machinesWithoutImages"]?.text ?? "").split(separator: " ").map(String.init)
     }
 
     /// Returns the records in a response from `listPath`.
@@ -163,6 +166,7 @@ public struct AddonRecord: Sendable, Equatable {
             "clusterUID": .string(cluster.uid), "digest": .string(digest), "objects": .string(objects.map { $0.text + "\n" }.joined()),
         ]
         if !wasInstalled { data["firstInstallation"] = "true" }
+        if !machinesWithoutImages.isEmpty { data["machinesWithoutImages"] = .string(machinesWithoutImages.joined(separator: " ")) }
         return [
             "apiVersion": "v1", "kind": "ConfigMap",
             "metadata": [

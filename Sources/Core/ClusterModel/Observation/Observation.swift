@@ -140,6 +140,8 @@ public struct ClusterObservation: Codable, Sendable, Equatable {
     public var editedObjects: [String: [EditedObject]]?
     /// The add-ons whose cloud token differs from this command's, or nil if there are none. Only a plan reads them.
     public var outdatedTokens: [String]?
+    /// The machines that were down when an add-on's images were copied, by add-on. Nil if there are none.
+    public var machinesWithoutImages: [String: [String]]?
     /// Where the DNS pods run, or nil if there are fewer than two.
     public var dnsPlacement: DNSPlacement?
     /// The health of the cluster's DNS, or nil if it wasn't checked.
@@ -152,7 +154,7 @@ public struct ClusterObservation: Codable, Sendable, Equatable {
         case api
         case controlPlane = "masters"
         case nodes, manifestsDigest, addons, lostObjects, addonNeeds, idleObjects, editedObjects, outdatedTokens, dnsPlacement, names,
-            workload
+            workload, machinesWithoutImages
     }
 
     public init(
