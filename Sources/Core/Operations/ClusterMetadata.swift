@@ -16,6 +16,8 @@ struct ClusterMetadata: Codable, Equatable, Sendable {
     /// The release of an upgrade that hasn't finished. Without it, a run that was killed after the last machine would be followed by
     /// an upgrade to the next release.
     var upgradeTarget: KubernetesVersion?
+    /// The request of the last rolling update that changed something.
+    var lastRoll: RollRequest?
     /// The applications that `start` has to bring back. See `StoppedApplications`.
     var stoppedApplications: [Application]?
     /// True from the first step of a plan that was created while the API was down until the nodes have been checked for stale ones.

@@ -228,6 +228,7 @@ struct Phases {
         try await open.recordCreator(of: plan)
         try await storeSpec()
         let state = try await session.known()
+        if !plan.isEmpty { try await recordRollRequest(on: state) }
         if command.rollsAll, !plan.isEmpty, state.rolling == nil { try await session.record(.rolling(state.highWater)) }
         // Applying a spec in any other way abandons an interrupted roll of all machines. Stopping and starting doesn't.
         if command.appliesSpec, !command.rollsAll || plan.isEmpty, state.rolling != nil { try await session.record(.rolling(nil)) }

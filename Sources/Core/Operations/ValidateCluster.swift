@@ -65,10 +65,10 @@ public struct ValidateCluster: Sendable {
                 endOfCAs: CertificateRenewal.start(ofCAs: known?.latestCAStart, of: state, now: context.run.now())
                     ?? CertificateRenewal.end(ofCAs: known?.caExpiry, of: name, now: context.run.now()))
             report = rules.adding(to: report)
+            let history = try await self.history(of: state, metadata: metadata, secrets: known)
             report.warnings =
                 HealthWarnings(
-                    desired: desired, state: state, observation: observation, probes: probes,
-                    history: try await history(of: state, metadata: metadata, secrets: known), now: context.run.now()
+                    desired: desired, state: state, observation: observation, probes: probes, history: history, now: context.run.now()
                 ).all
             if state.hasLostSecrets(secrets) {
                 // Only the cloud can be queried without secrets. The other conditions would report outages that don't exist.
@@ -79,10 +79,11 @@ public struct ValidateCluster: Sendable {
                 report = report.during(holder.activity)
             } else if !report.isHealthy, try metadata.hasUnfinishedPlan(for: state) {
                 report = report.after(unfinished: "apply")
-            } else if !report.isHealthy, let last = try? await context.recentRuns(name, limit: 1).first,
-                [.killed, .interrupted].contains(last.outcome), last.command != "serve"
-            {
-                report = report.after(unfinished: last.command)
+            } else if !report.isHealthy {
+                let unfinished = await unfinishedCommand(on: name)
+                let resume = metadata.commandFinishingRoll(of: state, isRotating: history.isRotating, after: unfinished)
+                if let unfinished { report = report.after(unfinished: unfinished, resume: resume) }
+                if let resume { report = report.finishingRoll(with: resume) }
             }
             report = report.with(keeper, isExpected: state.desired.spec.keeper != nil, now: asked)
             report = report.withAutoscaler(of: state, keeper: keeper)
@@ -99,11 +100,18 @@ public struct ValidateCluster: Sendable {
         }
     }
 
+    /// Returns the verb of the last run, if an operator started it and it was killed or interrupted.
+    private func unfinishedCommand(on name: String) async -> String? {
+        guard let last = try? await context.recentRuns(name, limit: 1).first else { return nil }
+        return [.killed, .interrupted].contains(last.outcome) && last.command != "serve" ? last.command : nil
+    }
+
     private func history(of state: ClusterState, metadata: ClusterMetadata, secrets: ClusterSecrets?) async throws -> HealthWarnings.History
     {
         var history = HealthWarnings.History()
         history.isRotating = secrets?.rotation != nil
         history.upgradeTarget = metadata.upgradeTarget
+        history.forcedRollCommand = metadata.commandFinishingRoll(of: state, isRotating: history.isRotating, after: nil)
         let backups = try await BackupStore(state.name, in: context.store).records(uid: state.uid)
         history.lastBackup = backups.compactMap { BackupID.date($0.id) }.max()
         return history

@@ -145,7 +145,8 @@ extension ValidationReport {
 
     /// Returns the report with a warning that the last command didn't finish, unless another warning already says so. After
     /// `apply`, each remedy starts with resuming the plan.
-    public func after(unfinished command: String) -> ValidationReport {
+    /// - Parameter resume: The command line that finishes the work, if it is known.
+    public func after(unfinished command: String, resume: String? = nil) -> ValidationReport {
         var report = self
         // The usual remedies, such as uncordoning a node or updating, would act outside the plan that was reviewed.
         for index in conditions.indices where command == "apply" {
@@ -159,7 +160,24 @@ extension ValidationReport {
             Warning(
                 name: "unfinished", address: "\(Address(.cluster, cluster))",
                 cause: TerminalText.clean("the last command, '\(command)', didn't finish, which may explain the problems"),
-                remedy: "run the same command again, with the same options"), at: 0)
+                remedy: resume.map { "finish it: \($0)" } ?? "run the same command again, with the same options"), at: 0)
+        return report
+    }
+
+    /// Returns the report with the advice to finish an interrupted roll ahead of each remedy that would undo it. An update deletes the new
+    /// machines and keeps the old ones, and uncordoning lets pods return to a machine that is being drained.
+    public func finishingRoll(with command: String) -> ValidationReport {
+        let undoing = ["slipway update cluster \(cluster) --yes", "slipway rolling-update cluster \(cluster) --yes"].filter {
+            $0 != command
+        }
+        var report = self
+        for index in conditions.indices {
+            for (number, problem) in conditions[index].problems.enumerated() {
+                guard problem.kind == .cordonedNode || undoing.contains(where: { problem.remedy.contains($0) }) else { continue }
+                report.conditions[index].problems[number].remedy =
+                    "finish the rolling update first: \(command); if the problem remains, \(problem.remedy)"
+            }
+        }
         return report
     }
 

@@ -11,6 +11,8 @@ public struct HealthWarnings: Sendable {
     public struct History: Sendable {
         public var isRotating = false
         public var upgradeTarget: KubernetesVersion?
+        /// The command that finishes a forced rolling update, if the store has recorded its options.
+        public var forcedRollCommand: String?
         /// When the newest backup in the store was taken.
         public var lastBackup: Date?
 
@@ -55,8 +57,10 @@ public struct HealthWarnings: Sendable {
         if state.restoring != nil { add("a restore didn't finish", "restore cluster \(name) --yes") }
         if history.isRotating {
             add("a rotation didn't finish, so the old keys are still valid", "rotate cluster \(name) --yes")
+        } else if let command = history.forcedRollCommand {
+            work.append(warning("unfinished", "a forced rolling update didn't finish", "finish it: \(command)"))
         } else if state.rolling != nil {
-            // The state doesn't record whether the update was limited to a pool or a role.
+            // Earlier releases didn't record whether the update was limited to a pool or a role.
             add(
                 "a forced rolling update didn't finish", "rolling-update cluster \(name) --all --yes",
                 lead: "run the same command again; or, for the rest of the whole cluster")
