@@ -35,6 +35,16 @@ import Testing
         }
     }
 
+    @Test func validationAdvisesUpdateOnlyForNodesThatItDeletes() async throws {
+        try await withStaleNode(isAPIDown: false) { harness in
+            let problems = try await ValidateCluster(harness.context)("demo").distinctProblems
+            let stale = problems.first { $0.address == "node/\(Self.stale)" }
+            let manual = problems.first { $0.address == "node/\(Self.manual)" }
+            #expect(stale?.remedy == "run: slipway update cluster demo --yes")
+            #expect(manual?.remedy.hasSuffix("delete node \(Self.manual)") == true)
+        }
+    }
+
     /// Does what has to come before the command, and returns a function that runs it.
     private func prepare(_ command: Command, on harness: Harness) async throws -> () async throws -> Void {
         var context = harness.context

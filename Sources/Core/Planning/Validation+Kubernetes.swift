@@ -76,11 +76,12 @@ extension Validation.View {
             }
         }
         let known = Set(entries.compactMap(\.providerID))
+        let stale = Set(observation.staleNodes(of: state))
         for node in observation.cluster.nodes where !known.contains(node.providerID ?? "") {
             problems.append(
                 problem(
                     Address(.node, node.name), "no machine of this cluster has its providerID (\(node.providerID ?? "none"))",
-                    "if it is not needed: \(state.kubectl) delete node \(node.name)"))
+                    stale.contains(node.name) ? update : "if it is not needed: \(state.kubectl) delete node \(node.name)"))
         }
         return condition("nodes", "\(nodeEntries.count) of \(nodeEntries.count) nodes are ready and admitted", problems)
     }
