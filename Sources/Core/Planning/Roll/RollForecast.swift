@@ -110,13 +110,13 @@ struct RollForecast {
         describeOutdated(changeSet.outdated, strategy: spec?.update.strategy ?? .replace, cluster: cluster)
     }
 
-    /// Lists a pool's replacements and removals. Machines that are stopped or already replaced don't wait for the replacements.
+    /// Lists a pool's replacements and removals. Machines that are down or already replaced don't wait for the replacements.
     private static func order(of changeSet: PoolChanges) -> [String] {
         var first: [String] = []
         var last: [String] = []
         for (index, machine) in changeSet.leaving.enumerated() where machine.isCreated {
             let text = "\(machine.entry.name) (removed)"
-            if machine.condition == .dead || index < changeSet.succeeded { first.append(text) } else { last.append(text) }
+            if machine.isDown || index < changeSet.succeeded { first.append(text) } else { last.append(text) }
         }
         let swaps: [String] = changeSet.swaps.map {
             "\($0.old.entry.name) -> \($0.new.name)\($0.style == .unavailable ? " (old one goes first)" : "")"
