@@ -18,6 +18,7 @@ struct Converge {
     let poolChanges: [PoolChanges]
     let bastions: BastionChanges
     let changedInPlace: Set<String>
+    let downMachines: DownMachines
     /// The `NodeSettings.summary` that each pool's machines should have.
     let settingsSummaries: [String: [String: String]]
     private var knownCompanions: [MachineRole: [KubernetesVersion: [String]]] = [:]
@@ -74,8 +75,10 @@ struct Converge {
         poolChanges = fleet.poolChanges
         bastions = fleet.bastions
         changedInPlace = Self.changedInPlace(fleet)
+        downMachines = DownMachines(fleet, input: input)
         let down = controlPlane.filter(isHostDown)
         warnings += down.map { Self.warning(onSilent: $0, in: input.state) }
+        warnings += fleet.selectionWarnings
     }
 
     var taggedMark: EtcdMark { ControlPlaneRules.taggedMark(input) }
@@ -146,6 +149,7 @@ struct Converge {
         planRecoveryBundles(updatesOutdated: updatesRecoveryBundles)
         planBastionSwap()
         orderSettingsChanges()
+        orderDrainsAfterDownMachines()
         builder.sort()
     }
 

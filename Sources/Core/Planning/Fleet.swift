@@ -7,6 +7,8 @@ struct Fleet: Equatable {
     var poolChanges: [PoolChanges]
     var controlPlaneChanges: ControlPlaneChanges
     var bastions: BastionChanges
+    /// The warnings for a rolling update of only some machines.
+    private(set) var selectionWarnings: [String] = []
 
     /// Whether any existing machine is deleted or temporarily stopped.
     var disruptsMachines: Bool {
@@ -34,6 +36,7 @@ struct Fleet: Equatable {
         } catch let error as SlipwayError where error.code == .invalidSpec {
             self = try Fleet(input, scope: scope, savesRanges: true)
         }
+        if case .roll(let selection) = scope { selectionWarnings = warnings(about: selection, input: input) }
     }
 
     private init(_ input: PlanningInput, scope: ChangeScope, savesRanges: Bool) throws {

@@ -104,4 +104,29 @@ import Testing
         #expect(before.contains("node/demo-nodes-a-4#admit-node"))
         #expect(!before.contains { $0.contains("/\(Self.worker)#") || $0.contains("/\(Self.worker)/") }, "\(before.sorted())")
     }
+
+    @Test func hungWorkerLosesItsNodeBeforeAnyDrainAndItsDiskAfterItsReplacement() throws {
+        var model = try converged(workers: 3)
+        MachineFault.silent.inject(Self.worker, &model)
+        let plan = try Planner.roll(model.input, .all)
+        let (stop, unlist) = ("machine/\(Self.worker)#stop-machine", "node/\(Self.worker)#delete-node")
+        #expect(try ancestors(of: unlist, plan).contains(stop))
+        #expect(try !ancestors(of: unlist, plan).contains("machine/demo-nodes-a-4#create-machine"))
+        for other in ["demo-nodes-a-2", "demo-nodes-a-3"] {
+            #expect(try ancestors(of: "node/\(other)#cordon-node", plan).contains(unlist))
+        }
+        #expect(try ancestors(of: "machine/\(Self.worker)#delete-machine", plan).contains("node/demo-nodes-a-4#admit-node"))
+        #expect(plan.questions[stop] != nil, "--interactive stops no machine without a question")
+
+        let alone = try Planner.roll(model.input, .machine(Self.worker))
+        #expect(try ancestors(of: stop, alone).contains("node/demo-nodes-a-4#admit-node"), "no drain waits for it")
+    }
+
+    @Test func controlPlaneIsDrainedAfterASurplusWorkerThatIsDown() throws {
+        var model = try converged(workers: 3, controlPlane: 3)
+        MachineFault.silent.inject(Self.worker, &model)
+        model.desired.spec.pools[0].count = 2
+        let plan = try Planner.roll(model.input, .machine(Self.controlPlane[0]))
+        #expect(try ancestors(of: "node/\(Self.controlPlane[0])#cordon-node", plan).contains("node/\(Self.worker)#delete-node"))
+    }
 }

@@ -99,7 +99,7 @@ package final class ApplicationGuard: Sendable {
         if action == .drain, !isForced { try await checkNewPods(of: groups, wait) }
         let isReserved = try await wait.until("checking that applications keep a ready pod", givesUp: isForced) {
             let statuses = try await read(groups.mapValues(\.count), from: wait.cluster)
-            return state.withLock { state in
+            let found: ApplicationWait.Obstacle? = state.withLock { state in
                 if let obstacle = obstacle(to: action, statuses, on: node, in: state) { return obstacle }
                 for status in statuses { state.ledger.reserve(groups[status.application] ?? [], status, on: node) }
                 if action != .drain { state.inStep.insert(node) }
@@ -107,6 +107,7 @@ package final class ApplicationGuard: Sendable {
                 if action == .drain, needsRoom(statuses, on: node, in: state) { state.needsRoom = node }
                 return nil
             }
+            return await namingDownNode(in: found, wait)
         }
         if !isReserved { wait.context.warn("\(node): an application may lose its last ready pod, because of --force-drain") }
     }
@@ -152,10 +153,16 @@ package final class ApplicationGuard: Sendable {
         try await wait.until("checking that evicted pods can start again") {
             let statuses = try await read(unchecked.mapValues(\.count), from: wait.cluster)
             let now = wait.context.run.now()
-            return statuses.lazy.compactMap { status in
+            for var status in statuses {
                 let own = unchecked[status.application] ?? []
-                return NewestPod(of: status, evicting: own, now: now, waited: now.timeIntervalSince(start))?.obstacle
-            }.first
+                guard let newest = NewestPod(of: status, evicting: own, now: now, waited: now.timeIntervalSince(start)) else { continue }
+                guard let pod = await firstOnDownNode(among: [status.unreadyPod].compactMap(\.self), wait) else { return newest.obstacle }
+                status.stuckPod = pod
+                let problem = "\(newest.obstacle.problem); \(Self.downNodeProblem(pod))"
+                if case .final = newest.obstacle { return .final(status, problem) }
+                return .delay(problem)
+            }
+            return nil
         }
     }
 
@@ -167,7 +174,7 @@ package final class ApplicationGuard: Sendable {
         let groups = state.withLock { state in due.filter(state.ledger.mayServe) }.guarded
         let statuses = try await read(groups.mapValues(\.count), from: wait.cluster)
         try await checkSurvivors(of: statuses, wait)
-        return state.withLock { state in
+        var held: [(pod: PodObservation, obstacle: ApplicationWait.Obstacle)] = state.withLock { state in
             var held: [(pod: PodObservation, obstacle: ApplicationWait.Obstacle)] = []
             for status in statuses {
                 let pods = groups[status.application] ?? []
@@ -185,8 +192,11 @@ package final class ApplicationGuard: Sendable {
                 let isBusy = state.ledger.hasReservations(besides: state.failed.union([node]))
                 held.append((last, .pods(status, Self.lastPodProblem(status, on: node), isProgressing: isBusy)))
             }
-            return (due.filter { pod in !held.contains { $0.pod.uid == pod.uid } }, held)
+            return held
         }
+        for (index, item) in held.enumerated() { held[index].obstacle = await namingDownNode(in: item.obstacle, wait) ?? item.obstacle }
+        let kept = Set(held.map { $0.pod.uid })
+        return (due.filter { !kept.contains($0.uid) }, held)
     }
 
     /// Waits until the pods that a drain has left on the node may be stopped with it.
@@ -199,13 +209,14 @@ package final class ApplicationGuard: Sendable {
             let groups = try await wait.cluster.pods(onNode: node).guarded
             let statuses = try await read(groups.mapValues(\.count), from: wait.cluster)
             try await checkSurvivors(of: statuses, wait)
-            return state.withLock { state in
+            let found: ApplicationWait.Obstacle? = state.withLock { state in
                 if let last = statuses.first(where: { state.ledger.isLast($0, on: node) && !isAnnounced($0.application, on: node) }) {
                     return .pods(last, Self.lastPodProblem(last, on: node), isProgressing: false)
                 }
                 for status in statuses { state.ledger.reserve(groups[status.application] ?? [], status, on: node) }
                 return nil
             }
+            return await namingDownNode(in: found, wait)
         }
     }
 
@@ -226,6 +237,32 @@ package final class ApplicationGuard: Sendable {
     private static func lastPodProblem(_ status: ApplicationStatus, on node: String) -> String {
         "\(status.application) wants \(status.wanted) pods, and has no ready one besides those on \(node)"
     }
+
+    /// Adds the application's pod on a node that is down, if there is one. That pod may still show as ready, and has no events.
+    /// - Parameter isAboutNewest: whether the wait is only for the newest pod that isn't ready.
+    private func namingDownNode(
+        in obstacle: ApplicationWait.Obstacle?, isAboutNewest: Bool = false, _ wait: ApplicationWait
+    ) async -> ApplicationWait.Obstacle? {
+        guard case .pods(var status, let problem, let isProgressing, let controller)? = obstacle else { return obstacle }
+        let pods: [PodObservation] = isAboutNewest ? [status.unreadyPod].compactMap(\.self) : status.pods ?? []
+        guard let pod = await firstOnDownNode(among: pods, wait) else { return obstacle }
+        status.stuckPod = pod
+        return .pods(status, "\(problem); \(Self.downNodeProblem(pod))", isProgressing: isProgressing, controller: controller)
+    }
+
+    private func firstOnDownNode(among pods: [PodObservation], _ wait: ApplicationWait) async -> PodObservation? {
+        let others: [PodObservation] = pods.filter { $0.node != nil && $0.node != wait.node }.sorted { $0.name < $1.name }
+        let known: Set<String> = state.withLock { $0.ledger.stoppedNodes.union($0.ledger.nodesWithoutKubelet) }
+        if let pod = others.first(where: { known.contains($0.node ?? "") }) { return pod }
+        // This runs on every poll, so it reads only a few nodes. A failed read only makes the message less exact.
+        for pod in others.filter({ !$0.isServing }).prefix(3) {
+            let node: NodeObservation? = try? await wait.cluster.node(pod.node ?? "")
+            if node?.isReady == false { return pod }
+        }
+        return nil
+    }
+
+    private static func downNodeProblem(_ pod: PodObservation) -> String { "\(pod.title) is on \(pod.node ?? ""), which is down" }
 
     private func isAnnounced(_ application: Application, on node: String) -> Bool { announced[application]?.nodes.contains(node) == true }
 
@@ -278,7 +315,7 @@ package final class ApplicationGuard: Sendable {
             let statuses = try await read(Dictionary(uniqueKeysWithValues: open.map { ($0, 0) }), from: wait.cluster)
             // In an application where only some pods are ever ready, a replacement may never be.
             let awaitsReplacements = wait.context.run.now().timeIntervalSince(start) < NewestPod.startTimeout
-            return change { state in
+            let found: ApplicationWait.Obstacle? = change { state in
                 var obstacles: [ApplicationWait.Obstacle] = []
                 var unsettled: Set<Application> = []
                 for status in statuses {
@@ -299,6 +336,9 @@ package final class ApplicationGuard: Sendable {
                 left.withLock { [unsettled] in $0 = unsettled }
                 return obstacles.first
             }
+            // Most replacements are ready in time, and then their nodes needn't be read.
+            if awaitsReplacements { return found }
+            return await namingDownNode(in: found, isAboutNewest: true, wait)
         }
         change { _ = $0.inStep.remove(node) }
     }

@@ -11,6 +11,8 @@ package struct ApplicationStatus: Sendable {
     var pods: [PodObservation]?
     /// The controller's count of ready pods, which lags behind the pods.
     var reportedReady = 0
+    /// A pod that can't become ready because its node is down. The guard sets it when it has to wait for the application.
+    var stuckPod: PodObservation?
 
     package var isRunning: Bool { pods?.contains(where: \.isServing) ?? true }
 
@@ -51,17 +53,29 @@ package struct ApplicationStatus: Sendable {
         let event = (try? await cluster.events(kind: kind, name: name))?.last { $0.hasPrefix("Warning ") }?.dropFirst("Warning ".count)
         let reason = event.map(String.init) ?? pod?.waiting ?? pod?.details?.unschedulable
         let detail =
-            if let pod {
+            if let stuckPod, pod == nil || pod?.uid == stuckPod.uid {
+                ""
+            } else if let pod {
                 "; \(pod.title)" + (reason.map { ": \($0)" } ?? " isn't ready")
             } else {
                 reason.map { ": \($0)" } ?? ""
             }
         var error = await SlipwayError(.refused, doing: doing, cause: problem + detail)
             .explainingCrash(among: pods?.filter { !$0.isReady && !$0.isEnding } ?? [], state: state, cluster: cluster)
+        let remedy: String = stuckPod?.node.map { Self.remedy(forDownNode: $0, in: state) + ";" } ?? "fix that,"
         error.hint =
-            "fix that, then run the same command again; --skip-pod-wait continues without protecting applications; "
+            "\(remedy) then run the same command again; --skip-pod-wait continues without protecting applications; "
             + "to exempt only this one: \(application.exemption(using: state.kubectl))" + (error.hint.map { "; see \($0)" } ?? "")
         return error
+    }
+
+    private static func remedy(forDownNode node: String, in state: ClusterState) -> String {
+        guard let machine = state.machines[node] else { return "repair \(node), which Slipway doesn't manage" }
+        let repair = "bring \(node) back: slipway update cluster \(state.name) --yes"
+        guard machine.host == nil, machine.role == .worker else {
+            return "\(repair); if it stays down, see: slipway validate cluster \(state.name)"
+        }
+        return "\(repair); if it stays down, replace it: slipway rolling-update cluster \(state.name) --machine \(node) --yes"
     }
 }
 

@@ -14,6 +14,8 @@ public struct OutageForecast {
     private let changes: [String: NodeChange]
     /// Whether the plan leaves no node for workloads, so that Kubernetes' own add-ons have nothing left to serve.
     private let leavesNoWorker: Bool
+    /// The applications that also have a pod on a node that is down. The guard keeps their last ready pod until another one is ready.
+    private let degraded: Set<Application>
     private var destinations: Destinations
 
     /// - Parameter spec: the spec that the plan leads to.
@@ -45,6 +47,15 @@ public struct OutageForecast {
         leavesNoWorker =
             !plan.newMachines.contains { $0.role == .worker }
             && !state.machines.values.contains { $0.role == .worker && !deleted.contains($0.name) }
+        let unlisted = plan.targets(of: .deleteNode)
+        let stuck = (seen.cluster.workload?.pods ?? []).filter { pod in
+            guard let node = pod.node, nodes[node] == nil, !pod.isFinished else { return false }
+            // A forced drain stops waiting for a pod whose node stays.
+            guard drain.isForced != true || unlisted.contains(node) else { return false }
+            // Only a StatefulSet has yet to replace a pod that is terminating.
+            return !pod.isEnding || pod.controller?.kind == "StatefulSet"
+        }
+        degraded = Set(stuck.compactMap(\.application))
         destinations = Destinations(after: plan, seen: seen)
     }
 
@@ -99,7 +110,8 @@ public struct OutageForecast {
             return found
         }
         if let intolerance { return outage(.taint, tainted, "\(intolerance), and move to other nodes") }
-        return all.count == 1 ? outage(.singleReplica, ended, "down until the only ready pod has been replaced") : nil
+        guard all.count == 1, isWaived || !degraded.contains(application) else { return nil }
+        return outage(.singleReplica, ended, "down until the only ready pod has been replaced")
     }
 
     /// The pods that a restarted kubelet would reject.

@@ -3,10 +3,15 @@ import ClusterModel
 extension Converge {
     /// Adds the steps that remove and replace workers, ordered around the steps that create new ones.
     mutating func planPoolChanges() throws {
+        var arrived = arrivalsBeforeDownMachines
         for changeSet in poolChanges {
             let staying: [String] = changeSet.budget == nil ? [] : (changeSet.kept + changeSet.added).map(\.name)
             let settled = staying.filter { !isBroken($0) }.compactMap { lastStep(of: $0) }
-            for machine in changeSet.lost + changeSet.leaving.filter(isRemovedImmediately) { retire(machine, changeSet: changeSet) }
+            for machine in changeSet.lost + changeSet.leaving.filter(isRemovedImmediately) {
+                let waits = machine.condition == .alive && !arrived.isEmpty
+                retire(machine, changeSet: changeSet, after: waits ? arrived : [])
+                if waits { arrived = [beginning(of: machine)] }
+            }
             planSucceeded(changeSet, after: settled)
             planSwaps(changeSet, after: settled + controlPlaneChanged)
             try planChanges(changeSet, after: settled + controlPlaneChanged)
@@ -39,9 +44,19 @@ extension Converge {
 
     // MARK: Without a replacement
 
-    /// Returns whether the machine is removed without waiting. During an upgrade, waiting with a down node would deadlock: new workers wait
-    /// for the add-ons, and a DaemonSet waits for that node to be removed.
-    private func isRemovedImmediately(_ machine: Retirement) -> Bool { !machine.isCreated || (machine.isDown && !addonsUpgraded.isEmpty) }
+    /// Returns whether the machine is removed without waiting for any other removal. During an upgrade, waiting with a down node would
+    /// deadlock: new workers wait for the add-ons, and a DaemonSet waits for that node to be removed.
+    private func isRemovedImmediately(_ machine: Retirement) -> Bool {
+        !machine.isCreated || downMachines.contains(machine) || (machine.isDown && !addonsUpgraded.isEmpty)
+    }
+
+    /// The steps that a surplus machine without a working kubelet waits for, because its containers may still serve. Replacements are left
+    /// out, because they take turns with the drains that wait for this machine.
+    private var arrivalsBeforeDownMachines: [String] {
+        guard !downMachines.names.isEmpty, addonsUpgraded.isEmpty else { return [] }
+        let staying: [String] = poolChanges.flatMap { $0.kept + $0.added }.map(\.name)
+        return staying.filter(isArriving).compactMap { lastStep(of: $0) }
+    }
 
     /// Returns the running machines whose replacements an earlier rolling update created. Each counts against the surge from the start.
     private func succeeded(_ changeSet: PoolChanges) -> [Retirement] {
@@ -152,7 +167,6 @@ extension Converge {
     // MARK: One machine
 
     /// Removes a worker: stops its kubelet, then deletes its Node, its route and its machine, in that order.
-
     @discardableResult
     private mutating func retire(
         _ machine: Retirement, changeSet: PoolChanges, isTainted: Bool = false, after: [String] = [],
@@ -163,8 +177,11 @@ extension Converge {
         var takes = takes
         // Avoid a cycle: the API step waits for a new control plane node, which waits for this machine's pod range.
         let apiReady = control.added.contains { $0.podCIDR == machine.entry.podCIDR } ? [] : self.apiReady
-        var before = after + apiReady
+        // The Node of a down machine doesn't wait for its turn. The machine does, so its disk stays until the replacement works.
+        let isNodeFirst = machine.condition != .alive && downMachines.contains(machine)
+        var before = (isNodeFirst ? [] : after) + apiReady
         func taken() -> [Token] {
+            guard !isNodeFirst else { return [] }
             defer { takes = [] }
             return takes
         }
@@ -187,13 +204,14 @@ extension Converge {
         let unlisted = builder.add(node, .cluster(.deleteNode), after: before + apiReady, takes: taken(), reason: machine.reason)
         // If the state is an older copy, the range may now belong to another machine.
         let isOwn = input.otherMachine(at: machine.entry.podCIDR, than: name) == nil
-        let routeless =
-            isOwn
-            ? builder.add(
-                Address(.route, name), .cloud(.deleteRoute(podCIDR: machine.entry.podCIDR)), after: [unlisted], reason: machine.reason)
-            : unlisted
+        before = [unlisted] + (isNodeFirst ? after : [])
+        if isOwn {
+            let action = Action.cloud(.deleteRoute(podCIDR: machine.entry.podCIDR))
+            before = [builder.add(Address(.route, name), action, after: before, reason: machine.reason)]
+        }
         return builder.add(
-            Address(.machine, name), .cloud(.deleteMachine), after: [routeless], gives: gives, guards: [.ownership], reason: machine.reason)
+            Address(.machine, name), .cloud(.deleteMachine), after: before, takes: takes, gives: gives, guards: [.ownership],
+            reason: machine.reason)
     }
 
     /// Stops a drained machine's kubelet before its node is deleted.

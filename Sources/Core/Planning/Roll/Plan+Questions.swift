@@ -21,9 +21,17 @@ extension Plan {
                     "stop \(machine) and change it?"
                 }
         }
+        /// Returns whether the step can run although the question about its machine's replacement has no answer yet.
+        func precedesReplacement(_ step: Step) -> Bool {
+            let old = step.address.name
+            guard let new = replacements[old], asked.contains(old) else { return false }
+            return !step.after.contains { $0.contains("/\(old)#") || $0.contains("/\(new)#") }
+        }
         for step in steps {
             switch step.action {
             case .cloud(.createMachine(let design)): if let old = design.replaces { ask(step, about: old) }
+            case .cloud(.stopMachine) where precedesReplacement(step):
+                questions[step.id] = "stop \(step.address.name), which doesn't respond?"
             case .cluster(.cordonNode), .cloud(.stopMachine), .machine(.upgradePackages), .machine(.rebootMachine):
                 ask(step, about: step.address.name)
             default: break
