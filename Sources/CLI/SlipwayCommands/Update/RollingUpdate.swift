@@ -40,7 +40,9 @@ struct RollingUpdateCluster: AsyncParsableCommand {
             The control plane comes first, one node at a time, always keeping etcd's quorum. Where update.strategy is inPlace, \
             and for the only control plane node, machines are drained, stopped, changed and started again instead.
 
-            Use at most one of --pool, --role, --machine and --all. Add --force to --pool or --role to include machines that are up to date.
+            To select the machines to replace, use at most one of --pool, --role, --machine and --all. Add --force to --pool or --role to \
+            include machines that are up to date. A rolling update also does everything that update does in every pool, such as removing \
+            surplus machines.
 
             If a PodDisruptionBudget blocks a drain until it times out, the command uncordons the nodes and exits with 77. \
             If interrupted or killed, run the same command again to resume.
