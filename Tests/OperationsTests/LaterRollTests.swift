@@ -114,6 +114,8 @@ import Testing
             #expect(preview.targets(of: .startMachine) == [workers[1]])
             #expect(preview.disruptions.isEmpty)
             #expect(preview.forecast?.disruptions == rolled)
+            // A saved plan's first phase is an update, which shows the added worker itself.
+            #expect(preview.notes?.last == "the later phases create \(isSaved ? 2 : 3) machines of type local.medium")
             #expect(outages == ["Deployment default/blog: single-replica"])
             guard let file else { return }
             #expect(file.plan.limits == PlanLimits(deletes: workers))

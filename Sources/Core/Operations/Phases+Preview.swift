@@ -72,6 +72,7 @@ extension Phases {
                 outages = try await expectedOutages(of: [first] + later, returning: returning).map { expected in
                     checked.first { $0.application == expected.application && $0.cause == expected.cause } ?? expected
                 }
+                if predicted != nil, let note = Self.note(onMachinesCreatedBy: later) { plan.notes = (first.notes ?? []) + [note] }
             }
             outages.removeAll { first.outages?.contains($0) == true }
             if !outages.isEmpty { plan.outages = (first.outages ?? []) + outages }
@@ -90,6 +91,14 @@ extension Phases {
             if added.contains(where: \.role.isNodeRole) { forecast.unknown.append("the machines that are added first are rolled as well") }
         }
         return (plan, forecast)
+    }
+
+    /// A forecast lists only disruptions, but new machines cost money.
+    private static func note(onMachinesCreatedBy plans: [Plan]) -> String? {
+        let counts = Dictionary(plans.flatMap(\.newMachines).map { ($0.instanceType, 1) }, uniquingKeysWith: +)
+        guard !counts.isEmpty else { return nil }
+        let kinds = counts.sorted { $0.key < $1.key }.map { "\(TerminalText.counted($0.value, "machine")) of type \($0.key)" }
+        return "the later phases create \(kinds.joined(separator: ", "))"
     }
 
     private func expectedOutages(of plans: [Plan], returning: Set<String>) async throws -> [Outage] {
