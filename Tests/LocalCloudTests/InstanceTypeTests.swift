@@ -1,4 +1,5 @@
 import ClusterModel
+import Glibc
 import HostFiles
 import TestSupport
 import Testing
@@ -13,6 +14,7 @@ import Testing
     private func cloud(cpus: Int = 2, gib: Int) -> LocalCloud {
         var cloud = LocalCloud(root: "/var/tmp/slipway-none", cacheRoot: "/var/tmp/slipway-none")
         cloud.host = { HostCapacity(cpus: cpus, memory: gib << 30) }
+        cloud.inotifyInstancesInUse = { 0 }
         return cloud
     }
 
@@ -139,6 +141,29 @@ import Testing
                 #expect(try disk.text(path)?.trimmingSpaces == setting.value, "\(path)")
             }
         }
+    }
+
+    @Test func otherProgramsLeaveFewerInotifyInstances() throws {
+        var cloud = cloud(gib: 64)
+        cloud.inotifyInstances = { 128 }
+        try cloud.checkInotifyInstances(spec(workers: 4))
+        cloud.inotifyInstancesInUse = { 100 }
+        let refusal = #expect(throws: SlipwayError.self) { try cloud.checkInotifyInstances(spec(workers: 4)) }
+        #expect(refusal?.cause.hasSuffix("enough for 2") == true)
+    }
+
+    @Test(.enabled(if: geteuid() == 0, "only root's instances count")) func inotifyInstancesOfTheHostAreCounted() {
+        let opened = (1...40).map { _ in inotify_init1(Int32(IN_CLOEXEC)) }
+        defer { for file in opened { close(file) } }
+        #expect(InotifyInstances.usedByHost() >= opened.count)
+    }
+
+    @Test func previewWarnsAboutTheHostWithoutBuildingAnImage() async throws {
+        var cloud = cloud(gib: 8)
+        cloud.filtersBridges = { false }
+        let warnings = try await cloud.warnings(onCreating: spec())
+        #expect(warnings.joined().contains("modprobe br_netfilter"))
+        #expect(!disk.exists(cloud.cacheRoot))
     }
 }
 

@@ -1,3 +1,5 @@
+// The compiler attributes `stat` to whichever of these C modules it loads first.
+import CDispatch
 import CoreFoundation
 import Foundation
 import Glibc

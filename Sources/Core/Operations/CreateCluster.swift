@@ -38,6 +38,7 @@ public struct CreateCluster: Sendable {
                 try context.checkKeeper(of: cluster)
                 let cloud = try context.infrastructure(cluster.spec.place).cloud
                 if yes || cloud.provider.traits.isCheckedInPreview { try await cloud.preflight(cluster) }
+                if yes { try await cloud.prepare() }
             }
             try await refuseSecond(cluster, state: await session.state, yes: yes)
             if isNew { try await ImageStore(cluster.name, in: context.store).check(cluster) }

@@ -88,9 +88,10 @@ private struct GuardedReads: CloudChecks, CloudAdvice, CloudFacts, CloudLookups 
     let cloud: GuardedCloud
 
     func preflight(_ spec: Cluster) async throws {
-        guard !cloud.provider.traits.buildsImageInPreflight else { return try await base.checks.preflight(spec) }
         try await cloud.interruptibleRead { try await base.checks.preflight(spec) }
     }
+    /// An interrupt waits for this, because the processes of an image build would keep running.
+    func prepare() async throws { try await base.checks.prepare() }
     func preflight(_ machines: [DesiredMachine], of spec: Cluster) async throws {
         try await cloud.interruptibleRead { try await base.checks.preflight(machines, of: spec) }
     }

@@ -74,6 +74,7 @@ extension OperationContext {
         return try await ClusterSession.open(self, session, place: state.place(towards: desired)) { open in
             if command.checksCloud {
                 try await open.preflight(desired, from: state, isRequired: yes || open.cloud.provider.traits.isCheckedInPreview)
+                if yes { try await open.cloud.prepare() }
             }
             if let file = run.savedPlan { try await open.adopt(file) }
             let phases = Phases(run: run, open: open, desired: desired)

@@ -1,4 +1,5 @@
 import ClusterModel
+import Glibc
 import HostFiles
 
 /// The inotify(7) instances that all local machines share with this host. The kernel limits them per user, and machines use the host's
@@ -9,11 +10,12 @@ enum InotifyInstances {
     /// Instances per machine, between a worker's and a control plane machine's needs: 5 for systemd, 4 for the kubelet, and 1 each for
     /// containerd, kube-proxy and, on the control plane, the controller manager and keepalived.
     static let perMachine = 12
-    /// Instances reserved for other processes on the host.
+    /// The least number of instances reserved for other processes on the host.
     private static let others = 8
 
     /// Returns a cause and hint if the host's limit is too low for this many machines, or nil otherwise.
-    static func obstacle(machines: Int, limit: Int) -> (cause: String, hint: String)? {
+    static func obstacle(machines: Int, limit: Int, inUse: Int = 0) -> (cause: String, hint: String)? {
+        let others = max(Self.others, inUse)
         let needed = machines * perMachine + others
         guard needed > limit else { return nil }
         let most = max(0, (limit - others) / perMachine)
@@ -45,6 +47,20 @@ enum InotifyInstances {
         return value
     }
 
+    /// Counts the instances of root's processes outside of machines. Other users can't see them, and get 0.
+    static func usedByHost() -> Int {
+        let target = Array("anon_inode:inotify".utf8CString.dropLast())
+        var link = [CChar](repeating: 0, count: target.count + 1)
+        var count = 0
+        for process in (try? disk.list("/proc")) ?? [] where Int(process) != nil && disk.status("/proc/\(process)")?.owner == 0 {
+            guard let groups = try? disk.text("/proc/\(process)/cgroup"), !groups.contains("/\(LocalNames.prefix)") else { continue }
+            for file in (try? disk.list("/proc/\(process)/fd")) ?? [] {
+                if readlink("/proc/\(process)/fd/\(file)", &link, link.count) == target.count, link.starts(with: target) { count += 1 }
+            }
+        }
+        return count
+    }
+
     /// Returns the kernel's current limit, or nil if it can't be read.
     static func limit() -> Int? {
         let text = try? disk.text("/proc/sys/fs/inotify/max_user_instances")
@@ -62,7 +78,10 @@ extension LocalCloud {
 
     /// - Throws: `.refused` if the host's limit is too low for the spec's machines plus those of other clusters.
     func checkInotifyInstances(_ spec: Cluster) throws {
-        guard let limit = inotifyInstances(), let obstacle = InotifyInstances.obstacle(machines: try totalMachines(spec), limit: limit)
+        // Other programs must not block the repair of an existing cluster.
+        let inUse = isNew(spec) ? inotifyInstancesInUse() : 0
+        guard let limit = inotifyInstances(),
+            let obstacle = InotifyInstances.obstacle(machines: try totalMachines(spec), limit: limit, inUse: inUse)
         else { return }
         throw SlipwayError(
             .refused, doing: "checking that local machines can run here", cause: obstacle.cause, hint: obstacle.hint)

@@ -12,11 +12,37 @@ extension LocalCloud {
     private static let neededBytes: UInt64 = 3 << 30
 
     public func preflight(_ spec: Cluster) async throws {
+        if let refusal = await missingRequirements(of: spec) { throw refusal }
+        try checkFits([spec.spec.controlPlane.instanceType] + spec.spec.pools.map(\.instanceType))
+        try checkInotifyInstances(spec)
+        if let cidr = spec.spec.cloud.local?.cidr {
+            _ = try AddressPlan(cidr)
+            try await checkRange(cidr, of: spec)
+        }
+    }
+
+    public func prepare() async throws {
+        _ = try await LocalImage.ensure(cacheRoot: cacheRoot, progress: progress)
+        // Restrict the volumes of machines that an older release started.
+        if disk.exists(records.allVolumes) { try disk.createPrivateFolder(records.allVolumes) }
+    }
+
+    /// Any user may preview a cluster, so a preview only warns about what `preflight` refuses.
+    public func warnings(onCreating spec: Cluster) async throws -> [String] {
+        guard let refusal = await missingRequirements(of: spec) else { return [] }
+        return ["creating a cluster would be refused: \(refusal.cause)" + (refusal.hint.map { "; \($0)" } ?? "")]
+    }
+
+    /// Whether this host has no cluster with the spec's name.
+    func isNew(_ spec: Cluster) -> Bool { (try? records.networks())?.contains { $0.identity.name == spec.name } != true }
+
+    /// Returns one error that lists everything this host lacks, or nil if it lacks nothing.
+    private func missingRequirements(of spec: Cluster) async -> SlipwayError? {
         var missing: [String] = []
         var hints: [String] = []
         if geteuid() != 0 {
             missing.append("root privileges (this is user \(geteuid()))")
-            hints.append("run it with sudo")
+            hints.append(commandAsRoot.map { "run it as root: \($0)" } ?? "run it as root")
         }
         let programs = Self.programs + (spec.spec.network.egress == true ? Uplink.programs : [])
         let absent = programs.filter { Tool.locate($0.0) == nil }
@@ -35,7 +61,7 @@ extension LocalCloud {
             missing.append("the kernel module br_netfilter")
             hints.append("modprobe br_netfilter; to keep it over reboots: echo br_netfilter >/etc/modules-load.d/br_netfilter.conf")
         }
-        let isNew = (try? records.networks())?.contains { $0.identity.name == spec.name } != true
+        let isNew = self.isNew(spec)
         // An existing cluster keeps working without DNS, but a new one could never pull its images.
         if isNew, spec.spec.network.egress == true, let blocker = Uplink.dnsBlocker(resolvConf: resolvConf()) {
             missing.append("a resolver for the cluster: \(blocker.cause)")
@@ -47,19 +73,8 @@ extension LocalCloud {
             hints.append("take \(AddonSpec.networkPolicies) out of addons, or use a host that has the module")
         }
         missing += await missingKernelFeatures() + missingDiskRequirements()
-        if missing.isEmpty {
-            try checkFits([spec.spec.controlPlane.instanceType] + spec.spec.pools.map(\.instanceType))
-            try checkInotifyInstances(spec)
-            if let cidr = spec.spec.cloud.local?.cidr {
-                _ = try AddressPlan(cidr)
-                try await checkRange(cidr, of: spec)
-            }
-            _ = try await LocalImage.ensure(cacheRoot: cacheRoot, progress: progress)
-            // Restrict the volumes of machines that an older release started.
-            if disk.exists(records.allVolumes) { try disk.createPrivateFolder(records.allVolumes) }
-            return
-        }
-        throw SlipwayError(
+        guard !missing.isEmpty else { return nil }
+        return SlipwayError(
             .refused, doing: "checking that local machines can run here", cause: "missing: \(missing.joined(separator: "; "))",
             hint: hints.isEmpty ? nil : hints.joined(separator: "; "))
     }

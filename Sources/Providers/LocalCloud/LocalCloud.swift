@@ -16,6 +16,9 @@ public struct LocalCloud: CloudWithDefaults, VolumeService {
     public var volumeService: (any VolumeService)? { self }
     public var issuerService: (any IssuerService)? { nil }
 
+    /// The running command in the form that a user without root can paste.
+    public var commandAsRoot: ShellCommand?
+
     let records: Records
     let cacheRoot: String
     let progress: @Sendable (String) -> Void
@@ -35,6 +38,8 @@ public struct LocalCloud: CloudWithDefaults, VolumeService {
     var hostLock = "/run/slipway.lock"
     /// Returns the kernel's limit on inotify instances; see `InotifyInstances`. Overridden in tests.
     var inotifyInstances: @Sendable () -> Int? = { InotifyInstances.limit() }
+    /// Returns how many inotify instances root has outside of machines. Overridden in tests.
+    var inotifyInstancesInUse: @Sendable () -> Int = { InotifyInstances.usedByHost() }
     /// Returns true if cgroup v2 accounts for memory. Overridden in tests.
     var hasUnifiedCgroups: @Sendable () -> Bool = {
         (try? Cgroups.current())?.hierarchies.contains { $0.isUnified && $0.controllers.contains("memory") } == true

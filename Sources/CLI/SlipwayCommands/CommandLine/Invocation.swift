@@ -1,4 +1,5 @@
 import ClusterModel
+import Foundation
 
 /// The options of the running command that select its store, key and spec.
 ///
@@ -27,6 +28,17 @@ struct Invocation: Sendable {
 
     /// The value of `--state`.
     var state: String? { words.value(of: "--state") }
+
+    /// Returns the command line for sudo, which would neither search the user's `PATH` nor keep their key, store and kubeconfig.
+    func asRoot(environment: [String: String]) -> ShellCommand {
+        // sudo logs the values of the variables that it is asked to keep.
+        let kept = CommandEnvironment.forChildProcesses(environment).keys.filter {
+            $0.hasPrefix("SLIPWAY_") || ["HOME", "KUBECONFIG", "XDG_CONFIG_HOME"].contains($0)
+        }
+        let options: [String] = kept.isEmpty ? [] : ["--preserve-env=" + kept.sorted().joined(separator: ",")]
+        let program = URL(filePath: "/proc/self/exe").resolvingSymlinksInPath().path
+        return ShellCommand(["sudo"] + options + [program] + words)
+    }
 
     /// Adds the options to each Slipway command in the text that accepts them and doesn't have them yet.
     func complete(_ advice: String) -> String {

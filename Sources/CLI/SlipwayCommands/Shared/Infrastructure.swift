@@ -19,7 +19,10 @@ extension Infrastructure {
         switch place.provider {
         case .aws: cloud = try AWSCloud(settings: AWSSettings(), region: place.region, say: say)
         case .hetzner: cloud = try HetznerCloud(environment: CommandEnvironment.current.environment, say: say)
-        case .local: cloud = LocalCloud(progress: say)
+        case .local:
+            var local = LocalCloud(progress: say)
+            local.commandAsRoot = Console.current.invocation.asRoot(environment: CommandEnvironment.current.environment)
+            cloud = local
         case .hosts:
             let logins = HostLogins(ssh: ssh, localUser: Operator(CommandEnvironment.current))
             cloud = HostsCloud(HostInventory(), logins: logins, say: say)

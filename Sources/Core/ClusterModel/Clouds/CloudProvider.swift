@@ -60,8 +60,6 @@ public struct CloudTraits: Sendable {
     public var machinesHaveRoles: Bool
     /// Whether `CloudChecks.preflight` needs no more access than a preview does, and therefore runs as part of it.
     public var isCheckedInPreview: Bool
-    /// Whether `CloudChecks.preflight` also builds the machine image. An interrupt waits for the build, whose processes would keep running.
-    public var buildsImageInPreflight: Bool
     /// The cloud controller manager's name for this cloud, or nil if it has none.
     public var cloudController: String?
     /// A caveat about the ranges in `access`, or nil if the cloud enforces them exactly.

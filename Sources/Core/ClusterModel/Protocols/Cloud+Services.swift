@@ -12,6 +12,7 @@ extension Cloud {
     public func blocker(to addon: String) async -> String? { await services.facts.blocker(to: addon) }
 
     public func preflight(_ spec: Cluster) async throws { try await services.checks.preflight(spec) }
+    public func prepare() async throws { try await services.checks.prepare() }
     public func preflight(_ machines: [DesiredMachine], of spec: Cluster) async throws {
         try await services.checks.preflight(machines, of: spec)
     }

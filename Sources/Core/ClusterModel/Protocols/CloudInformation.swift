@@ -1,8 +1,10 @@
 /// Checks that refuse a run before it changes anything.
 public protocol CloudChecks: Sendable {
     /// Checks that the cloud is usable from here: permissions, tools, disk space, images and the spec's instance types.
-    /// Throws `.refused` or `.unreachable`, listing everything that is missing.
+    /// Throws `.refused` or `.unreachable`, listing everything that is missing. Changes nothing.
     func preflight(_ spec: Cluster) async throws
+    /// Sets up what all clusters on the cloud share, such as the machine image. Only a run that applies its plan calls this.
+    func prepare() async throws
     /// Checks the machines that a plan is about to create or resize, on a cloud where each machine can have its own problems.
     func preflight(_ machines: [DesiredMachine], of spec: Cluster) async throws
     /// Checks that the caller has the permissions to create a new cluster.

@@ -23,6 +23,7 @@ extension CloudWithDefaults {
     public var issuerService: (any IssuerService)? { self as? any IssuerService }
 
     public func preflight(_ spec: Cluster) async throws {}
+    public func prepare() async throws {}
     public func preflight(_ machines: [DesiredMachine], of spec: Cluster) async throws {}
     public func checkPermissions(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String] { [] }
 

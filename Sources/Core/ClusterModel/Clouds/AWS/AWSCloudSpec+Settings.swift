@@ -57,7 +57,7 @@ extension CloudTraits {
         machineRangePrefixes: 16...24, reservedAddresses: nil, sharesAPIAddress: false,
         // User data is readable by anyone who may describe instances, and by every process on the instance.
         hostKeysAreSeeds: true, sharesHost: false, alwaysHasEgress: true, usesExistingHosts: false,
-        hasSpotInstances: true, machinesHaveRoles: true, isCheckedInPreview: true, buildsImageInPreflight: false,
+        hasSpotInstances: true, machinesHaveRoles: true, isCheckedInPreview: true,
         cloudController: "aws", accessWarning: nil,
         changesNetworkPart: { name, desired, observed in
             if AWSNetworkPart.isOwn(name) { return true }

@@ -5,7 +5,7 @@ extension CloudTraits {
         machineRangePrefixes: 16...28, reservedAddresses: 3, sharesAPIAddress: false,
         // Every process on a server can read its user data.
         hostKeysAreSeeds: true, sharesHost: false, alwaysHasEgress: true, usesExistingHosts: false, hasSpotInstances: false,
-        machinesHaveRoles: false, isCheckedInPreview: true, buildsImageInPreflight: false, cloudController: "hcloud", accessWarning: nil,
+        machinesHaveRoles: false, isCheckedInPreview: true, cloudController: "hcloud", accessWarning: nil,
         changesNetworkPart: { _, _, _ in true }, title: "Hetzner Cloud", metadataAddress: "169.254.169.254", proxiesAPILocally: true,
         hasFloatingAddress: true, sellsOutOnDemand: true, limitsRequests: true, credentialVariables: ["HCLOUD_TOKEN"])
 }

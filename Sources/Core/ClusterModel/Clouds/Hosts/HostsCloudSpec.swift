@@ -93,7 +93,7 @@ extension CloudTraits {
         settingsField: "hosts", instanceTypes: [.host], defaultInstanceType: InstanceType.host.name, defaultZones: [HostSpec.defaultZone],
         zoneExample: "rack-1", machineRangePrefixes: 0...32, reservedAddresses: nil, sharesAPIAddress: false, hostKeysAreSeeds: false,
         sharesHost: false, alwaysHasEgress: true, usesExistingHosts: true, hasSpotInstances: false,
-        machinesHaveRoles: false, isCheckedInPreview: false, buildsImageInPreflight: false, cloudController: nil,
+        machinesHaveRoles: false, isCheckedInPreview: false, cloudController: nil,
         accessWarning: "the hosts' own firewalls decide who reaches them: these ranges have no effect",
         changesNetworkPart: { _, desired, _ in desired != nil }, title: "your own hosts", proxiesAPILocally: true)
 }

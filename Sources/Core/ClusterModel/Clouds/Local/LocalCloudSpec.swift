@@ -39,7 +39,7 @@ extension CloudTraits {
         // The network and broadcast addresses, the router, the API, and a few spares.
         reservedAddresses: 8, sharesAPIAddress: true, hostKeysAreSeeds: false, sharesHost: true, alwaysHasEgress: false,
         usesExistingHosts: false, hasSpotInstances: false, machinesHaveRoles: false, isCheckedInPreview: false,
-        buildsImageInPreflight: true, cloudController: nil,
+        cloudController: nil,
         accessWarning: "local machines are only reachable from this host: these ranges have no effect",
         changesNetworkPart: { _, desired, _ in desired != nil }, title: "this machine", canPatchMachines: false
     )
@@ -48,7 +48,6 @@ extension CloudTraits {
     static let simulated: CloudTraits = {
         var traits = local
         traits.title = "the simulator"
-        traits.buildsImageInPreflight = false
         traits.canPatchMachines = true
         traits.accessWarning = "simulated machines are not reachable at all: these ranges have no effect"
         return traits
