@@ -13,10 +13,14 @@ import Testing
     private static let created = CreatedCluster(Fixtures.cluster(workers: 2))
     private static let (image, second) = ("docker.io/library/web:1", "demo-nodes-a-2")
 
-    private func loadImage(_ harness: Harness) async throws {
+    private func archive(_ harness: Harness) throws -> AssetFile {
         let (bytes, path) = (Data("web".utf8), "\(harness.folder)/web.tar")
         try bytes.write(to: URL(filePath: path))
-        let file = AssetFile(path: path, sha256: SHA256.hash(data: bytes).hexadecimal, size: bytes.count)
+        return AssetFile(path: path, sha256: SHA256.hash(data: bytes).hexadecimal, size: bytes.count)
+    }
+
+    private func loadImage(_ harness: Harness) async throws {
+        let file = try archive(harness)
         let images = [Self.image].compactMap { ContainerImage($0) }
         _ = try await LoadImages(harness.context)("demo", [(file: file, images: images)], yes: true) { _ in }
     }
@@ -28,8 +32,11 @@ import Testing
     @Test func stoppedMachineThatThePlanRemovesIsLeftOut() async throws {
         try await Self.created.copy(updatesStoreTag: true) { harness in
             try await harness.simulator.stopMachine(try await harness.state().identity, name: Self.second)
-            _ = try await ReplaceSpec(harness.context)(Fixtures.cluster(workers: 1))
-            try await loadImage(harness)
+            let file = try archive(harness)
+            try await ImageStore("demo", in: harness.context.store).save(file)
+            var smaller = Fixtures.cluster(workers: 1)
+            smaller.spec.images = [ImageSpec(name: Self.image, sha256: file.sha256)]
+            _ = try await UpdateCluster(harness.context)("demo", spec: smaller, yes: true) { _ in }
             let messages = harness.events.all.filter { $0.address == Address(.addon, "images") }.map(\.message)
             let attempts = messages.filter { $0.contains("could not copy") || $0.contains("failed") }
             #expect(attempts == [])

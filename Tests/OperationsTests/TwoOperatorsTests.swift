@@ -55,6 +55,7 @@ import Testing
             try await withChange(Self.oneMore, harness) { context in _ = try await LoadImages(context)("demo", [web], yes: true) { _ in } }
             let spec = try await harness.state().desired.spec
             #expect(spec.pools[0].count == 2 && spec.images?.count == 1)
+            #expect(try await harness.update().plan.newMachines.count == 1)
             #expect(try await harness.validate() == [:])
         }
     }
@@ -66,6 +67,7 @@ import Testing
             }
             let spec = try await harness.state().desired.spec
             #expect(spec.pools[0].count == 2 && spec.registries?.count == 1)
+            #expect(try await harness.update().plan.newMachines.count == 1)
             #expect(try await harness.validate() == [:])
         }
     }
@@ -83,6 +85,7 @@ import Testing
             #expect(try await harness.state().desired.spec.images?.count == 2)
             let imageStore = ImageStore("demo", in: harness.store)
             for archive in [web, api] { #expect(try await imageStore.open(archive.file.sha256) != nil) }
+            #expect(try await harness.update().plan.newMachines.count == 1)
             #expect(try await harness.update().plan.isEmpty)
         }
     }

@@ -254,10 +254,11 @@ import Testing
         },
         AdviceCase(
             testDescription: "pods would lose their data before a key rotation", sources: [], commands: ["--delete-emptydir-data"],
-            end: .healthy(without: ["demo-nodes-a-2"])
+            end: .healthy(without: [worker, "demo-nodes-a-2"])
         ) { shell in
             await shell.prepareScaleDownWithEmptyDir()
-            return ["rotate", "cluster", "demo", "--encryption-key", "--yes"]
+            await shell.expectSuccess("set", "cluster", "demo", "pools.nodes.count=2")
+            return ["rotate", "cluster", "demo", "--authorities", "--yes"]
         },
         AdviceCase(
             testDescription: "a volume is on the machine's own disk", sources: [#"["--delete-volumes"]"#], commands: ["--delete-volumes"],

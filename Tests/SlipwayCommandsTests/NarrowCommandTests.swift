@@ -1,11 +1,34 @@
+import Assets
 import ClusterModel
+import Foundation
 import SimulatedCloud
 import TestSupport
 import Testing
 
+@testable import SlipwayCommands
+
 /// Commands that name what they change leave everything else in the stored spec pending.
 @Suite struct NarrowCommandTests {
-    enum Command: CaseIterable { case start, deleteMachine, deleteControlPlaneMachine, deletePool, patch }
+    enum Command: String, CaseIterable {
+        case start = "start cluster"
+        case stop = "stop cluster"
+        case patch = "patch cluster"
+        case rotate = "rotate cluster"
+        case deleteMachine = "delete machine"
+        case deleteControlPlaneMachine
+        case createPool = "create pool"
+        case deletePool = "delete pool"
+        case loadImage = "load image"
+        case loginRegistry = "login registry"
+        case loginBackups = "login backups"
+    }
+
+    /// A new command with `--yes` fails this test until it is either listed here or tried below.
+    @Test func everyCommandIsNarrowOrMeantForTheWholeCluster() {
+        let verbs = ["create", "update", "rolling-update", "reconcile", "upgrade", "restore", "delete"]
+        let changing = DeclaredCommand.all.map { CommandPath($0.words) }.filter { $0.accepts("--yes") }.map(\.text)
+        #expect(Set(changing).subtracting(Self.tried.map(\.0.rawValue)) == Set(verbs.map { "\($0) cluster" } + ["apply"]))
+    }
 
     /// Daily, each command succeeds on one provider, and the two refusals are tried.
     private static let tried: [(Command, CloudProvider)] =
@@ -13,7 +36,8 @@ import Testing
         ? Command.allCases.flatMap { command in [CloudProvider.local, .aws, .hosts].map { (command, $0) } }
         : [
             (.start, .aws), (.deleteMachine, .aws), (.deleteMachine, .hosts), (.deleteControlPlaneMachine, .local), (.deletePool, .hosts),
-            (.patch, .local), (.patch, .hosts),
+            (.patch, .local), (.patch, .hosts), (.stop, .local), (.rotate, .local), (.createPool, .aws), (.loadImage, .local),
+            (.loginRegistry, .hosts), (.loginBackups, .hosts),
         ]
 
     private static let newRelease = "\(MatrixCluster.releases[1])"
@@ -23,9 +47,22 @@ import Testing
         try #require(run.code == 0, "\(arguments): \(run.messages)")
     }
 
+    private func createPool(_ name: String, on host: String, in cluster: MatrixCluster) -> [String] {
+        ["create", "pool", "demo", name] + (cluster.provider == .hosts ? ["--hosts", host] : ["--count", "1", "--size", cluster.sizes.small])
+    }
+
     private func addBatchPool(to cluster: MatrixCluster, _ shell: Shell) async throws {
-        let machines = cluster.provider == .hosts ? ["--hosts", "192.0.2.31"] : ["--count", "1", "--size", cluster.sizes.small]
-        try await require(shell, ["create", "pool", "demo", "batch", "--yes"] + machines)
+        try await require(shell, createPool("batch", on: "192.0.2.31", in: cluster) + ["--yes"])
+    }
+
+    private func loadImage(_ shell: Shell) throws -> [String] {
+        let path = "\(shell.folder)/image.tar"
+        try Data(ImageArchive(name: "shop:1", files: [.init(path: "/shop", content: .bytes([1]))]).archive()).write(to: URL(filePath: path))
+        return ["load", "image", "demo", path]
+    }
+
+    private func hasFile(containing text: String, _ shell: Shell) -> Bool {
+        shell.simulator.with { $0.machines.values.contains { $0.files.values.contains { $0.text.contains(text) } } }
     }
 
     private func storeChanges(for cluster: MatrixCluster, _ shell: Shell) async throws {
@@ -67,6 +104,7 @@ import Testing
             let arguments: [String]
             var deleted: String?
             var isRefused = false
+            var delivered: String?
             switch command {
             case .start: arguments = Shell.arguments("start")
             case .deleteMachine, .deleteControlPlaneMachine:
@@ -76,6 +114,17 @@ import Testing
                 // There is no spare host.
                 isRefused = provider == .hosts
                 deleted = isRefused ? nil : machine
+            case .stop: arguments = Shell.arguments("stop")
+            case .rotate: arguments = Shell.arguments("rotate --encryption-key")
+            case .createPool: arguments = createPool("more", on: "192.0.2.32", in: cluster)
+            case .loadImage: arguments = try loadImage(shell)
+            case .loginRegistry:
+                arguments = ["login", "registry", "demo", "shop.example", "-u", "a", "--password-file", try shell.write("b", to: "secret")]
+                delivered = "shop.example"
+            case .loginBackups:
+                try await shell.require("set backups.store=s3://snapshots backups.endpoint=http://127.0.0.1:9")
+                arguments = ["login", "backups", "demo", "--access-key-id", "the-key", "--secret-file", try shell.write("b", to: "secret")]
+                delivered = "the-key"
             case .deletePool:
                 arguments = ["delete", "pool", "demo", "batch"]
                 deleted = before.first { $0.hasPrefix("demo-batch-") }
@@ -88,12 +137,19 @@ import Testing
             #expect(run.code == (isRefused ? 77 : 0), "\(run.messages)")
             let after = shell.simulator.with { Set($0.machines.keys) }
             #expect(Array(before.subtracting(after)) == [deleted].compactMap(\.self))
-            #expect(after.count == before.count - (command == .deletePool ? 1 : 0))
+            #expect(after.count == before.count - (command == .deletePool ? 1 : 0) + (command == .createPool ? 1 : 0))
+            if !isRefused, ![.stop, .rotate].contains(command) { #expect(run.messages.hasSuffix("stay pending: slipway update cluster demo\n")) }
+            if let delivered {
+                // The next narrow command must not take the change back.
+                try await shell.require("start --yes")
+                #expect(hasFile(containing: delivered, shell))
+            }
             #expect(appliedChanges(of: cluster, shell) == [])
 
             try await shell.require("update --yes")
             let expected = Set(["script", "flag", "label", "taint", "add-on"] + (provider == .hosts ? [] : ["count"]))
             #expect(appliedChanges(of: cluster, shell) == expected)
+            if let delivered { #expect(hasFile(containing: delivered, shell)) }
             #expect(shell.simulator.monitor?.violations == [])
         }
     }
@@ -133,6 +189,41 @@ import Testing
             let workers = shell.machines(.worker).map(\.name)
             try await require(shell, ["delete", "machine", "demo", workers[0], "--yes"])
             #expect(shell.machines(.worker).map(\.name) == ["demo-batch-a-2"] + workers.dropFirst())
+        }
+    }
+
+    /// The pods that block a drain may be waiting for this very image.
+    @Test func loadImageDoesNotFinishABlockedShrink() async throws {
+        try await MatrixCluster(provider: .local, controlPlaneCount: 1).withCopy { shell in
+            shell.simulator.network(try shell.uid) { $0.deploy("db", replicas: 3, minAvailable: 3) }
+            try await shell.require("set pools.nodes.count=0")
+            #expect(await shell.run(Shell.arguments("update --drain-timeout 30s --skip-pod-wait --yes")).code == 77)
+            let workers = shell.machines(.worker).map(\.name)
+            try await require(shell, try loadImage(shell) + ["--yes"])
+            #expect(!workers.isEmpty && shell.machines(.worker).map(\.name) == workers)
+            #expect(await shell.run("get", "spec", "demo").output.contains("shop:1"))
+        }
+    }
+
+    @Test func rotationReplacesMachinesWithTheAppliedSpec() async throws {
+        let cluster = MatrixCluster(provider: .local, controlPlaneCount: 1)
+        try await cluster.withCopy { shell in
+            try await addBatchPool(to: cluster, shell)
+            try await storeChanges(for: cluster, shell)
+            let workers = Set(shell.machines(.worker).map(\.name))
+            try await shell.require("rotate --authorities --yes")
+            #expect(workers.isDisjoint(with: shell.machines(.worker).map(\.name)))
+            #expect(appliedChanges(of: cluster, shell) == [])
+        }
+    }
+
+    @Test func updateEndsWithTheRollThatIsLeft() async throws {
+        try await Shell.withCluster { shell in
+            try await shell.require("set pools.nodes.instanceType=local.medium")
+            let update = await shell.run(Shell.arguments("update --yes"))
+            #expect(update.messages.hasSuffix("next: slipway rolling-update cluster demo\n"), "\(update)")
+            let roll = await shell.run(Shell.arguments("rolling-update --yes"))
+            #expect(roll.code == 0 && !roll.messages.contains("still differ"), "\(roll)")
         }
     }
 }

@@ -33,6 +33,13 @@ struct AppliedSpec {
         }
     }
 
+    /// Stores an amendment in both specs. The stored one comes first, so that a kill in between leaves the change pending.
+    static func amend(stored: Cluster, applied: Cluster, in session: any StateSession, store: any StateStore) async throws {
+        let state = try await session.known()
+        if state.desired != stored { try await session.record(.desired(stored)) }
+        try await ClusterMetadata.update(for: state, in: store) { $0.appliedSpec = applied == stored ? nil : applied }
+    }
+
     /// Call this once the stored spec has been applied in full.
     static func finish(on state: ClusterState, in store: any StateStore) async throws {
         try await ClusterMetadata.update(for: state, in: store) { notes in

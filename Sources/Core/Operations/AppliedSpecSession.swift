@@ -24,7 +24,8 @@ actor AppliedSpecSession: StateSession {
             stored = .machineIntended(entry)
         }
         try await base.record(stored)
-        state?.apply(change)
+        // An amended spec is stored with its pending changes, which must stay hidden.
+        if case .desired = change, let shown = state?.desired { state?.apply(.desired(shown)) } else { state?.apply(change) }
     }
 
     nonisolated var cluster: String { base.cluster }

@@ -1,11 +1,13 @@
 import PlanAudit
 import Planning
 
-/// The commands that apply plans, and what each of them may do. None of these tables has a default, so a new command has to decide.
+/// The commands that apply plans, and what each of them may do. A new command is narrow, and has to decide everything else.
 enum CommandKind: Equatable {
     /// `isNew` is true if this run has just stored the cluster, and has already checked the cloud for it.
     case create(isNew: Bool)
     case update
+    /// Stores and delivers one `Amendment`.
+    case amend
     case apply(planDigest: String)
     /// A saved plan with limits.
     case applyPhases(planDigest: String)
@@ -29,7 +31,7 @@ enum CommandKind: Equatable {
     var name: String {
         switch self {
         case .create: "create"
-        case .update, .deletePool: "update"
+        case .update, .amend, .deletePool: "update"
         case .apply, .applyPhases: "apply"
         case .roll, .deleteMachine: "rolling-update"
         case .upgrade: "upgrade"
@@ -49,36 +51,39 @@ enum CommandKind: Equatable {
         switch self {
         case .stop, .start: []
         case .patch: [.rollMachines]
-        case .create, .update, .apply, .rotateKeys, .restore, .delete, .deletePool: [.removeMachines]
+        case .create, .update, .amend, .apply, .rotateKeys, .restore, .delete, .deletePool: [.removeMachines]
         case .applyPhases, .roll, .upgrade, .reconcile: [.removeMachines, .rollMachines, .introduceRelease]
         case .rotateMachines, .deleteMachine, .keeper(.hung): [.removeMachines, .rollMachines]
         case .keeper(let repair): repair.scales ? [.removeMachines, .scaleDown] : [.removeMachines]
         }
     }
 
-    /// Whether the command makes its spec the stored one. The others work with the machines as they are.
+    /// Whether the command is meant to apply the whole spec, and makes its spec the stored one. A command has to opt in.
     var appliesSpec: Bool {
         switch self {
-        case .create, .update, .apply, .applyPhases, .roll, .upgrade, .reconcile, .rotateKeys, .rotateMachines, .restore: true
-        case .patch, .stop, .start, .delete, .deleteMachine, .deletePool, .keeper: false
+        case .create, .update, .apply, .applyPhases, .roll, .upgrade, .reconcile, .restore: true
+        default: false
         }
     }
 
     /// Whether the command works with the spec that was applied last, so that changes in the stored one stay pending.
     var isNarrow: Bool {
         switch self {
-        case .patch, .start, .deleteMachine, .deletePool: true
-        case .create, .update, .apply, .applyPhases, .roll, .upgrade, .reconcile, .rotateKeys, .rotateMachines, .restore: false
         // These install nothing, and the keeper repairs nothing while changes are pending.
         case .stop, .delete, .keeper: false
+        default: !appliesSpec
         }
     }
+
+    /// Whether the command brings every machine to its spec, be that the stored or the applied one.
+    var updatesAllMachines: Bool { appliesSpec || self == .rotateKeys || self == .rotateMachines }
 
     /// Whether a successful run also completes a restore that was interrupted.
     var finishesRestore: Bool {
         switch self {
         case .update, .applyPhases, .restore, .roll, .upgrade, .reconcile: true
-        case .create, .apply, .rotateKeys, .rotateMachines, .patch, .stop, .start, .delete, .deleteMachine, .deletePool, .keeper: false
+        case .create, .amend, .apply, .rotateKeys, .rotateMachines, .patch, .stop, .start, .keeper: false
+        case .delete, .deleteMachine, .deletePool: false
         }
     }
 
@@ -86,7 +91,7 @@ enum CommandKind: Equatable {
     var awaitsApplications: Bool {
         switch self {
         case .create, .update, .apply, .applyPhases, .roll, .upgrade, .reconcile, .rotateKeys, .rotateMachines, .restore: true
-        case .patch, .start, .deleteMachine, .deletePool: true
+        case .amend, .patch, .start, .deleteMachine, .deletePool: true
         case .stop, .delete: false
         // Waiting would hold the lock and delay other repairs, and a failure would count against a repair that has worked.
         case .keeper: false
@@ -113,7 +118,7 @@ enum CommandKind: Equatable {
     /// The command that accepts the flags which allow the loss of pods, or nil if this one accepts them itself.
     func commandAcceptingLosses(on cluster: String) -> String? {
         switch self {
-        case .create, .restore, .start: "slipway update cluster \(cluster) --yes"
+        case .create, .amend, .restore, .start: "slipway update cluster \(cluster) --yes"
         // A saved plan knows the command that created it.
         case .apply, .applyPhases: nil
         case .keeper: "slipway reconcile cluster \(cluster) --yes"

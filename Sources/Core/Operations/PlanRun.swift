@@ -34,6 +34,7 @@ struct PlanRun {
     /// Whether the store must have the archives of the images that the spec names.
     var needsImages = true
     var savedPlan: PlanFile?
+    var amendment: Amendment?
 }
 
 extension OperationContext {
@@ -51,17 +52,13 @@ extension OperationContext {
     /// - Throws: `.invalidSpec` for a spec that opens the cluster to everyone and `.refused` if pods would be lost, unless the user
     ///   allowed it; and the errors of planning and applying.
     func execute(
-        _ run: PlanRun, in session: any StateSession, yes: Bool, preview: (Plan) -> Void
+        _ run: PlanRun, in locked: any StateSession, yes: Bool, preview: (Plan) -> Void
     ) async throws -> [OperationResult] {
         let command = run.command
-        let stored = try await session.known()
-        let applied = command.isNarrow ? try await AppliedSpec.read(for: stored, in: store) : nil
-        let state = applied.map { stored.showing($0.cluster) } ?? stored
-        var desired = try run.desired(state)
-        if command.appliesSpec { desired = try await versioningSecretFiles(in: desired) }
-        let hidesStoredSpec: Bool = command.isNarrow && desired != stored.desired
-        let session: any StateSession = hidesStoredSpec ? AppliedSpecSession(session, stored: stored, showing: desired) : session
-        if state.desired != stored.desired { say("the stored spec has changes that stay pending: slipway update cluster \(state.name)") }
+        let stored = try await locked.known()
+        let target = try await RunTarget(of: run, in: locked, context: self)
+        let (session, state) = (target.session, target.state)
+        var desired = target.desired
         // A saved plan has its own component versions.
         if command.appliesSpec, command.checksCloud, run.savedPlan == nil {
             desired = try await readingMirrorVersions(of: desired, state: state)
@@ -70,22 +67,23 @@ extension OperationContext {
         try OpenToWorld.check(desired, stored: state.desired, allowed: run.consents.contains(.openToWorld))
         if command.checksCloud { try checkKeeper(of: desired) }
         if run.needsImages { try await ImageStore(state.name, in: store).check(desired, stored: state.desired) }
-        if yes, command.appliesSpec { try await replaceUnusedFutureCAs(in: session) }
+        if yes, command.updatesAllMachines { try await replaceUnusedFutureCAs(in: session) }
         return try await ClusterSession.open(self, session, place: state.place(towards: desired)) { open in
             if command.checksCloud {
                 try await open.preflight(desired, from: state, isRequired: yes || open.cloud.provider.traits.isCheckedInPreview)
                 if yes { try await open.cloud.prepare() }
             }
             if let file = run.savedPlan { try await open.adopt(file) }
-            let phases = Phases(run: run, open: open, desired: desired)
+            let phases = Phases(run: run, open: open, desired: desired, amended: target.amended)
             let location = await open.location(of: state, region: desired.spec.cloud.place.region)
             func show(_ plan: Plan) {
                 var shown = plan.located(on: location)
-                if let warning = applied?.warning(for: plan) { shown.warnings.append(warning) }
+                if let warning = target.applied?.warning(for: plan) { shown.warnings.append(warning) }
                 preview(shown)
             }
-            if yes { return try await phases.apply(show: show) }
-            var results = try await phases.preview(show: show)
+            var results = if yes { try await phases.apply(show: show) } else { try await phases.preview(show: show) }
+            for index in results.indices { results[index].leavesStoredChanges = target.leavesStoredChanges }
+            if yes { return results }
             let current = await open.memory.observation.map { stored.refreshed(by: $0.cloud) } ?? stored
             var differs = (command.appliesSpec ? current.showing(desired) : current).awaitsRoll
             if !differs, !command.appliesSpec { differs = try await PendingWork(self).isUnapplied(stored) }
@@ -100,6 +98,8 @@ struct Phases {
     let run: PlanRun
     let open: ClusterSession
     let desired: Cluster
+    /// The spec to store, if the run has an amendment.
+    var amended: Cluster?
 
     private var session: any StateSession { open.session }
     private var command: CommandKind { run.command }
@@ -158,7 +158,7 @@ struct Phases {
         await open.awaitUnwatchedApplications(after: plans, stopped: stopped, isResumed: isResumed)
         try await open.verifyApplications(after: plans, stopped: stopped)
         // Applying a spec starts a stopped cluster too.
-        let hasStarted = command.appliesSpec && plans.contains { !$0.targets(of: .startMachine).isEmpty }
+        let hasStarted = (command.updatesAllMachines || command == .amend) && plans.contains { !$0.targets(of: .startMachine).isEmpty }
         if !stopped.isEmpty || hasStarted { try await StoppedApplications.forget(for: state, in: store) }
     }
 
@@ -232,7 +232,7 @@ struct Phases {
         if !plan.isEmpty { try await recordRollRequest(on: state) }
         if command.rollsAll, !plan.isEmpty, state.rolling == nil { try await session.record(.rolling(state.highWater)) }
         // Applying a spec in any other way abandons an interrupted roll of all machines. Stopping and starting doesn't.
-        if command.appliesSpec, !command.rollsAll || plan.isEmpty, state.rolling != nil { try await session.record(.rolling(nil)) }
+        if command.updatesAllMachines, !command.rollsAll || plan.isEmpty, state.rolling != nil { try await session.record(.rolling(nil)) }
         guard !plan.isEmpty else {
             // Addresses are read from the cloud at each login, but sizes are shown from the state.
             for change in state.drift(in: try await open.lastObservation().cloud) {
@@ -256,8 +256,9 @@ struct Phases {
         return OperationResult(plan: plan, report: report)
     }
 
-    /// Makes the command's spec the stored one, if the command applies a spec.
+    /// Makes the command's spec the stored one, if the command applies or amends a spec.
     private func storeSpec() async throws {
+        if let amended { try await AppliedSpec.amend(stored: amended, applied: desired, in: session, store: open.context.store) }
         guard command.appliesSpec else { return }
         try await AppliedSpec.begin(desired, of: run.savedPlan, on: try await session.known(), in: open.context.store)
         if let digest = command.planDigest { try await session.record(.planBegun(digest)) }

@@ -25,10 +25,10 @@ public struct RotateCluster: Sendable {
             var secrets = try await begin(kinds, in: session, yes: yes)
             guard yes else { return try await update(with: secrets, in: session, drain: drain, yes: false, preview: preview) }
             if secrets.rotation?.stage == .introduced {
-                let state = try await session.known()
-                try await ClusterSession.open(context, session, place: state.place) { open in
-                    _ = try await Phases(run: delivery(of: secrets, drain: drain, yes: false), open: open, desired: state.desired)
-                        .checkLaterRoll()
+                let run = delivery(of: secrets, drain: drain, yes: false)
+                let target = try await RunTarget(of: run, in: session, context: context)
+                try await ClusterSession.open(context, target.session, place: target.state.place) { open in
+                    _ = try await Phases(run: run, open: open, desired: target.desired).checkLaterRoll()
                 }
             }
             var results: [OperationResult] = []

@@ -16,6 +16,14 @@ public struct StoreLogin: Sendable {
     ) async throws -> OperationResult {
         try await store(login, of: name, as: "log in to a registry from", yes: yes, preview: preview) { spec, change in
             spec.login(to: registry, change)
+        } copy: { edited, applied in
+            let known = applied.spec.registries ?? []
+            // Keeping the stored order makes the two specs equal if nothing else is pending.
+            let listed = (edited.spec.registries ?? []).compactMap { new in
+                new.name == registry ? new : known.first { $0.name == new.name }
+            }
+            let entries = listed + known.filter { $0.name != registry && !listed.contains($0) }
+            applied.spec.registries = entries.isEmpty ? nil : entries
         }
     }
 
@@ -30,6 +38,9 @@ public struct StoreLogin: Sendable {
             }
             backups.login = change(backups.login)
             spec.backups = backups
+        } copy: { edited, applied in
+            // The key is for the server in the stored spec, and must not be sent to another one.
+            applied.spec.backups = edited.spec.backups
         }
         // This reports a wrong key or bucket now. It is no error, because only the machines may have a route to the server.
         if yes, let state = try await context.store.readState(name) { _ = await UploadedBackups.all(of: state, context) }
@@ -39,20 +50,20 @@ public struct StoreLogin: Sendable {
     /// - Parameter edit: applies a change to the field of the spec that refers to the login.
     private func store(
         _ login: Secret?, of name: String, as operation: String, yes: Bool, preview: @Sendable (Plan) -> Void,
-        edit: @escaping @Sendable (inout ClusterSpec, (String?) -> String?) throws -> Void
+        edit: @escaping @Sendable (inout ClusterSpec, (String?) -> String?) throws -> Void,
+        copy: @escaping (Cluster, inout Cluster) -> Void
     ) async throws -> OperationResult {
         _ = try await context.recoveredState(of: name)
         let id = context.run.randomHex(RegistrySpec.loginDigits)
-        let desired: @Sendable (ClusterState) throws -> Cluster = { state in
-            var desired = state.desired
-            // Use an explicit marker, because an absent login means that the stored one is kept.
-            try edit(&desired.spec) { login == nil ? $0.map { _ in RegistrySpec.noLogin } : id }
-            return desired
-        }
+        // Use an explicit marker, because an absent login means that the stored one is kept.
+        let change: (String?) -> String? = { login == nil ? $0.map { _ in RegistrySpec.noLogin } : id }
+        let amendment = Amendment(edit: { try edit(&$0.spec, change) }, copy: copy)
         return try await context.locked(name, operation) { session in
-            _ = try desired(try await session.known())
+            // A spec that can't take the login is refused before the login is saved.
+            var stored = try await session.known().desired
+            try amendment.edit(&stored)
             if yes, let login { try await save(login, named: id, in: session) }
-            return try await context.execute(PlanRun.update(towards: desired), in: session, yes: yes, preview: preview).finalResult
+            return try await context.execute(PlanRun(amendment), in: session, yes: yes, preview: preview).finalResult
         }
     }
 
@@ -64,7 +75,8 @@ public struct StoreLogin: Sendable {
                 .notFound, at: Address(.secrets, state.name), doing: "saving the login", cause: "the cluster has no secrets yet",
                 hint: "run slipway update cluster \(state.name) --yes first")
         }
-        let kept = Set((state.desired.spec.registries ?? []).compactMap(\.login) + [state.desired.spec.backups?.login].compactMap(\.self))
+        let specs = [state.desired.spec, try await AppliedSpec.read(for: state, in: context.store).cluster.spec]
+        let kept = Set(specs.flatMap { $0.registries ?? [] }.compactMap(\.login) + specs.compactMap { $0.backups?.login })
         _ = try await session.saveSecrets(try ClusterSecrets(decoding: secrets).adding(login, named: id, keeping: kept).encoded())
     }
 }

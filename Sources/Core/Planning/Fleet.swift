@@ -63,7 +63,7 @@ struct Fleet: Equatable {
 }
 
 extension PlanningInput {
-    fileprivate func mayChange(_ pool: String) -> Bool { onlyPool == nil || onlyPool == pool }
+    fileprivate func mayChange(_ pool: String) -> Bool { onlyPools?.contains(pool) != false }
 
     /// The pod ranges in the state, plus those of the cloud's machines and routes, in case the state is an older copy.
     var takenPodRanges: Set<IPv4CIDR> {

@@ -1,13 +1,13 @@
 public import ClusterModel
 
-/// Plans for the commands that name one machine or one pool.
+/// Plans for the commands that name one machine, one pool or one setting.
 extension Planner {
     /// Plans replacing one machine.
     /// - Parameter pool: The pool that the machine was in when the command began, or nil if there was no such machine.
     /// - Throws: `.refused` if the machine can only be updated in place or another one has to go first, or any error from `roll`.
     public static func replace(_ facts: PlanningInput, machine name: String, of pool: String?) throws -> Plan {
         var input = facts
-        input.onlyPool = pool
+        input.onlyPools = pool.map { [$0] }
         let entry = input.state.machines[name]
         if let entry { try refuseInPlace(entry, input) }
         let plan = entry == nil && pool != nil ? try converge(input, intent: .roll) : try roll(input, .machine(name))
@@ -25,7 +25,7 @@ extension Planner {
     /// - Throws: `.refused` if another machine has to go first, or any error from `converge`.
     public static func remove(_ facts: PlanningInput, pool: String) throws -> Plan {
         var input = facts
-        input.onlyPool = pool
+        input.onlyPools = [pool]
         let own = Set(input.state.machines.values.filter { $0.pool == pool }.map(\.name))
         // The network, the recovery bundles and the autoscaler's add-on are derived from the list of pools.
         let derived: Set<Action.Name> = [.ensureNetwork, .keepRecoveryKit, .applyAddon]
@@ -36,6 +36,14 @@ extension Planner {
         for index in bundles.indices { bundles[index].after += deletions }
         plan.steps = plan.steps.filter { $0.action.name != .keepRecoveryKit } + bundles
         return plan
+    }
+
+    /// Plans an update that creates and deletes machines only in these pools, even if an earlier command left others unfinished.
+    /// A cluster without etcd is built in full, because etcd would form permanently from the machines that happen to exist.
+    public static func amend(_ facts: PlanningInput, pools: Set<String>) throws -> Plan {
+        var input = facts
+        if input.state.etcd.isInitialised { input.onlyPools = pools }
+        return try converge(input, intent: .update)
     }
 
     /// Keeps the steps of these machines and actions, and the steps that they wait for.

@@ -28,8 +28,8 @@ public struct PlanningInput: Sendable {
     var unreplaced: Set<String> = []
     /// Workers that never served and that the caller deletes. They are planned as if they didn't exist, but keep their pod ranges.
     var discarded: Set<String> = []
-    /// If set, machines are created and deleted only in this pool, so that trouble elsewhere doesn't affect the plan.
-    var onlyPool: String?
+    /// If set, machines are created and deleted only in these pools, so that trouble elsewhere doesn't affect the plan.
+    var onlyPools: Set<String>?
     /// The observation, indexed by name.
     private(set) var seen: ObservationIndex
 

@@ -9,8 +9,8 @@ struct CreatePoolCommand: AsyncParsableCommand {
         abstract: "Add a pool of workers to a cluster.",
         usage: "slipway create pool <name> <pool> [--count <n>] [--yes] [options]",
         discussion: """
-            Shows the plan of an update with the new pool. With --yes it stores the pool in the spec and creates its machines. Set \
-            other fields of the pool with slipway set.
+            With --yes it stores the pool in the spec and creates its machines. Other changes in the stored spec stay pending. Set \
+            more fields of the pool with slipway set.
 
             Examples:
               slipway create pool demo batch --count 3 --size t3.large --yes
@@ -46,7 +46,7 @@ struct CreatePoolCommand: AsyncParsableCommand {
                     .exists, at: Address(.cluster, name), doing: "adding the pool", cause: "it has a pool '\(pool)' with other settings",
                     hint: "choose another name, or change that pool: slipway set cluster \(name) pools.\(pool).count=N")
             }
-            try preview.finish(try await UpdateCluster(context)(name, spec: changed, basis: stored, yes: run.yes) { preview.show($0) })
+            try preview.finish(try await AddPool(context)(pool, in: changed, basis: stored, yes: run.yes) { preview.show($0) })
         }
     }
 }

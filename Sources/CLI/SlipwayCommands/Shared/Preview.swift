@@ -50,6 +50,7 @@ struct Preview: Sendable {
     /// - Parameter next: The command that applies the plan.
     /// - Throws: `SilentExit.no` with `detailedExitCode`, if a preview has changes or machines differ from the spec.
     func finish(_ result: OperationResult, next: String = "the same command with --yes") throws {
+        defer { reportWhatIsLeft(after: result) }
         if let report = result.report {
             console.say("finished: \(report.summary)")
         } else if !isApplied, !result.plan.isEmpty || result.plan.forecast != nil {
@@ -72,7 +73,16 @@ struct Preview: Sendable {
             }
             console.say("finished: \(total.summary)")
         }
-        for result in results where result.report == nil { try finish(result) }
+        guard let last = results.last else { return }
+        if last.report == nil { try finish(last) } else { reportWhatIsLeft(after: last) }
+    }
+
+    /// The plan's own warnings have scrolled away by the end of a run.
+    private func reportWhatIsLeft(after result: OperationResult) {
+        let name = result.plan.cluster.name
+        if result.leavesStoredChanges { console.say("the stored spec has changes that stay pending: slipway update cluster \(name)") }
+        guard result.report != nil, result.plan.needsRoll == true else { return }
+        console.say("some machines still differ from the spec; next: slipway rolling-update cluster \(name)")
     }
 
     /// Call this if the command has nothing to do, but machines differ from the spec.

@@ -51,7 +51,7 @@ struct RotateClusterCommand: AsyncParsableCommand {
         let preview = titled
         try await CommandContext.with(store, run: run, interactive: interactive) { context in
             let results = try await RotateCluster(context)(name, kinds, drain: drain.overrides, yes: run.yes) { preview.show($0) }
-            for result in results { try preview.finish(result) }
+            try preview.finish(phases: results)
             guard run.yes else { return }
             try await KubeconfigFile.current.exportCreated(name, ttl: AdminCertificate.defaultLifetime, context: context, console: console)
         }

@@ -22,14 +22,15 @@ public struct LoadImages: Sendable {
         let isEarlier = { @Sendable (old: ImageSpec) in
             !loaded.contains { $0.name == old.name } && ContainerImage(old.name).map { repositories.contains($0.untagged) } == true
         }
-        var run = PlanRun.update { state in
-            var desired = state.desired
-            let kept = (desired.spec.images ?? []).filter { old in
+        let amendment = Amendment { cluster in
+            let kept = (cluster.spec.images ?? []).filter { old in
                 !loaded.contains { $0.name == old.name } && !(replacing && isEarlier(old))
             }
-            desired.spec.images = (kept + loaded).sorted { $0.name < $1.name }
-            return desired
+            cluster.spec.images = (kept + loaded).sorted { $0.name < $1.name }
+        } copy: { edited, applied in
+            applied.spec.images = edited.spec.images
         }
+        var run = PlanRun(amendment)
         // A preview doesn't save the archives.
         run.needsImages = yes
         // Hold one lock throughout: other commands would remove an archive that no spec lists yet.

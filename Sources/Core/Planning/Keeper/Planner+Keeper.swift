@@ -111,7 +111,7 @@ extension Planner {
 extension PlanningInput {
     fileprivate func focused(on repair: KeeperRepair) -> PlanningInput {
         var input = self
-        input.onlyPool = repair.pool
+        input.onlyPools = [repair.pool]
         // A machine that has come up since the keeper gave up on it stays.
         let unproven: [String] = (repair.discarded ?? [:]).keys.filter { name in
             state.machines[name]?.hasNeverServed == true && seen.nodes[name]?.isServing != true

@@ -11,7 +11,7 @@ struct DownMachines {
 
     init(_ fleet: Fleet, input: PlanningInput) {
         // A plan that is limited to one pool, such as a repair, may be cut down to the steps of one machine.
-        guard input.onlyPool == nil else { return }
+        guard input.onlyPools == nil else { return }
         let control = fleet.controlPlaneChanges
         var retired: [Retirement] = control.leaving + control.swaps.map(\.old) + control.changes.map(\.machine)
         var down: [Retirement] = []
