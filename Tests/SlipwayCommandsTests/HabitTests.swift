@@ -9,6 +9,8 @@ import Testing
 
     @Test(arguments: [
         ("update cluster --name demo -y", "update cluster demo --yes"), ("--name=demo validate cluster", "validate cluster demo"),
+        ("update demo --yes", "update cluster demo --yes"), ("validate", "validate cluster demo"), ("delete demo", "delete cluster demo"),
+        ("create x --version 1.34.3 --dry-run", "create cluster x --kubernetes-version 1.34.3 --dry-run"),
         ("get ig --name demo", "get pools demo"), ("get instancegroups", "get pools demo"), ("get instances", "get machines demo"),
         ("get clusters demo", "get cluster demo"), ("validate cluster", "validate cluster demo"), ("plan cluster", "plan cluster demo"),
         ("rolling-update cluster demo --instance-group nodes", "rolling-update cluster demo --pool nodes"),
@@ -36,7 +38,13 @@ import Testing
         ("get ig nodes --name demo", "slipway get pools demo"),
         ("get all demo -o yaml", "slipway get spec"), ("toolbox dump", "slipway report"), ("promote keypair all", "slipway rotate"),
         ("update cluster demo --target=terraform", "slipway plan cluster"), ("create cluster x --ssh-public-key k", "access.sshPublicKeys"),
-        ("udpate cluster demo", "slipway update cluster demo"), ("update demo", "slipway update cluster demo"),
+        ("udpate cluster demo", "slipway update cluster demo"), ("update clustr demo", "slipway update cluster demo"),
+        ("create clustr --yes", "slipway create cluster"), ("delete pol demo nodes --yes", "slipway delete pool demo nodes"),
+        ("list", "slipway get clusters"), ("logs demo", "slipway get runs"), ("diff", "slipway apply -f"), ("reset", "slipway delete"),
+        ("kubeconfig", "slipway export kubeconfig"), ("get kubeconfig", "slipway export kubeconfig"), ("get demo", "use one of: clusters"),
+        ("cluster create x", "slipway create cluster x"), ("cluster list", "slipway get clusters"), ("create x --config a", "with -f"),
+        ("create x --provider aws", "use --cloud"), ("delete demo --auto-approve", "use --yes"), ("update demo --dry-run", "without --yes"),
+        ("create nodegroup --yes", "slipway create pool"),
         ("get machnies demo", "slipway get machines demo"), ("frobnicate", "slipway --help"), ("delete cluster --yes", "$SLIPWAY_CLUSTER"),
     ])
     func otherHabitsGetTheEquivalent(typed: String, advice: String) async throws {

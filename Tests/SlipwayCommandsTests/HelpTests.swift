@@ -84,7 +84,7 @@ import Testing
         }
     }
 
-    @Test(arguments: [[], ["help"], ["create"], ["help", "create"]]) func commandWithoutSubcommandPrintsHelp(_ arguments: [String])
+    @Test(arguments: [[], ["help"], ["help", "create"]]) func helpHasOtherSpellings(_ arguments: [String])
         async throws
     {
         try await Shell.with { shell in

@@ -57,7 +57,7 @@ import Testing
                 for words in Manual.commandLines(examples.joined(separator: "\n")) {
                     count += 1
                     do {
-                        _ = try Slipway.parseAsRoot(RepeatedOptions.joined(words))
+                        _ = try Slipway.parseAsRoot(RepeatedOptions.joined(ImpliedSubcommand.inserted(in: words)))
                     } catch {
                         let message = Slipway.message(for: error)
                         // A sentence may name a command without its arguments.

@@ -63,7 +63,7 @@ public enum SlipwayMain {
         }
         var command: any ParsableCommand
         do {
-            command = try await parse(RepeatedOptions.joined(arguments))
+            command = try await StrictParser.command(for: RepeatedOptions.joined(arguments), parse: parse)
         } catch  where !(error is SlipwayError) && Slipway.exitCode(for: error) == .validationFailure {
             let translated = KopsSynonyms.translate(arguments)
             guard translated == arguments else { return try await execute(translated, isNamed: isNamed, parse: parse) }

@@ -2,7 +2,7 @@ import ArgumentParser
 import ClusterModel
 import SpecFormat
 
-/// Explains a command line that doesn't parse, if it has a typo or a kops command whose equivalent is different.
+/// Explains a command line that doesn't parse, if it has a typo or another tool's command whose equivalent is different.
 enum CommandLineAdvice {
     /// Advice for commands that Slipway doesn't have. An entry applies if one of its `words` follows the command `after`.
     private static let commands: [(words: Set<String>, after: String, advice: String)] = [
@@ -21,8 +21,31 @@ enum CommandLineAdvice {
         (["promote", "distrust", "trust"], "", "to replace keys and authorities: slipway rotate cluster NAME --all"),
         (["toolbox", "dump"], "", "to collect the state and logs: slipway report NAME"),
         (["scale"], "", "change the pool's count, then update: slipway set cluster NAME pools.POOL.count=3"),
-        (["destroy"], "", "slipway delete cluster NAME"),
+        (["destroy", "reset"], "", "slipway delete cluster NAME"),
+        (["list", "ls"], "", "slipway get clusters"),
+        (["describe", "show"], "", "slipway status NAME"),
+        (["logs", "log"], "", logs), (["logs", "log"], "get", logs),
+        (["diff"], "", "a command without --yes shows its changes: slipway apply -f FILE"),
+        (["kubeconfig"], "", "slipway export kubeconfig NAME"), (["kubeconfig"], "get", "slipway export kubeconfig NAME"),
+        (["node", "nodes", "nodegroup", "nodepool", "machine"], "create", "workers come in pools: slipway create pool NAME POOL"),
+        (["nodegroup", "nodepool"], "delete", "slipway delete pool NAME POOL"),
+        (["node", "nodes"], "delete", "slipway delete machine NAME MACHINE"),
     ]
+
+    private static let logs = "for Slipway's runs: slipway get runs NAME; for the machines' logs: slipway report NAME"
+
+    /// Advice for other tools' options. An entry applies to every command that has the `equivalent` instead.
+    private static let foreignOptions: [(options: Set<String>, equivalent: String, advice: String)] = [
+        (["--config", "--config-file", "-c", "--filename"], "--file", "name the spec with -f"),
+        (["--provider"], "--cloud", "use --cloud"),
+        (["--auto-approve", "-auto-approve", "--approve"], "--yes", "use --yes"),
+        (["--dry-run"], "--yes", "leave it out: without --yes, the command only shows its plan"),
+    ]
+
+    /// Whether the word is another tool's subcommand, and so is unlikely to be a cluster's name.
+    static func explains(_ word: String, after path: CommandPath) -> Bool {
+        commands.contains { $0.after == path.text && $0.words.contains(word) }
+    }
 
     /// Advice for options that Slipway doesn't have, keyed by the command that was given the option.
     private static let options: [String: [(options: Set<String>, advice: String)]] = [
@@ -69,23 +92,40 @@ enum CommandLineAdvice {
         let command = (["slipway"] + path.words).joined(separator: " ")
         guard !path.subcommands.isEmpty, path.command.configuration.defaultSubcommand == nil else {
             for option in path.rest.prefix(while: { $0 != "--" }).map({ KopsSynonyms.split($0).option }) {
-                guard let match = options[path.text]?.first(where: { $0.options.contains(option) }) else { continue }
-                return usage("\(command) has no option \(option)", match.advice)
+                let foreign = foreignOptions.first { $0.options.contains(option) && !path.accepts(option) && path.accepts($0.equivalent) }
+                guard let advice = options[path.text]?.first(where: { $0.options.contains(option) })?.advice ?? foreign?.advice else {
+                    continue
+                }
+                return usage("\(command) has no option \(option)", advice)
             }
             let operands = path.rest.prefix { !$0.hasPrefix("-") }
             if ["get pools", "get machines"].contains(path.text), operands.count > 1, let cluster = operands.first {
                 return usage("\(command) takes only the cluster's name, and lists them all", "\(command) \(cluster.shellWord)")
             }
-            return nil
+            // A mistyped subcommand has been taken for the cluster's name.
+            let verb = CommandPath(Array(path.words.dropLast()))
+            guard path.words.last == "cluster", operands.count > path.arguments.count(where: { $0.kind == "positional" }),
+                let word = operands.first, let near = Suggestion.nearest(to: word, among: verb.subcommands)
+            else { return nil }
+            let corrected: [String] = verb.words + [near] + operands.dropFirst()
+            return usage("slipway \(verb.text) has no command \(TerminalText.quoted(word))", "slipway \(corrected.shellWords)")
         }
-        guard let word = path.rest.first, !word.hasPrefix("-") else { return nil }
+        guard let word = path.rest.first, !word.hasPrefix("-") else {
+            guard !path.words.isEmpty, !path.rest.contains(where: path.subcommands.contains) else { return nil }
+            return usage("\(command) needs a subcommand", "add one of: \(path.subcommands.joined(separator: ", "))")
+        }
         let cause = "\(command) has no command \(TerminalText.quoted(word))"
         if let match = commands.first(where: { $0.after == path.text && $0.words.contains(word) }) { return usage(cause, match.advice) }
         func suggesting(_ rest: [String]) -> SlipwayError { usage(cause, "\(command) \(rest.shellWords)") }
         // Options aren't repeated, because one may hold a secret.
         let operands = Array(path.rest.prefix { !$0.hasPrefix("-") })
         if let near = Suggestion.nearest(to: word, among: path.subcommands) { return suggesting([near] + operands.dropFirst()) }
-        if path.subcommands.contains("cluster"), operands.count == 1 { return suggesting(["cluster"] + operands) }
+        // Some tools put the noun first.
+        if path.words.isEmpty, operands.count > 1 {
+            let swapped: [String] = operands[1] == "list" ? ["get", word + "s"] : [operands[1], word]
+            if CommandPath(swapped).rest.isEmpty { return suggesting(swapped + operands.dropFirst(2)) }
+        }
+        if !path.words.isEmpty { return usage(cause, "use one of: \(path.subcommands.joined(separator: ", "))") }
         return usage(cause, "list the commands: \(command) --help")
     }
 }

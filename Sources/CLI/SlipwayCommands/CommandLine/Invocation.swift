@@ -17,7 +17,7 @@ struct Invocation: Sendable {
 
     /// - Parameter arguments: A command line, which doesn't have to parse.
     init(_ arguments: [String] = []) {
-        let words = Array(arguments.prefix { $0 != "--" })
+        let words = ImpliedSubcommand.inserted(in: Array(arguments.prefix { $0 != "--" }))
         self.words = words
         files = words.indices.compactMap { index -> String? in
             let parts = words[index].split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)

@@ -1,4 +1,4 @@
-/// Translates the forms that kops and kubectl users type, where Slipway has one with the same meaning. It is applied only to command lines
+/// Translates the forms that kops, eksctl and kubectl users type, where Slipway has one with the same meaning. It is applied only to command lines
 /// that don't parse, so it can't change the meaning of a valid one.
 enum KopsSynonyms {
     private static let poolWords = ["ig", "igs", "instancegroup", "instancegroups", "instance-group", "instance-groups"]
@@ -13,7 +13,7 @@ enum KopsSynonyms {
 
     private static let options = [
         "-y": "--yes", "--instance-group": "--pool", "--master-size": "--control-plane-size", "--master-count": "--control-plane-count",
-        "--admin-access": "--access", "--instance-group-roles": "--role",
+        "--admin-access": "--access", "--instance-group-roles": "--role", "--version": "--kubernetes-version",
     ]
 
     /// The options that kops accepts before the verb, and whether each has a value.
@@ -25,13 +25,8 @@ enum KopsSynonyms {
         if words.count > 1 {
             if let match = subcommands[words[0]]?.first(where: { $0.synonyms.contains(words[1]) }) { words[1] = match.word }
             if words[0] == "status", words[1] == "cluster", words.count > 2 { words.remove(at: 1) }
-            if ["create", "delete", "plan", "update", "reconcile", "rolling-update"].contains(words[0]),
-                ["-f", "--file"].contains(split(words[1]).option)
-            {
-                words.insert("cluster", at: 1)
-            }
         }
-        let path = CommandPath(words)
+        let path = CommandPath(ImpliedSubcommand.inserted(in: words))
         var (rest, names) = ([String](), [String]())
         var remaining = path.rest[...]
         while let word = remaining.popFirst() {
