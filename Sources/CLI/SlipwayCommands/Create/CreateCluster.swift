@@ -31,7 +31,8 @@ struct CreateClusterCommand: AsyncParsableCommand {
         name: .shortAndLong, help: ArgumentHelp("A spec file, or - for standard input. Repeatable.", valueName: "file"), completion: .file()
     )
     var file: [String] = []
-    @Option(help: ArgumentHelp("The cloud provider: \(CloudProvider.offeredText). Default: local.")) var cloud: String?
+    @Option(help: ArgumentHelp("The cloud provider: \(CloudProvider.offeredText). Default: local."), completion: NameCompletion.clouds)
+    var cloud: String?
     @Option(help: ArgumentHelp("Comma-separated zones for the control plane and the workers.", valueName: "a,b,c")) var zones: String?
     @Option(help: ArgumentHelp("Control plane machines; must be odd.", valueName: "n")) var controlPlaneCount: Int?
     @Option(help: ArgumentHelp("Instance type of the control plane.", valueName: "type"), completion: NameCompletion.instanceTypes)
@@ -39,8 +40,7 @@ struct CreateClusterCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Number of workers.", valueName: "n")) var nodeCount: Int?
     @Option(help: ArgumentHelp("Instance type of the workers.", valueName: "type"), completion: NameCompletion.instanceTypes)
     var nodeSize: String?
-    @Option(help: ArgumentHelp("For example 1.36.3. Default: the newest release available.", valueName: "version")) var kubernetesVersion:
-        String?
+    @Option(help: .kubernetesVersion, completion: NameCompletion.releases) var kubernetesVersion: String?
     @Option(help: ArgumentHelp("Comma-separated CIDRs allowed to reach the API and SSH.", valueName: "cidr,...")) var access: String?
     @Flag(help: "Open the API and SSH to everyone, or allow a -f spec that does.") var openToWorld = false
     @Option(help: ArgumentHelp("official, or a mirror's folder or URL (or $SLIPWAY_ASSETS).", valueName: "source")) var assets: String?
@@ -85,12 +85,18 @@ struct CreateClusterCommand: AsyncParsableCommand {
         if cloud == nil, let zone = zones?.list.first(where: { $0.wholeMatch(of: /[a-z]{2}(-[a-z]+)+-[0-9][a-z]/) != nil }) {
             console.say("warning: \(zone) looks like an AWS zone, but the cluster will run on this machine; for AWS, add --cloud aws")
         }
-        let flags = SpecFlags(
+        var flags = SpecFlags(
             name: name ?? "", cloud: cloud, zones: zones?.list, controlPlaneCount: controlPlaneCount, controlPlaneSize: controlPlaneSize,
             nodeCount: nodeCount, nodeSize: nodeSize, kubernetesVersion: kubernetesVersion, access: access?.list, openToWorld: openToWorld,
             assets: try (assets ?? CommandEnvironment.current.variable("SLIPWAY_ASSETS")).map(AssetSources.canonical), podCIDR: podCIDR,
             serviceCIDR: serviceCIDR,
             localCIDR: localCIDR, topology: topology, bastion: bastion)
+        if let choice = kubernetesVersion.flatMap(ReleaseChoice.init(_:)), case .newestPatch = choice {
+            flags.kubernetesVersion = nil
+            let cluster = try flags.read().get().cluster
+            let version = try await CommandContext.with(store) { try await choice.version(toCreate: cluster, context: $0) }
+            flags.kubernetesVersion = "\(version)"
+        }
         return try SpecFile.check(flags.read(), console: console)
     }
 

@@ -21,7 +21,9 @@ struct DeleteClusterCommand: AsyncParsableCommand {
             """)
 
     @Argument(help: "The cluster's name. Optional with -f.", completion: NameCompletion.clusters) var name: String?
-    @Option(help: ArgumentHelp("The cloud to search if the state was lost: \(CloudProvider.offeredText). Default: local."))
+    @Option(
+        help: ArgumentHelp("The cloud to search if the state was lost: \(CloudProvider.offeredText). Default: local."),
+        completion: NameCompletion.clouds)
     var cloud: String?
     @Option(
         name: .shortAndLong,

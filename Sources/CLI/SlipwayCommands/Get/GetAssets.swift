@@ -4,6 +4,7 @@ import Assets
 import Bootstrap
 import ClusterModel
 import Foundation
+import Operations
 import SpecFormat
 
 struct GetAssets: AsyncParsableCommand {
@@ -23,8 +24,7 @@ struct GetAssets: AsyncParsableCommand {
               slipway get assets --kubernetes-version 1.36.3 --mirror /srv/kubernetes
             """)
 
-    @Option(help: ArgumentHelp("For example 1.36.3. Default: the newest release available.", valueName: "version")) var kubernetesVersion:
-        String?
+    @Option(help: .kubernetesVersion, completion: NameCompletion.releases) var kubernetesVersion: String?
     @Option(help: ArgumentHelp("amd64 or arm64. Default: this machine's.", valueName: "arch")) var arch: Architecture?
     @Option(help: ArgumentHelp("official, or a mirror's folder or URL (or $SLIPWAY_ASSETS).", valueName: "source")) var assets: String?
     @Flag(help: "Include components that machine images may lack.") var all = false
@@ -141,12 +141,12 @@ struct GetAssets: AsyncParsableCommand {
 
     private func version(of source: any ClosableAssetSource) async throws -> KubernetesVersion {
         guard let kubernetesVersion else { return try await source.newestVersion() }
-        guard let version = KubernetesVersion(kubernetesVersion) else {
+        guard let choice = ReleaseChoice(kubernetesVersion) else {
             throw SlipwayError(
                 .usage, doing: "reading --kubernetes-version", cause: "'\(kubernetesVersion)' is not a release",
-                hint: "use MAJOR.MINOR.PATCH, for example \(SupportedVersions.example)")
+                hint: "for example \(ArgumentHelp.releaseExamples)")
         }
-        return version
+        return try await choice.version(in: source)
     }
 
     private func item(_ asset: NodeAsset, _ file: AssetFile?) -> Item {

@@ -10,7 +10,8 @@ struct GetInstanceTypes: AsyncParsableCommand {
             A node reserves part of its machine for the system and for Kubernetes itself. The rest is allocatable: the amount that its \
             pods can request.
             """)
-    @Option(help: ArgumentHelp("The cloud provider: \(CloudProvider.offeredText).")) var cloud = CloudProvider.byDefault.rawValue
+    @Option(help: ArgumentHelp("The cloud provider: \(CloudProvider.offeredText)."), completion: NameCompletion.clouds)
+    var cloud = CloudProvider.byDefault.rawValue
     @Option(name: .shortAndLong, help: "table, json or yaml.") var output: OutputFormat = .table
 
     /// CPU and memory in Kubernetes quantity notation.

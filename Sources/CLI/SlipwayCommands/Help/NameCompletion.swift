@@ -18,6 +18,9 @@ enum NameCompletion {
         return spec.poolNames.filter { $0.hasPrefix(prefix) }
     }
 
+    static let clouds = CompletionKind.list(CloudProvider.offered.map(\.rawValue))
+    static let releases = CompletionKind.list(SupportedVersions.known.map(\.title))
+
     /// The instance types of the cloud on the command line, or of the local cloud.
     static let instanceTypes = CompletionKind.custom { words, _, prefix async in
         let provider = words.value(of: "--cloud").flatMap { CloudProvider(rawValue: $0) } ?? .byDefault

@@ -1,7 +1,7 @@
 import AWSAPI
 public import ArgumentParser
 public import ClusterModel
-import Operations
+public import Operations
 import StateStore
 
 /// Options shared by all commands that work on a store and then exit.
@@ -60,6 +60,14 @@ extension ArgumentHelp {
         ArgumentHelp("Wait this long for another process's lock, for example 30s or 5m.", valueName: "duration")
     }
 
+    static let releaseExamples = "\(SupportedVersions.example), or 1.\(SupportedVersions.example.minor) for its newest patch"
+
+    static var kubernetesVersion: ArgumentHelp {
+        ArgumentHelp(
+            "For example \(releaseExamples). Default: the newest 1.\(SupportedVersions.example.minor), or a mirror's newest release.",
+            valueName: "version")
+    }
+
     static var interactive: ArgumentHelp {
         "Ask before replacing, changing or removing each machine. If you decline, run the command again to resume."
     }
@@ -110,6 +118,6 @@ extension Seconds: ExpressibleByArgument {
     }
 }
 
-extension KubernetesVersion: ExpressibleByArgument {
+extension ReleaseChoice: ExpressibleByArgument {
     public init?(argument: String) { self.init(argument) }
 }

@@ -24,7 +24,11 @@ struct UpgradeClusterCommand: AsyncParsableCommand {
             """)
 
     @Argument(help: "The cluster's name.", completion: NameCompletion.clusters) var name: String
-    @Option(help: ArgumentHelp("The release, for example \(SupportedVersions.example).", valueName: "version")) var to: KubernetesVersion?
+    @Option(
+        name: [.long, .customLong("kubernetes-version")],
+        help: ArgumentHelp("The release, such as \(ArgumentHelp.releaseExamples).", valueName: "version"),
+        completion: NameCompletion.releases)
+    var to: ReleaseChoice?
     @Option(help: ArgumentHelp("Where to get the binaries. Default: the spec's source.", valueName: "source")) var assets: String?
     @Flag(help: "Continue even if clients use APIs that the release has removed.") var breakClients = false
     @OptionGroup var drain: DrainLimits
@@ -35,10 +39,11 @@ struct UpgradeClusterCommand: AsyncParsableCommand {
     func run() async throws {
         let console = Console.current
         let preview = Preview(console: console, options: run)
-        let options = UpgradeCluster.Options(
-            version: to, assets: try assets.map { try AssetSources.canonical($0) }, drain: drain.overrides,
-            breaksClients: breakClients)
+        let assets = try assets.map { try AssetSources.canonical($0) }
         try await CommandContext.with(store, run: run, interactive: interactive) { context in
+            let options = UpgradeCluster.Options(
+                version: try await to?.version(toUpgrade: name, assets: assets, context: context), assets: assets, drain: drain.overrides,
+                breaksClients: breakClients)
             let results = try await UpgradeCluster(context)(name, options: options, yes: run.yes) { preview.show($0) }
             try preview.finish(phases: results)
             guard results.isEmpty else { return }

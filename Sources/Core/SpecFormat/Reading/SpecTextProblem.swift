@@ -38,6 +38,7 @@ struct SpecTextProblem: Sendable {
         let parts = (text.hasPrefix("v") ? text.dropFirst() : text[...]).split(separator: ".", omittingEmptySubsequences: false)
         let isNumeric = parts.allSatisfy { !$0.isEmpty && $0.utf8.allSatisfy { (48...57).contains($0) } }
         if isNumeric, parts.count == 2 {
+            let example = KubernetesVersion(text + ".0").flatMap(SupportedVersions.release)?.version ?? example
             return SpecTextProblem(
                 "\(quoted) names a minor release only (and to YAML it is a number: 1.20 would be 1.2)",
                 "write the patch release, for example \(example)")
