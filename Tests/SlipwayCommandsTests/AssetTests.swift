@@ -169,4 +169,25 @@ import Testing
         let few = DownloadDisplay.lines(files, now: now, Page(width: 20, color: false, height: 4))
         #expect(few.count == 3 && few.allSatisfy { $0.count <= 20 } && !few.contains { $0.hasPrefix("file-0") })
     }
+
+    @Test func mirrorForASpecNeedsOnlyItsOwnImages() async throws {
+        let limiting: @Sendable (LoopbackServer.Request) -> LoopbackServer.Response? = { request in
+            request.path.hasPrefix("/registry") && !request.path.contains(/pause|coredns/) ? .status("429 Too Many Requests") : nil
+        }
+        try await AssetTests.with(limiting) { shell, _ in
+            let mirror = AssetTests.arguments + ["--mirror", "\(shell.folder)/mirror"]
+            let run = await shell.run(mirror + ["-f", Manual.root.appending(path: "examples/demo/cluster.yaml").path])
+            let files = FileManager.default.subpaths(atPath: "\(shell.folder)/mirror") ?? []
+            #expect(run.code == 0 && files.joined().contains("coredns"), "\(run)")
+            let all = await shell.run(mirror)
+            #expect(all.code == 69 && all.messages.contains("limits the rate"), "\(all)")
+        }
+    }
+
+    @Test func cloudLeavesOutTheAddonsOfOthers() async throws {
+        try await AssetTests.with { shell, _ in
+            let list = await shell.run("get", "assets", "--kubernetes-version", "1.36.3", "--cloud", "aws").output
+            #expect(list.contains("ebs") && !list.contains("hcloud"))
+        }
+    }
 }

@@ -27,7 +27,8 @@ struct RequestFailure: Error {
 
     /// Converts the failure to a `SlipwayError` for an operation.
     func error(doing: String, hint: String) -> SlipwayError {
-        SlipwayError(.unreachable, doing: doing, cause: "\(url): \(cause)", hint: hint, retry: retry)
+        let rateLimit = "the server limits the rate of downloads: run the same command again later; finished downloads are kept"
+        return SlipwayError(.unreachable, doing: doing, cause: "\(url): \(cause)", hint: status == 429 ? rateLimit : hint, retry: retry)
     }
 
     /// Converts a request's error. Disk errors, `SlipwayError`s and cancellation are rethrown.

@@ -16,14 +16,21 @@ struct GetAssets: AsyncParsableCommand {
             plugins for that release, for machines whose image lacks them (local machines have them). --fetch downloads everything into \
             the cache, where create finds it, and verifies the upstream checksums. An interrupted fetch resumes where it stopped.
 
-            --mirror writes everything to a folder in the layout of the official releases, for machines without internet access.
+            --mirror writes everything to a folder in the layout of the official releases, for machines without internet access. \
+            It has the images of every add-on, unless --cloud or -f narrows them down.
 
             Examples:
               slipway get assets --kubernetes-version 1.36.3 --all
               slipway get assets --assets https://mirror.example/kubernetes --fetch
               slipway get assets --kubernetes-version 1.36.3 --mirror /srv/kubernetes
+              slipway get assets -f cluster.yaml --mirror /srv/kubernetes
             """)
 
+    @Option(
+        name: .shortAndLong, help: ArgumentHelp("Use this spec's release, components and add-ons. Repeatable.", valueName: "file"),
+        completion: .file())
+    var file: [String] = []
+    @Option(help: "Leave out the add-ons of other clouds.") var cloud: OfferedCloud?
     @Option(help: .kubernetesVersion, completion: NameCompletion.releases) var kubernetesVersion: String?
     @Option(help: ArgumentHelp("amd64 or arm64. Default: this machine's.", valueName: "arch")) var arch: Architecture?
     @Option(help: ArgumentHelp("official, or a mirror's folder or URL (or $SLIPWAY_ASSETS).", valueName: "source")) var assets: String?
@@ -50,9 +57,14 @@ struct GetAssets: AsyncParsableCommand {
         var size: Int?
     }
 
+    func validate() throws {
+        if cloud != nil, !file.isEmpty { throw ValidationError("--cloud can't be used with -f") }
+    }
+
     func run() async throws {
         let commandEnvironment = CommandEnvironment.current
         let console = commandEnvironment.console
+        let spec = file.isEmpty ? nil : try await SpecFile.read(file, console: console).spec
         let board = output == .table ? DownloadDisplay(console, page: commandEnvironment.terminal) : nil
         let lines = DownloadLog { console.say($0) }
         let source = try AssetSources.resolve(
@@ -66,7 +78,7 @@ struct GetAssets: AsyncParsableCommand {
         defer { signals?.stop() }
         let items: [Item]
         do {
-            items = try await interrupt.cancelling { try await self.items(of: source) }
+            items = try await interrupt.cancelling { try await self.items(of: source, for: spec) }
         } catch {
             await source.close()
             throw error
@@ -75,14 +87,18 @@ struct GetAssets: AsyncParsableCommand {
         console.print(try Render.text("AssetList", Render.List(items: items), as: output) { table(items) })
     }
 
-    private func items(of source: any ClosableAssetSource) async throws -> [Item] {
-        let version = try await version(of: source)
+    private func items(of source: any ClosableAssetSource, for spec: ClusterSpec?) async throws -> [Item] {
+        let version = try await version(of: source, for: spec)
         let held = try await mirrorVersions(of: source, for: version)
-        let companions = try ReleaseTable.row(for: version).companions.applying(version.usesSystemPackages ? nil : held).applying(
-            try pins())
+        let companions = try ReleaseTable.row(for: version).companions.applying(version.usesSystemPackages ? nil : held)
+            .applying(spec?.components).applying(try pins())
+        let addons = Addon.all(on: spec?.cloud.provider ?? cloud?.provider, with: version).filter { addon in
+            guard let spec else { return true }
+            return spec.hasDefaultAddons && Addon.isDefault(addon.name) || spec.wantedAddons.contains { $0.name == addon.name }
+        }
         // Two add-ons can share an image.
         var seen: Set<ContainerImage> = []
-        var images = Addon.all(with: version).flatMap { $0.images(version, tags: held?.images) }.filter { seen.insert($0).inserted }
+        var images = addons.flatMap { $0.images(version, tags: held?.images) }.filter { seen.insert($0).inserted }
         if fetch || mirror != nil {
             // Older mirrors don't contain the add-on images.
             var there: [ContainerImage] = []
@@ -139,7 +155,8 @@ struct GetAssets: AsyncParsableCommand {
         return pins
     }
 
-    private func version(of source: any ClosableAssetSource) async throws -> KubernetesVersion {
+    private func version(of source: any ClosableAssetSource, for spec: ClusterSpec?) async throws -> KubernetesVersion {
+        if kubernetesVersion == nil, let version = spec?.kubernetesVersion { return version }
         guard let kubernetesVersion else { return try await source.newestVersion() }
         guard let choice = ReleaseChoice(kubernetesVersion) else {
             throw SlipwayError(
