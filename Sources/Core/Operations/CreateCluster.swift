@@ -18,17 +18,32 @@ public struct CreateCluster: Sendable {
         return try await create(wanted, yes: yes, preview: preview)
     }
 
+    /// Creates or previews the cluster if it is new. Returns nil if it exists.
+    public func ifNeeded(_ wanted: Cluster, opensToWorld: Bool, yes: Bool, preview: @Sendable (Plan) -> Void) async throws
+        -> OperationResult?
+    {
+        guard try await isNeeded(for: wanted.name) else { return nil }
+        try OpenToWorld.check(wanted, allowed: opensToWorld)
+        return try await create(wanted, yes: yes, preview: preview)
+    }
+
     /// Returns whether the store lacks the cluster, or has only the spec of a preview. A recovery is for a cluster that exists.
-    public func isNeeded(for name: String) async throws -> Bool {
+    func isNeeded(for name: String) async throws -> Bool {
         guard context.recovery == nil else { return false }
         guard let state = try await context.store.readState(name) else { return true }
         return try await context.isOnlyPreviewed(state)
     }
 
-    private func create(_ wanted: Cluster, yes: Bool, preview: @Sendable (Plan) -> Void) async throws -> OperationResult {
+    /// - Parameter isResolved: whether the defaults are filled in already. Doing that again would repeat its notes.
+    private func create(_ wanted: Cluster, isResolved: Bool = false, yes: Bool, preview: @Sendable (Plan) -> Void) async throws
+        -> OperationResult
+    {
+        var filled = wanted
         let result: OperationResult? = try await context.locked(wanted.name, "create") { session in
             let (stored, previewed) = (await session.state?.desired, try await context.isOnlyPreviewed(await session.state))
-            let filled = try await RunContext.waiting { try await resolved(wanted, stored: previewed ? nil : stored, yes: yes) }
+            if !isResolved {
+                filled = try await RunContext.waiting { try await resolved(wanted, stored: previewed ? nil : stored, yes: yes) }
+            }
             let cluster = try await context.versioningSecretFiles(in: filled)
             if previewed, let stored, try await forget(stored, for: cluster, in: session) { return nil }
             let isNew = await session.state == nil
@@ -50,7 +65,7 @@ public struct CreateCluster: Sendable {
         }
         // A nil result means that the previewed spec was removed, so start over.
         if let result { return result }
-        return try await create(wanted, yes: yes, preview: preview)
+        return try await create(filled, isResolved: true, yes: yes, preview: preview)
     }
 
     /// - Returns: whether the previewed spec differed and was removed.

@@ -75,7 +75,9 @@ public struct PlanFile: Codable, Sendable, Equatable {
             var formatVersion: Int
         }
         guard let head = try? JSONDecoder().decode(Head.self, from: data), head.kind == "PlanFile" else {
-            throw refuse("the file is not a plan file")
+            var error = refuse("the file is not a plan file")
+            error.hint = error.hint.map { "\($0); if it is a spec: \(command: "slipway apply -f \(path)")" }
+            throw error
         }
         guard (1...currentFormatVersion).contains(head.formatVersion) else {
             throw refuse("its format is version \(head.formatVersion), and this Slipway reads up to version \(currentFormatVersion)")

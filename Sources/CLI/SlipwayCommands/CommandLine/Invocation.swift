@@ -76,7 +76,7 @@ struct Invocation: Sendable {
         let verb = words.first ?? ""
         guard command.lacks("--file") else { return false }
         if words.starts(with: ["validate", "cluster"]), command.path == ["validate", "cluster"] { return true }
-        return Self.planningVerbs.contains(command.path[0]) && (Self.planningVerbs.contains(verb) || verb == "validate")
+        return Self.planningVerbs.contains(command.path[0]) && (Self.planningVerbs.contains(verb) || ["validate", "apply"].contains(verb))
     }
 
     private func storeWords(for command: PrintedCommand) -> [String] {

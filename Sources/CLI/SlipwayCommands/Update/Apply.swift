@@ -6,23 +6,49 @@ import Operations
 struct Apply: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "apply",
-        abstract: "Apply a saved plan.",
-        usage: "slipway apply <file> [--yes] [options]",
+        abstract: "Create or change a cluster from a spec, or apply a saved plan.",
+        usage: "slipway apply -f <file> [--yes] [options]\nslipway apply <plan> [--yes] [options]",
         discussion: """
-            The file comes from slipway plan cluster NAME --out FILE. Slipway inspects the cluster again. If the plan would be the same \
-            now, --yes applies it. If anything differs, Slipway shows the difference and changes nothing (exit code 77). Run the same \
-            command again to resume an interrupted plan.
+            With -f, Slipway creates the spec's cluster, or brings it to the spec: it repairs and updates the cluster, and replaces or \
+            upgrades the machines that differ. Without --yes it only shows the plan. Run the same command again to resume.
+
+              slipway apply -f cluster.yaml
+              slipway apply -f cluster.yaml --yes
+
+            A saved plan comes from slipway plan cluster NAME --out FILE. Slipway inspects the cluster again. If the plan would be the \
+            same now, --yes applies it. If anything differs, Slipway shows the difference and changes nothing (exit code 77).
 
             A plan that was created with --reconcile also rolls and upgrades machines. Its phases are planned one after the other, and \
             Slipway refuses to drain or delete a machine that the plan's limits don't name.
             """)
 
-    @Argument(help: "Plan file.", completion: .file()) var file: String
-    @Flag(help: "Let the plan's spec open the API or SSH to everyone.") var openToWorld = false
+    @Argument(help: "A saved plan.", completion: .file()) var plan: String?
+    @Option(
+        name: .shortAndLong, help: ArgumentHelp("A spec file, or - for standard input. Repeatable.", valueName: "file"), completion: .file()
+    )
+    var file: [String] = []
+    @Flag(help: "Let the spec open the API or SSH to everyone.") var openToWorld = false
+    @OptionGroup var roll: Reconciliation.RollOptions
+    @OptionGroup var drain: DrainLimits
     @OptionGroup var run: RunOptions
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
+    func validate() throws {
+        guard file.isEmpty != (plan == nil) else {
+            throw ValidationError("Specify either a spec with -f, or a saved plan. Both include the cluster's name.")
+        }
+        guard plan == nil || (roll.areDefaults && drain.words.isEmpty) else {
+            throw ValidationError("Options for rolls and drains need -f. A saved plan has those that it was created with.")
+        }
+    }
+
     func run() async throws {
+        if let plan { return try await apply(savedIn: plan) }
+        let reconcile = Reconciliation(creates: true, opensToWorld: openToWorld, roll: roll, drain: drain, run: run, store: store)
+        try await reconcile(name: nil, files: file)
+    }
+
+    private func apply(savedIn file: String) async throws {
         let data: [UInt8]
         do {
             data = try UserFile.read(file)

@@ -74,9 +74,9 @@ struct PlanClusterCommand: AsyncParsableCommand {
         let next: ShellCommand =
             if let out { "slipway apply \(out) --yes" } else { "slipway \(verb) cluster \(name) \(words: options) --yes" }
         try await CommandContext.with(store) { context in
-            if create, let spec, try await CreateCluster(context).isNeeded(for: name) {
-                try OpenToWorld.check(spec, allowed: openToWorld)
-                _ = try await CreateCluster(context)(spec, yes: false) { _ in }
+            if create, let spec,
+                try await CreateCluster(context).ifNeeded(spec, opensToWorld: openToWorld, yes: false, preview: { _ in }) != nil
+            {
                 console.say("cluster \(name) is new: stored its spec")
             }
             await StoredSpec.printChanges(of: name, by: spec, context: context, console: console)

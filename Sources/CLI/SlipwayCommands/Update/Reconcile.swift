@@ -1,7 +1,4 @@
 import ArgumentParser
-import ClusterModel
-import Operations
-import Planning
 
 struct Reconcile: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -23,28 +20,19 @@ struct ReconcileClusterCommand: AsyncParsableCommand {
     @Argument(help: "The cluster's name. Optional with -f.", completion: NameCompletion.clusters) var name: String?
     @Option(name: .shortAndLong, help: ArgumentHelp("A new spec, stored with --yes. Repeatable.", valueName: "file"), completion: .file())
     var file: [String] = []
+    @Flag(help: "Create the cluster of -f if the store doesn't have it.") var create = false
     @Flag(help: "Let the file open the API or SSH to everyone.") var openToWorld = false
-    @Option(name: .long, help: "If the roll fails, keep or remove new machines that never joined.")
-    var onFailure: OnFailure = .keep
-    @Flag(help: "Install a new release even if clients use APIs that it has removed.") var breakClients = false
+    @OptionGroup var roll: Reconciliation.RollOptions
     @OptionGroup var drain: DrainLimits
-    @Flag(name: .long, help: .interactive) var interactive = false
     @OptionGroup var run: RunOptions
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
+    func validate() throws {
+        if create, file.isEmpty { throw ValidationError("--create needs a spec: specify it with -f") }
+    }
+
     func run() async throws {
-        let console = Console.current
-        let (name, spec) = try await SpecFile.target(name: self.name, file: file, console: console)
-        let preview = Preview(console: console, options: run)
-        var options = RollCluster.Options(drain: drain.overrides, removesOnFailure: onFailure == .remove)
-        options.breaksClients = breakClients
-        try await CommandContext.building(name, store, run: run, interactive: interactive) { context in
-            await StoredSpec.printChanges(of: name, by: spec, context: context, console: console)
-            let results = try await ReconcileCluster(context)(
-                name, spec: spec, opensToWorld: openToWorld, options: options, yes: run.yes
-            ) { preview.show($0) }
-            try preview.finish(phases: results)
-            if results.isEmpty { console.say("no changes: cluster \(name) matches its spec") }
-        }
+        let reconcile = Reconciliation(creates: create, opensToWorld: openToWorld, roll: roll, drain: drain, run: run, store: store)
+        try await reconcile(name: name, files: file)
     }
 }

@@ -45,9 +45,10 @@ struct UpdateClusterCommand: AsyncParsableCommand {
         let (name, spec) = try await SpecFile.target(name: self.name, file: file, console: console)
         let preview = Preview(console: console, options: run)
         try await CommandContext.building(name, store, run: run, mayCreate: create, interactive: interactive) { context in
-            if create, let spec, try await CreateCluster(context).isNeeded(for: name) {
-                try OpenToWorld.check(spec, allowed: openToWorld)
-                return try preview.finish(try await CreateCluster(context)(spec, yes: run.yes) { preview.show($0) })
+            if create, let spec,
+                let result = try await CreateCluster(context).ifNeeded(spec, opensToWorld: openToWorld, yes: run.yes, preview: preview.show)
+            {
+                return try preview.finish(result)
             }
             await StoredSpec.printChanges(of: name, by: spec, context: context, console: console)
             let result = try await UpdateCluster(context)(

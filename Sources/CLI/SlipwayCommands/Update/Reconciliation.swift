@@ -1,0 +1,44 @@
+import ArgumentParser
+import ClusterModel
+import Operations
+import Planning
+
+/// The work of `reconcile` and `apply -f`.
+struct Reconciliation {
+    /// Whether the spec's cluster is created if the store doesn't have it.
+    var creates: Bool
+    var opensToWorld: Bool
+    var roll: RollOptions
+    var drain: DrainLimits
+    var run: RunOptions
+    var store: StoreOptions
+
+    func callAsFunction(name: String?, files: [String]) async throws {
+        let console = Console.current
+        let (name, spec) = try await SpecFile.target(name: name, file: files, console: console)
+        let preview = Preview(console: console, options: run)
+        var options = RollCluster.Options(drain: drain.overrides, removesOnFailure: roll.onFailure == .remove)
+        options.breaksClients = roll.breakClients
+        try await CommandContext.building(name, store, run: run, mayCreate: creates, interactive: roll.interactive) { context in
+            if creates, let spec,
+                let result = try await CreateCluster(context).ifNeeded(
+                    spec, opensToWorld: opensToWorld, yes: run.yes, preview: preview.show)
+            {
+                return try preview.finish(result)
+            }
+            await StoredSpec.printChanges(of: name, by: spec, context: context, console: console)
+            let results = try await ReconcileCluster(context)(
+                name, spec: spec, opensToWorld: opensToWorld, options: options, yes: run.yes, preview: preview.show)
+            try preview.finish(phases: results)
+            if results.isEmpty { console.say("no changes: cluster \(name) matches its spec") }
+        }
+    }
+
+    struct RollOptions: ParsableArguments {
+        @Option(name: .long, help: "If the roll fails, keep or remove new machines that never joined.") var onFailure: OnFailure = .keep
+        @Flag(help: "Install a new release even if clients use APIs that it has removed.") var breakClients = false
+        @Flag(name: .long, help: .interactive) var interactive = false
+
+        var areDefaults: Bool { onFailure == .keep && !breakClients && !interactive }
+    }
+}

@@ -1,0 +1,51 @@
+import ClusterModel
+import SimulatedCloud
+import Testing
+
+@Suite struct ApplySpecTests {
+    @Test(arguments: [["apply"], ["reconcile", "--create"]]) func oneCommandPreviewsCreatesAndThenRests(_ verb: [String]) async throws {
+        try await Shell.with { shell in
+            let command = verb + ["-f", try shell.write(UsageTests.spec, to: "cluster.yaml")]
+            #expect(await shell.run(command + ["--detailed-exit-code"]).code == 2)
+            #expect(shell.simulator.changes.all.isEmpty)
+
+            _ = try shell.write(UsageTests.spec.replacing("count: 3", with: "count: 1"), to: "cluster.yaml")
+            #expect(await shell.run(command + ["--yes"]).code == 0)
+            #expect(await shell.run("get", "machines").output.matches(of: /running/).count == 2)
+            #expect(shell.exists("kube/config"))
+
+            let again = await shell.run(command + ["--yes"])
+            #expect(again.code == 0 && again.messages.contains("no changes"), "\(again)")
+        }
+    }
+
+    @Test(arguments: [CloudProvider.local, .aws, .hosts]) func changedFileResizesAndUpgrades(on provider: CloudProvider) async throws {
+        let cluster = MatrixCluster(provider: provider, controlPlaneCount: 1)
+        try await cluster.withCopy { shell in
+            let (old, new) = ("\(MatrixCluster.releases[0])", "\(MatrixCluster.releases[1])")
+            let stored = await shell.run("get", "spec", "demo").output
+            var text = stored.replacing(old, with: new)
+            if provider != .hosts { text.replace(cluster.sizes.small, with: cluster.sizes.large) }
+            let file = try shell.write(text, to: "cluster.yaml")
+            await shell.expectSuccess("apply", "-f", file)
+            #expect(await shell.run("get", "spec", "demo").output == stored)
+
+            await shell.expectSuccess("apply", "-f", file, "--yes")
+            let machines = shell.simulator.with { Array($0.machines.values) }
+            #expect(Set(machines.map(\.kubeletRelease)) == [new])
+            if provider != .hosts { #expect(Set(machines.map(\.record.instanceType)) == [cluster.sizes.large]) }
+            await shell.expectSuccess("validate", "-f", file)
+        }
+    }
+
+    @Test func specAndPlanAreNotMixedUp() async throws {
+        try await Shell.with { shell in
+            let file = try shell.write(UsageTests.spec, to: "cluster.yaml")
+            let run = await shell.run("apply", file, "--yes")
+            #expect(run.code == 64 && run.messages.contains("slipway apply -f \(file)"), "\(run)")
+            for words in [[], ["a.plan", "-f", file], ["a.plan", "--delete-volumes"], ["a.plan", "--interactive"]] {
+                #expect(await shell.run(["apply"] + words).code == 64)
+            }
+        }
+    }
+}
