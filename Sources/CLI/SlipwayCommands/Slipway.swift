@@ -28,10 +28,9 @@ struct Slipway: AsyncParsableCommand {
             CommandGroup(
                 name: "Clusters",
                 subcommands: [
-                    Create.self, Replace.self, SetCommand.self, Edit.self, Update.self, RollingUpdate.self, Upgrade.self, Patch.self,
+                    InitCommand.self, Apply.self, Create.self, Replace.self, SetCommand.self, Edit.self, Update.self, RollingUpdate.self, Upgrade.self, Patch.self,
                     Rotate.self,
                     Reconcile.self, Serve.self,
-                    Apply.self,
                     Stop.self, Start.self, Backup.self, Restore.self, Delete.self, Import.self,
                 ]),
             CommandGroup(

@@ -10,6 +10,12 @@ struct AWSFormat: CloudFormat {
         SpecField("aws", \.aws, blank: AWSCloudSpec(region: ""), AWSCloudSpec.fields, example: "{region: us-east-1}")
     }
 
+    var starter: StarterSpec.Cloud {
+        StarterSpec.Cloud(
+            note: "Credentials come from the same places as the AWS CLI's. The zones select the region.",
+            zones: ["us-east-1a", "us-east-1b", "us-east-1c"], needsAccess: true)
+    }
+
     var machineRange: (path: FieldPath, what: String, title: String) { (.vpcCIDR, "the VPC", "the VPC's range") }
 
     func filled(_ spec: ClusterSpec, given: Set<FieldPath>) -> CloudSpec {

@@ -4,6 +4,8 @@ import ClusterModel
 protocol CloudFormat: Sendable {
     /// The cloud's field in `spec.cloud`.
     var field: SpecField<CloudSpec> { get }
+    /// The cloud's part of a new spec.
+    var starter: StarterSpec.Cloud { get }
 
     /// Returns only this cloud's settings, with omitted values derived from other fields.
     func filled(_ spec: ClusterSpec, given: Set<FieldPath>) -> CloudSpec

@@ -11,6 +11,11 @@ struct HetznerFormat: CloudFormat {
         SpecField("hetzner", \.hetzner, blank: HetznerCloudSpec(), HetznerCloudSpec.fields, example: "{image: debian-13}")
     }
 
+    var starter: StarterSpec.Cloud {
+        StarterSpec.Cloud(
+            note: "Set HCLOUD_TOKEN to a read and write token of the project.", zones: ["fsn1", "nbg1", "hel1"], needsAccess: true)
+    }
+
     var machineRange: (path: FieldPath, what: String, title: String) { (.hetznerCIDR, "servers", "the range for servers") }
 
     func filled(_ spec: ClusterSpec, given: Set<FieldPath>) -> CloudSpec {

@@ -6,6 +6,10 @@ struct HostsFormat: CloudFormat {
         SpecField("hosts", \.hosts, blank: HostsCloudSpec(), HostsCloudSpec.fields, example: "{login: {user: ops}}")
     }
 
+    var starter: StarterSpec.Cloud {
+        StarterSpec.Cloud(note: "Slipway logs in as ssh does: as root, or as a user with sudo.")
+    }
+
     var machineRange: (path: FieldPath, what: String, title: String) { (.hostsNetwork, "hosts", "the hosts' network") }
 
     func filled(_ spec: ClusterSpec, given: Set<FieldPath>) -> CloudSpec {

@@ -6,6 +6,11 @@ struct LocalFormat: CloudFormat {
         SpecField("local", \.local, blank: LocalCloudSpec(), LocalCloudSpec.fields, example: "{cidr: 100.96.8.0/24}")
     }
 
+    var starter: StarterSpec.Cloud {
+        StarterSpec.Cloud(
+            note: "The machines are containers on this computer, which needs root.", zones: CloudProvider.local.traits.defaultZones)
+    }
+
     var machineRange: (path: FieldPath, what: String, title: String) { (.localCIDR, "machines", "the range for machines") }
 
     func filled(_ spec: ClusterSpec, given: Set<FieldPath>) -> CloudSpec {

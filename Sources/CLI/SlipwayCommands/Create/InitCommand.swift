@@ -1,0 +1,59 @@
+import ArgumentParser
+import ClusterModel
+import HostFiles
+import SpecFormat
+
+struct InitCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "init", abstract: "Write a short spec for a new cluster.",
+        usage: "slipway init [<name>] [--cloud <cloud>] [options]",
+        discussion: """
+            Writes only the file, and never overwrites one.
+
+            Examples:
+              slipway init
+              slipway init shop --cloud aws --access 203.0.113.7/32
+              slipway init house --cloud hosts --hosts 10.0.0.11,10.0.0.12,10.0.0.13
+            """)
+
+    @Argument(help: "The cluster's name.") var name = "demo"
+    @Option(help: "The cloud provider. Default: local.") var cloud: OfferedCloud?
+    @Option(help: ArgumentHelp("Comma-separated CIDRs allowed to reach the API and SSH.", valueName: "cidr,...")) var access: String?
+    @Option(help: ArgumentHelp("Comma-separated hosts of the control plane.", valueName: "host,...")) var hosts: String?
+    @Option(help: ArgumentHelp("The file to write, or - for standard output.", valueName: "file"), completion: .file())
+    var out = "cluster.yaml"
+
+    private var spec: StarterSpec {
+        var spec = StarterSpec(name: name, provider: cloud?.provider ?? .byDefault)
+        spec.access = access?.list ?? []
+        spec.hosts = hosts?.list ?? []
+        return spec
+    }
+
+    func validate() throws {
+        if access != nil, !spec.needsAccess { throw ValidationError("--access needs a public cloud, such as --cloud aws") }
+        if hosts != nil, !spec.needsHosts { throw ValidationError("--hosts needs --cloud hosts") }
+        if cloud == nil, OfferedCloud(argument: name) != nil { throw ValidationError("To choose the cloud, write --cloud \(name)") }
+    }
+
+    func run() async throws {
+        let console = Console.current
+        _ = try spec.sample()
+        guard out != "-" else { return console.print(spec.text) }
+        try write(Array(spec.text.utf8))
+        let edit = spec.missingField.map { "fill in \($0), then" } ?? "next"
+        console.say("wrote \(out); \(edit): \(command: "slipway apply -f \(out)")")
+    }
+
+    private func write(_ bytes: [UInt8]) throws {
+        let doing = "writing the spec to \(out)"
+        if FileSystem().status(out, followsLinks: true)?.kind == .file, (try? UserFile.read(out, limit: .spec)) != bytes {
+            throw SlipwayError(.exists, doing: doing, cause: "the file exists", hint: "remove it, or choose another file with --out")
+        }
+        do {
+            try UserFile.write(bytes, to: out)
+        } catch let problem as UserFile.Problem {
+            throw SlipwayError(.failed, doing: doing, cause: problem.writeMessage, hint: "choose another file with --out")
+        }
+    }
+}

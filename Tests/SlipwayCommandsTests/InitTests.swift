@@ -1,0 +1,39 @@
+import Foundation
+import Testing
+
+@Suite struct InitTests {
+    @Test(arguments: [
+        ("local", []), ("aws", ["--access", "203.0.113.7/32"]), ("hetzner", ["--access", "203.0.113.7/32"]),
+        ("hosts", ["--hosts", "10.0.0.11,10.0.0.12,10.0.0.13"]),
+    ])
+    func specIsValidOnceItIsFilledIn(cloud: String, options: [String]) async throws {
+        try await Shell.with { shell in
+            let text = await shell.run(["init", "--cloud", cloud, "--out", "-"] + options).output
+            try Golden.expect(text, equals: "init-\(cloud).txt")
+            let run = await shell.run("validate", "spec", "-f", "-", input: text)
+            #expect(run.messages == "the spec of cluster demo is valid\n")
+
+            guard !options.isEmpty else { return }
+            let file = "\(shell.folder)/cluster.yaml"
+            #expect(await shell.run("init", "--cloud", cloud, "--out", file).messages.contains("fill in"))
+            #expect(await shell.run("apply", "-f", file, "--yes").code == 65)
+        }
+    }
+
+    @Test func existingFileIsKept() async throws {
+        try await Shell.with { shell in
+            let file = try shell.write("mine", to: "cluster.yaml")
+            #expect(await shell.run("init", "--out", file).code == 73)
+            let text = try String(contentsOfFile: file, encoding: .utf8)
+            #expect(text == "mine")
+        }
+    }
+
+    @Test(arguments: [["a: b"], ["aws"], ["--cloud", "gcp"], ["--cloud", "aws", "--access", "]"], ["--hosts", "192.0.2.1"]])
+    func badInputWritesNothing(_ words: [String]) async throws {
+        try await Shell.with { shell in
+            let run = await shell.run(["init", "--out", "\(shell.folder)/cluster.yaml"] + words)
+            #expect([64, 65].contains(run.code) && !shell.exists("cluster.yaml"), "\(run)")
+        }
+    }
+}
