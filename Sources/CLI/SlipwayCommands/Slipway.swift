@@ -35,7 +35,7 @@ struct Slipway: AsyncParsableCommand {
                 ]),
             CommandGroup(
                 name: "Inspect",
-                subcommands: [StatusCommand.self, Get.self, Validate.self, PlanCommand.self, Rehearse.self, ReportCommand.self]),
+                subcommands: [StatusCommand.self, Get.self, Validate.self, Doctor.self, PlanCommand.self, Rehearse.self, ReportCommand.self]),
             CommandGroup(
                 name: "Access", subcommands: [Export.self, SSHCommand.self, Load.self, Login.self, StateCommand.self, Unlock.self]),
             CommandGroup(name: "Shells and editors", subcommands: [Completion.self, Schema.self, ManPages.self]),

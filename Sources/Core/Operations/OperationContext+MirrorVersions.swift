@@ -42,7 +42,7 @@ extension OperationContext {
 
 extension MirrorVersions {
     /// A mirror must meet the same minimum versions as a pin, except where a pin replaces its version.
-    fileprivate func checkSupported(for release: KubernetesVersion, in source: String, pins: ComponentsSpec?) throws {
+    func checkSupported(for release: KubernetesVersion, in source: String, pins: ComponentsSpec?) throws {
         let listed = ["etcd": etcd, "containerd": containerd, "runc": runc, "cniPlugins": cniPlugins]
         for (name, pin) in ComponentsSpec.all where pins?[keyPath: pin]?.version == nil {
             guard let version = listed[name] ?? nil, let oldest = ComponentsSpec.oldestVersion(of: name), version < oldest else { continue }

@@ -77,6 +77,10 @@ extension ValidationReport: Advising {
     }
 }
 
+extension SetupCheck: Advising {
+    mutating func rewriteAdvice(_ rewrite: (String) -> String) { remedy = remedy.map(rewrite) }
+}
+
 extension HostReport: Advising {
     mutating func rewriteAdvice(_ rewrite: (String) -> String) {
         for host in hosts.indices {

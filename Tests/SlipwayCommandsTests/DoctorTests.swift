@@ -1,0 +1,49 @@
+import ClusterModel
+import Foundation
+import SimulatedCloud
+import TestSupport
+import Testing
+
+@Suite struct DoctorTests {
+    private static let spec = """
+        apiVersion: slipway.dev/v1alpha1
+        kind: Cluster
+        metadata: {name: demo}
+        spec: {kubernetesVersion: 1.20.15, cloud: {provider: local}}
+        """
+
+    private func statuses(_ run: Shell.Run) throws -> [String: String] {
+        let items = try JSONDecoder().decode(JSONValue.self, from: Data(run.output.utf8))["items"]?.elements ?? []
+        return Dictionary(items.map { ($0["name"]?.text ?? "", $0["status"]?.text ?? "") }) { first, _ in first }
+    }
+
+    @Test func passesWithoutWritingAnything() async throws {
+        try await AssetTests.with { shell, server in
+            let run = await shell.run("doctor", "-f", "-", "-o", "json", input: Self.spec)
+            #expect(run.code == 0, "\(run)")
+            #expect(try statuses(run) == ["state": "ok", "cloud": "ok", "assets": "ok", "kubectl": "warning", "ssh": "warning"])
+            let written = try FileManager.default.contentsOfDirectory(atPath: shell.folder)
+            #expect(written == [] && shell.simulator.changes.all.isEmpty)
+            let paths = server.requests.map(\.path).filter { $0.contains("kubelet") }
+            #expect(paths.joined().contains(".sha256"))
+        }
+    }
+
+    @Test func reportsEveryFailure() async throws {
+        try await Shell.withCluster { shell in
+            try FileManager.default.removeItem(atPath: "\(shell.folder)/key")
+            let spec = await shell.run("get", "spec", "demo").output
+            let run = await shell.run("doctor", "-f", "-", "--assets", "\(shell.folder)/absent", "-o", "json", input: spec)
+            let found = try statuses(run)
+            #expect(run.code == 2 && found["key"] == "failed" && found["assets"] == "failed", "\(run)")
+            #expect(!shell.exists("key"))
+        }
+    }
+
+    @Test func missingCredentialsAreNamed() async throws {
+        let run = try await Program.with {
+            try await $0.run("HCLOUD_ENDPOINT=http://127.0.0.1:9 slipway doctor --cloud hetzner --assets absent")
+        }
+        #expect(run.code == 2 && run.output.contains("HCLOUD_TOKEN") && run.output.contains(/cloud +FAILED/), "\(run)")
+    }
+}
