@@ -70,7 +70,7 @@ import Testing
                 "status",
                 "get", "validate", "plan", "rehearse", "export", "ssh", "load", "login", "state", "completion", "schema", "man",
                 "report",
-                "version", "init", "doctor",
+                "version", "init", "doctor", "explain",
             ])
     }
 

@@ -38,7 +38,7 @@ struct Slipway: AsyncParsableCommand {
                 subcommands: [StatusCommand.self, Get.self, Validate.self, Doctor.self, PlanCommand.self, Rehearse.self, ReportCommand.self]),
             CommandGroup(
                 name: "Access", subcommands: [Export.self, SSHCommand.self, Load.self, Login.self, StateCommand.self, Unlock.self]),
-            CommandGroup(name: "Shells and editors", subcommands: [Completion.self, Schema.self, ManPages.self]),
+            CommandGroup(name: "Shells and editors", subcommands: [Explain.self, Completion.self, Schema.self, ManPages.self]),
             CommandGroup(name: "Other", subcommands: [VersionCommand.self]),
         ])
 }

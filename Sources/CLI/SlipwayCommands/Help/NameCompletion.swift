@@ -1,5 +1,6 @@
 import ArgumentParser
 import ClusterModel
+import SpecFormat
 import StateStore
 
 /// Shell completion for the names of existing resources. Reads only the state store and ignores all errors.
@@ -20,6 +21,16 @@ enum NameCompletion {
 
     static let clouds = CompletionKind.list(CloudProvider.offered.map(\.rawValue))
     static let releases = CompletionKind.list(SupportedVersions.known.map(\.title))
+
+    static let fields = CompletionKind.custom { _, _, prefix async in paths(pools: nil, prefix: prefix) }
+
+    static let assignments = CompletionKind.custom { words, _, prefix async in
+        paths(pools: await state(words)?.desired.spec.pools.map(\.name) ?? [], prefix: prefix).map { $0 + "=" }
+    }
+
+    private static func paths(pools: [String]?, prefix: String) -> [String] {
+        FieldDescription.paths(pools: pools).map { prefix.hasPrefix("spec") ? "spec.\($0)" : $0 }.filter { $0.hasPrefix(prefix) }
+    }
 
     /// The instance types of the cloud on the command line, or of the local cloud.
     static let instanceTypes = CompletionKind.custom { words, _, prefix async in

@@ -22,8 +22,8 @@ struct SetClusterCommand: AsyncParsableCommand {
             as it is, with its line breaks and comments.
 
             Examples:
-              slipway set cluster demo spec.pools[nodes].count=3
-              slipway set cluster demo pools.nodes.labels[example.com/tier]=web \\
+              slipway set cluster demo pools.nodes.count=3
+              slipway set cluster demo 'pools.nodes.labels[example.com/tier]=web' \\
                 deletionProtection=true
               slipway set cluster demo pools.nodes.setupScript=@setup.sh
               slipway set cluster demo 'pools.nodes.files[/etc/motd].content=@motd'
@@ -33,7 +33,10 @@ struct SetClusterCommand: AsyncParsableCommand {
             """)
 
     @Argument(help: "The cluster's name.", completion: NameCompletion.clusters) var name: String
-    @Argument(help: ArgumentHelp("What to set, for example spec.pools[nodes].count=3.", valueName: "path=value")) var assignments: [String]
+    @Argument(
+        help: ArgumentHelp("What to set, for example pools.nodes.count=3.", valueName: "path=value"), completion: NameCompletion.assignments
+    )
+    var assignments: [String]
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func run() async throws {

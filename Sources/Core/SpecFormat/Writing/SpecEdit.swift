@@ -109,7 +109,7 @@ public enum SpecEdit {
     private static let maximumPathLength = 32
 
     /// Splits `spec.pools[nodes].labels[example.com/tier]` into `spec`, `pools`, `nodes`, `labels`, `example.com/tier`.
-    private static func components(_ path: String) throws -> [String] {
+    static func components(_ path: String) throws -> [String] {
         var components: [String] = []
         var rest = path[...]
         while !rest.isEmpty {
