@@ -60,6 +60,17 @@ import Testing
         }
     }
 
+    @Test func firstScreenFitsATerminalAndLeadsToEveryCommand() async throws {
+        try await Shell.with { shell in
+            let (first, all) = (await shell.run("--help").output, await shell.run("help", "all"))
+            // The command and the next prompt take two of the 24 lines.
+            #expect(first.count(where: \.isNewline) <= 22 && first.contains("slipway help all"))
+            #expect(all.code == 0)
+            for words in HelpTests.commands where words.count == 1 { #expect(all.output.contains("\n  \(words[0]) ")) }
+            try Golden.expect(all.output, equals: "help/slipway-all.txt")
+        }
+    }
+
     @Test func rootListsAllCommands() {
         let verbs = Set(HelpTests.commands.filter { $0.count == 1 }.map { $0[0] })
         #expect(

@@ -11,14 +11,15 @@ struct Slipway: AsyncParsableCommand {
             --yes. Without --yes, no cloud resource or machine is changed. If a command is interrupted, run the same command again. It \
             picks up where it left off.
 
-            A first cluster on this machine (Debian 12, as root):
+            A first cluster on this machine (as root):
 
-              slipway create cluster demo --yes
-              slipway validate cluster demo --wait 10m
+              slipway init
+              slipway apply -f cluster.yaml --yes
+              slipway validate demo --wait 10m
               kubectl get nodes
-              slipway delete cluster demo --yes
+              slipway delete demo --yes
 
-            Offline? Run slipway get assets --mirror DIR on a connected host, then pass --assets DIR.
+            Offline? Run slipway get assets --mirror DIR on a connected host, then set SLIPWAY_ASSETS=DIR.
 
             Exit codes: 0 done; 1 the work failed; 2 unhealthy, or changes pending; 64 usage; 65 invalid spec; 66 no such cluster or \
             file; 69 unreachable; 70 a bug; 73 exists already; 75 locked or interrupted, run it again; 77 refused for safety.
@@ -28,14 +29,17 @@ struct Slipway: AsyncParsableCommand {
             CommandGroup(
                 name: "Clusters",
                 subcommands: [
-                    InitCommand.self, Apply.self, Create.self, Replace.self, SetCommand.self, Edit.self, Update.self, RollingUpdate.self, Upgrade.self, Patch.self,
+                    InitCommand.self, Apply.self, Create.self, Replace.self, SetCommand.self, Edit.self, Update.self, RollingUpdate.self,
+                    Upgrade.self, Patch.self,
                     Rotate.self,
                     Reconcile.self, Serve.self,
                     Stop.self, Start.self, Backup.self, Restore.self, Delete.self, Import.self,
                 ]),
             CommandGroup(
                 name: "Inspect",
-                subcommands: [StatusCommand.self, Get.self, Validate.self, Doctor.self, PlanCommand.self, Rehearse.self, ReportCommand.self]),
+                subcommands: [
+                    StatusCommand.self, Get.self, Validate.self, Doctor.self, PlanCommand.self, Rehearse.self, ReportCommand.self,
+                ]),
             CommandGroup(
                 name: "Access", subcommands: [Export.self, SSHCommand.self, Load.self, Login.self, StateCommand.self, Unlock.self]),
             CommandGroup(name: "Shells and editors", subcommands: [Explain.self, Completion.self, Schema.self, ManPages.self]),

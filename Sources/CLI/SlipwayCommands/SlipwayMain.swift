@@ -61,6 +61,8 @@ public enum SlipwayMain {
             let path = CommandPath(arguments)
             return try await execute(path.naming(DefaultCluster.name(for: path)), isNamed: true, parse: parse)
         }
+        if FirstScreen.isRequested(by: arguments) { throw CleanExit.message(FirstScreen.text) }
+        if arguments == FirstScreen.fullHelp { throw CleanExit.helpRequest(Slipway.self) }
         var command: any ParsableCommand
         do {
             command = try await StrictParser.command(for: RepeatedOptions.joined(arguments), parse: parse)

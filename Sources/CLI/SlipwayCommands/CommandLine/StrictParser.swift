@@ -7,11 +7,12 @@ enum StrictParser {
     private static let helpFlags: Set = ["-h", "-help", "--help", "--help-hidden", "-help-hidden", "--experimental-dump-help"]
     private static let completionFlags: Set = ["--generate-completion-script", "-generate-completion-script", "---completion"]
 
-    static func command(for arguments: [String], parse: ([String]) async throws -> any ParsableCommand) async throws -> any ParsableCommand {
+    static func command(for arguments: [String], parse: ([String]) async throws -> any ParsableCommand) async throws -> any ParsableCommand
+    {
         let path = CommandPath(arguments)
         let options = arguments.prefix { $0 != "--" }.map { KopsSynonyms.split($0).option }
         let asksForHelp = arguments.first == "help" || options.contains(where: helpFlags.contains)
-        let isBuiltIn = asksForHelp || arguments.isEmpty || path.rest == ["--version"] || options.contains(where: completionFlags.contains)
+        let isBuiltIn = asksForHelp || path.rest == ["--version"] || options.contains(where: completionFlags.contains)
         if asksForHelp { try checkTopic(CommandPath(arguments.first == "help" ? Array(arguments.dropFirst()) : arguments)) }
         guard !isBuiltIn else { return try await parse(arguments) }
         guard !options.contains("--version") else {
