@@ -7,7 +7,7 @@ extension HostsCluster {
     /// They are whatever the host has besides a node's files, and `spare` doesn't, so a new one can't be left out.
     func expectRepairOfOwnItems(on host: Host, spare: Host) async throws {
         func lines(_ script: String, on host: Host) async throws -> Set<String> {
-            Set(try await mock.on(host, "\(script) 2>/dev/null; true").split(separator: "\n").map(String.init))
+            Set(try await mock.on(host, "\(script) 2>/dev/null || true").split(separator: "\n").map(String.init))
         }
         let listing = "find \(NodePaths.scripts) \(NodePaths.units) /etc/sysctl.d -maxdepth 1 -type f -name '*slipway*'"
         let delivered = try await lines("cut -c 67- \(ContentManifest.checksumsPath)", on: host)
