@@ -18,10 +18,16 @@
   host_lock=/var/lock/slipway-e2e.lock
 }
 
+# Plain `su`, and sudo with an ordinary user's PATH, leave these out.
+[[ :$PATH: == *:/usr/sbin:* ]] || PATH=$PATH:/usr/sbin:/sbin
+
 # The package manager builds all anew when it gets to the same folder by another path (scripts/build).
 if [[ -L $root/.build ]]; then
   SWIFTPM_BUILD_DIR=$(readlink "$root/.build")
   export SWIFTPM_BUILD_DIR
+else
+  # It would be another clone's folder.
+  unset SWIFTPM_BUILD_DIR
 fi
 
 # ---- saying ----------------------------------------------------------------
@@ -120,8 +126,8 @@ show_failure() {
 # shellcheck disable=SC2034
 readonly check_imports=(--explicit-target-dependency-import-check error)
 
-# One build at a time in a clone: the package manager's own lock lets a second one end with "database is locked". Held until
-# this script and what it started have ended.
+# One build at a time in a clone: the package manager's own lock lets a second one end with "database is locked". The lock is
+# descriptor 6, which the compilers must not inherit: after an interrupt, some of them hang.
 lock_build() {
   mkdir -p "$root/artifacts"
   exec 6>"$root/artifacts/build.lock"
@@ -129,6 +135,17 @@ lock_build() {
   say "build: waiting for another build in this clone"
   flock 6
 }
+
+# Puts the Swift toolchain's own clang and linkers first on PATH, and sets `toolchain_root` to the folder above them.
+use_toolchain() {
+  toolchain_root=$(swiftc -print-target-info | sed -n 's|.*"runtimeResourcePath": "\(.*\)/lib/swift".*|\1|p')
+  [[ $(command -v clang) -ef $toolchain_root/bin/clang || ! -x $toolchain_root/bin/clang ]] || PATH=$toolchain_root/bin:$PATH
+}
+
+swift_version() { swift --version 2>&1 | sed -n 's/.*Swift version \([0-9][0-9.]*\).*/\1/p'; }
+
+# Whether Swift has the minor release in .swift-version.
+is_tested_swift() { [[ $(swift_version | cut -d . -f 1,2) == "$(cut -d . -f 1,2 "$root/.swift-version")" ]]; }
 
 # required_glibc PROGRAM: the oldest glibc release that can run it.
 required_glibc() {
@@ -167,6 +184,15 @@ python_env() {
   local digest
   digest=$({ cat "$root/scripts/python/requirements${1:+-$1}.txt" && /usr/bin/python3 --version; } | sha256sum)
   printf '%s/python/%s' "$cache" "${digest:0:12}"
+}
+
+# The URL of the archive that this Debian host uses.
+debian_archive() {
+  local codename
+  # shellcheck source=/dev/null
+  codename=$(. /etc/os-release && [[ $ID == debian ]] && printf '%s' "$VERSION_CODENAME") || die 'this needs Debian'
+  apt-get update --print-uris | sed -n "s#^'\(.*\)/dists/$codename/InRelease'.*#\1#p" | sed -n 1p | grep . ||
+    die "apt has no entry for Debian's archive"
 }
 
 # conda_create PREFIX PACKAGE...: without dependencies, because these programs need the C library at most.
