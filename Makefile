@@ -1,9 +1,16 @@
 # The one entry point for people. The work itself is in scripts/.
 
 .DEFAULT_GOAL := help
-.PHONY: help install dist image package release man build assets demo check test test-unit test-long test-aws test-hetzner test-current bench lint golden clean
+.PHONY: help install dist image container package release man build assets demo check test test-unit test-long test-aws test-hetzner test-current bench lint golden clean
 MAKEFLAGS += --no-print-directory
 PREFIX ?= /usr/local
+
+# Elsewhere the scripts would fail before they could explain anything: macOS has bash 3.2.
+ifneq ($(shell uname -s),Linux)
+ifneq ($(filter-out help container clean,$(MAKECMDGOALS)),)
+$(error Slipway builds and runs only on Linux. With Docker or Podman, run "make container"; see docs/start/install.md)
+endif
+endif
 
 help: ## show this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-12s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -26,6 +33,9 @@ dist: ## build a tarball that needs only glibc 2.35, with checksums; prints its 
 image: dist ## build a container image from the tarball; prints the path of its archive last
 	@scripts/setup image
 	@scripts/packaging/image
+
+container: ## build the container image from source with Docker or Podman, on any system
+	@packaging/slipway-container --build-image
 
 package: ## build a Debian package, for Debian 12 and 13; prints its path last
 	@scripts/setup build
