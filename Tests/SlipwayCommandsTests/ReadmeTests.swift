@@ -23,6 +23,9 @@ import Testing
             for var words in commands {
                 // Docker isn't available to build the image, so pass an archive.
                 if words.starts(with: ["load", "image"]) { words[3] = archive }
+                // All tests share one working folder.
+                if words == ["init"] { words += ["--out", "cluster.yaml"] }
+                words.replace(["cluster.yaml"], with: ["\(shell.folder)/cluster.yaml"])
                 let run = await shell.run(words.map { Manual.resolvingExample(in: $0) })
                 #expect(run.code == 0 || Manual.reachedDownload(run.messages), "\(words): \(run.messages)")
             }
