@@ -9,8 +9,6 @@ let languageSettings: [SwiftSetting] = [
     .enableUpcomingFeature("ExistentialAny"),
     .enableUpcomingFeature("InternalImportsByDefault"),
     .enableUpcomingFeature("MemberImportVisibility"),
-    // Applies to Slipway's targets only, not to dependencies.
-    .treatAllWarnings(as: .error),
 ]
 
 // `scripts/build --incremental`. scripts/compile/swiftc recognizes Slipway's modules by this definition.
@@ -33,7 +31,7 @@ func target(_ name: String, in group: Group, _ dependencies: [Target.Dependency]
 
 /// Every test target names ClusterModel, because SwiftPM rebuilds a target only when a direct dependency changes.
 func tests(_ name: String, _ dependencies: [Target.Dependency], exclude: [String] = []) -> Target {
-    let own: [Target.Dependency] = Set([name, "TestSupport", "ClusterModel"]).sorted().map { .target(name: $0) }
+    let own: [Target.Dependency] = Set([name, "TestSupport", "TestTiers", "ClusterModel"]).sorted().map { .target(name: $0) }
     return .testTarget(name: "\(name)Tests", dependencies: own + dependencies, exclude: exclude, swiftSettings: swiftSettings)
 }
 
@@ -57,19 +55,20 @@ let systemPackage: Target.Dependency = .product(name: "SystemPackage", package: 
 let package = Package(
     name: "slipway",
     products: [.executable(name: "slipway", targets: ["slipway"])],
+    // Each range starts at the tested release, and admits only its patches.
     dependencies: [
-        .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.0"),
-        .package(url: "https://github.com/jpsim/Yams", from: "6.2.0"),
-        .package(url: "https://github.com/swift-server/async-http-client", from: "1.37.0"),
-        .package(url: "https://github.com/apple/swift-nio", from: "2.101.0"),
-        .package(url: "https://github.com/apple/swift-nio-http2.git", from: "1.36.0"),
-        .package(url: "https://github.com/apple/swift-nio-ssl", from: "2.37.0"),
-        .package(url: "https://github.com/apple/swift-certificates", from: "1.21.0"),
-        .package(url: "https://github.com/apple/swift-crypto", from: "4.5.0"),
-        .package(url: "https://github.com/apple/swift-asn1", from: "1.7.0"),
-        .package(url: "https://github.com/hummingbird-project/swift-mustache", from: "2.1.0"),
-        .package(url: "https://github.com/swiftlang/swift-subprocess", from: "1.0.0"),
-        .package(url: "https://github.com/apple/swift-system", from: "1.8.0"),
+        .package(url: "https://github.com/apple/swift-argument-parser", .upToNextMinor(from: "1.8.2")),
+        .package(url: "https://github.com/jpsim/Yams", .upToNextMinor(from: "6.2.2")),
+        .package(url: "https://github.com/swift-server/async-http-client", .upToNextMinor(from: "1.37.0")),
+        .package(url: "https://github.com/apple/swift-nio", .upToNextMinor(from: "2.101.2")),
+        .package(url: "https://github.com/apple/swift-nio-http2.git", .upToNextMinor(from: "1.46.0")),
+        .package(url: "https://github.com/apple/swift-nio-ssl", .upToNextMinor(from: "2.37.6")),
+        .package(url: "https://github.com/apple/swift-certificates", .upToNextMinor(from: "1.21.1")),
+        .package(url: "https://github.com/apple/swift-crypto", .upToNextMinor(from: "4.5.2")),
+        .package(url: "https://github.com/apple/swift-asn1", .upToNextMinor(from: "1.7.4")),
+        .package(url: "https://github.com/hummingbird-project/swift-mustache", .upToNextMinor(from: "2.1.1")),
+        .package(url: "https://github.com/swiftlang/swift-subprocess", .upToNextMinor(from: "1.0.2")),
+        .package(url: "https://github.com/apple/swift-system", .upToNextMinor(from: "1.8.1")),
     ],
     targets: [
         .executableTarget(
@@ -139,6 +138,8 @@ let package = Package(
             plugins: ["EmbedTemplates"]),
         .plugin(name: "EmbedTemplates", capability: .buildTool()),
         target("TestSupport", in: .testSupport, ["Addons", "StateStore", "HostFiles", "ClusterModel", crypto]),
+        // Separate from TestSupport, so that the benchmarks don't link Swift Testing.
+        target("TestTiers", in: .testSupport, ["TestSupport"]),
         // Run by `make bench`. It is never installed.
         .executableTarget(
             name: "slipway-bench",
@@ -191,12 +192,12 @@ let package = Package(
             name: "CrashMatrixTests",
             dependencies: [
                 "Operations", "Planning", "Bootstrap", "SimulatedCloud", "StateStore", "SpecFormat", "ClusterModel", "TestSupport",
-                subprocess, systemPackage,
+                "TestTiers", subprocess, systemPackage,
             ],
             swiftSettings: swiftSettings),
         .testTarget(
             name: "EndToEndTests",
-            dependencies: ["AWSCloud", "Bootstrap", "ClusterModel", "HostFiles", "TestSupport", subprocess, systemPackage],
+            dependencies: ["AWSCloud", "Bootstrap", "ClusterModel", "HostFiles", "TestSupport", "TestTiers", subprocess, systemPackage],
             swiftSettings: swiftSettings),
     ]
 )

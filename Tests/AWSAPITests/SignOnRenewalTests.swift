@@ -2,12 +2,13 @@ import ClusterModel
 import Crypto
 import Foundation
 import TestSupport
+import TestTiers
 import Testing
 
 @testable import AWSAPI
 
 /// Tokens cached by `aws sso login` and `aws login` are renewed and written back for AWS' own tools. The time is 08:00 in all tests.
-@Suite struct SignOnRenewalTests {
+@Suite(.tier(.realTime)) struct SignOnRenewalTests {
     private typealias Response = LoopbackServer.Response
 
     /// A home directory with one cached token, and a server that stands in for all of AWS.

@@ -4,6 +4,7 @@ import SpecFormat
 import Subprocess
 import SystemPackage
 import TestSupport
+import TestTiers
 import Testing
 
 @testable import AWSAPI
@@ -11,7 +12,7 @@ import Testing
 
 /// Runs Terraform or OpenTofu. The AWS provider comes from a local folder and is never downloaded.
 @Suite(
-    "A network created by Terraform",
+    "A network created by Terraform", .tier(.long),
     .enabled(if: S3Server.python != nil && Terraform.plugins != nil, "SLIPWAY_BENCH_TERRAFORM_PLUGINS names no folder"))
 struct TerraformTests {
     @Test(arguments: [AWSTopology.public, .private])

@@ -3,10 +3,12 @@ import AWSRequests
 import ClusterModel
 import Foundation
 import TestSupport
+import TestTiers
 import Testing
 
 /// Sends the requests to a mock of all services, which parses them with AWS' own API models.
-@Suite(.enabled(if: S3Server.python != nil, "$SLIPWAY_TEST_S3_PYTHON names a Python with the server")) struct AWSServerTests {
+@Suite(.tier(.realTime), .enabled(if: S3Server.python != nil, "$SLIPWAY_TEST_S3_PYTHON names a Python with the server"))
+struct AWSServerTests {
     /// This suite has its own server, because services that start slowly would block other tests on a shared one.
     private static let server = Result { try S3Server() }
 

@@ -2,12 +2,13 @@ import AWSRequests
 import ClusterModel
 import Foundation
 import TestSupport
+import TestTiers
 import Testing
 
 @testable import AWSAPI
 
 /// Sends HTTP requests to a server that misbehaves on purpose.
-@Suite struct MisbehavingServerTests {
+@Suite(.tier(.realTime)) struct MisbehavingServerTests {
     private typealias Response = LoopbackServer.Response
 
     private static let vpcs = "<DescribeVpcsResponse><vpcSet><item><vpcId>vpc-1</vpcId></item></vpcSet></DescribeVpcsResponse>"

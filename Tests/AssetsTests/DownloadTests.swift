@@ -2,6 +2,7 @@ import ClusterModel
 import Foundation
 import Synchronization
 import TestSupport
+import TestTiers
 import Testing
 
 @testable import Assets
@@ -276,7 +277,7 @@ import Testing
         }
     }
 
-    @Test func tooSlowDownloadIsRetried() async throws {
+    @Test(.tier(.realTime)) func tooSlowDownloadIsRetried() async throws {
         let stingy: Misbehaviour = { request in
             var answer = Self.good(request)
             if request.count == 1 { answer.pace = (bytes: 10, seconds: 0.05) }
@@ -290,7 +291,7 @@ import Testing
     }
 
     /// Each attempt receives a few more bytes, which isn't enough to keep retrying forever.
-    @Test func persistentlySlowServerIsAbandoned() async throws {
+    @Test(.tier(.realTime)) func persistentlySlowServerIsAbandoned() async throws {
         let stingy: Misbehaviour = { request in
             var answer = Self.good(request)
             answer.pace = (bytes: 10, seconds: 0.05)
@@ -313,7 +314,7 @@ import Testing
         #expect(error?.cause.contains("the server is too slow") == true && server.requests.count == 4, "\(error?.cause ?? "")")
     }
 
-    @Test func stalledDownloadIsRetried() async throws {
+    @Test(.tier(.realTime)) func stalledDownloadIsRetried() async throws {
         let silent: Misbehaviour = { request in
             request.count == 1 ? Self.good(request).cut(after: 1_200_000, .stall) : Self.good(request)
         }

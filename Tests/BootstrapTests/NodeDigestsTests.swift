@@ -1,10 +1,11 @@
 import ClusterModel
 import TestSupport
+import TestTiers
 import Testing
 
 @testable import Bootstrap
 
-@Suite struct NodeDigestsTests {
+@Suite(.tier(.sampled)) struct NodeDigestsTests {
     private static func input(
         _ machine: String, range: String = "10.244.7.0/24", role: MachineRole = .worker, version: KubernetesVersion = Fixtures.version,
         pods: String = "10.244.0.0/16"

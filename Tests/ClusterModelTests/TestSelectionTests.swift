@@ -1,30 +1,24 @@
 import Foundation
+import TestTiers
 import Testing
 
-/// The scripts select long and timed tests by name, so a renamed test would silently run in the wrong group, or not at all.
+/// Checks the scripts that choose which tests run.
 @Suite struct TestSelectionTests {
     private static let root = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../..").standardized
     private static let checkouts = root.appending(path: ".build/checkouts")
 
-    @Test func everySelectedNameExists() throws {
-        let script = try ["test", "check", "testing/suites.sh", "testing/affected-tests"].map {
-            try String(contentsOf: Self.root.appending(path: "scripts/\($0)"), encoding: .utf8)
-        }.joined()
-        let lists = script.matches(of: /readonly (?:long_|longer_|timed_)\w+='([^']+)'/).map { String($0.1) }
-        let suites = script.matches(of: /\b[A-Z]\w+Tests\b/).map { String($0.0) }
-        let names = Set(lists.flatMap { $0.matches(of: /\w+/).map { String($0.0) } } + suites)
-        #expect(names.count > 40)
+    /// A trait that the script overlooks would put its test into the wrong part of the run.
+    @Test(arguments: ["long", "sampled", "realTime", "matrix"]) func scriptFindsEveryTrait(_ tier: String) throws {
+        let found = try Self.lines(of: #"scripts/testing/tiers "$1""#, tier)
+        let written = try Self.lines(of: #"grep -rF --include='*.swift' ".tier(.$1)" Tests/*Tests"#, tier)
+        #expect(!found.isEmpty && Set(found).count == written.count)
+    }
 
-        let tests = Self.root.appending(path: "Tests")
-        let modules = Set(try FileManager.default.contentsOfDirectory(atPath: tests.path))
-        let paths = try FileManager.default.subpathsOfDirectory(atPath: tests.path).filter { $0.hasSuffix(".swift") }
-        let code = try paths.map { try String(contentsOf: tests.appending(path: $0), encoding: .utf8) }.joined()
-        // The C library searches megabytes much faster than a debug build does.
-        let missing = names.subtracting(modules).filter { name in
-            let declarations: [String] = ["func \(name)(", "struct \(name) ", "struct \(name):"]
-            return declarations.allSatisfy { (text: String) in strstr(code, text) == nil }
-        }
-        #expect(missing == [])
+    @Test(.tier(.sampled)) func scriptNamesATestAsTheRunnerDoes() throws {
+        let id = "\(try #require(Test.current).id)"
+        let filters = try Self.lines(of: #"scripts/testing/tiers "$1""#, "sampled")
+        let matching = try filters.filter { try id.contains(Regex($0)) }
+        #expect(matching.count == 1)
     }
 
     @Test(arguments: [
@@ -70,10 +64,15 @@ import Testing
     }
 
     private static func affectedTests(_ path: String) throws -> [String] {
+        try lines(of: #"echo "$1" | scripts/testing/affected-tests"#, path)
+    }
+
+    private static func lines(of script: String, _ argument: String) throws -> [String] {
         let output = Pipe()
         let shell = Process()
         shell.executableURL = URL(filePath: "/bin/sh")
-        shell.arguments = ["-c", #"echo "$1" | "$0""#, root.appending(path: "scripts/testing/affected-tests").path, path]
+        shell.arguments = ["-c", script, "sh", argument]
+        shell.currentDirectoryURL = root
         shell.standardOutput = output
         try shell.run()
         let printed = String(decoding: output.fileHandleForReading.readDataToEndOfFile(), as: UTF8.self)

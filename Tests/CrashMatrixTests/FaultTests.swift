@@ -1,10 +1,11 @@
 import ClusterModel
 import SimulatedCloud
 import TestSupport
+import TestTiers
 import Testing
 
 /// Runs the scenarios on a cloud whose calls fail at random or return stale data.
-@Suite(.serialized) struct FaultTests {
+@Suite(.tier(.matrix), .serialized) struct FaultTests {
     /// The maximum number of times that a user would run the command.
     private static let maxRuns = 40
 

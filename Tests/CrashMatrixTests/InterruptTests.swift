@@ -5,10 +5,11 @@ import SimulatedCloud
 import StateStore
 import Synchronization
 import TestSupport
+import TestTiers
 import Testing
 
 /// Sends Ctrl-C at any point of a scenario. Running changes finish, waits stop, nothing fails, and the same command resumes the work.
-@Suite(.serialized) struct InterruptTests {
+@Suite(.tier(.matrix), .serialized) struct InterruptTests {
     @Test(arguments: Scenario.tried.filter(\.isSmall) + Scenario.restored.prefix(1))
     func rerunConvergesAfterInterrupt(_ scenario: Scenario) async throws {
         let startingPoint = try await Harness.startingPoint(of: scenario)

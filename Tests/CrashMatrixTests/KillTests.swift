@@ -2,11 +2,12 @@ import ClusterModel
 import Foundation
 import SimulatedCloud
 import StateStore
+import TestTiers
 import Testing
 
 /// Kills each scenario at the failpoints of its steps, and runs it again. `make test-long` tries every failpoint. The daily run tries an
 /// evenly spread sample in the longer scenarios.
-@Suite(.serialized) struct KillTests {
+@Suite(.tier(.matrix), .serialized) struct KillTests {
     @Test(arguments: Scenario.tried)
     func rerunConvergesAfterKill(_ scenario: Scenario) async throws { try await expectConvergence(scenario) }
 

@@ -7,13 +7,15 @@ import Subprocess
 import Synchronization
 import SystemPackage
 import TestSupport
+import TestTiers
 import Testing
 
 @testable import SimulatedCloud
 
 /// Runs the built binary as processes that kill themselves with SIGKILL. No cleanup code runs, and the next process has only what is on
 /// disk.
-@Suite(.serialized, .enabled(if: ProcessHarness.binary != nil, "$SLIPWAY_TEST_BINARY names the program")) struct ProcessKillTests {
+@Suite(.tier(.matrix), .serialized, .enabled(if: ProcessHarness.binary != nil, "$SLIPWAY_TEST_BINARY names the program"))
+struct ProcessKillTests {
     @Test(arguments: Scenario.tried)
     func rerunConvergesAfterSIGKILL(_ scenario: Scenario) async throws {
         let startingPoint = try await ProcessHarness.startingPoint(of: scenario)

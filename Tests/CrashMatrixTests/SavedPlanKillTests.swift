@@ -4,10 +4,11 @@ import Planning
 import SimulatedCloud
 import StateStore
 import TestSupport
+import TestTiers
 import Testing
 
 /// Kills `apply` of a plan with limits, and runs it again. `make test-long` tries more scenarios, at many more points.
-@Suite(.serialized) struct SavedPlanKillTests {
+@Suite(.tier(.matrix), .serialized) struct SavedPlanKillTests {
     /// The first plan of a roll through a spare host covers only one of the workers.
     private static let scenarios: [Scenario] =
         [Scenario.throughSpare]

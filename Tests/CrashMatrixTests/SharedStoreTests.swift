@@ -3,12 +3,13 @@ import Foundation
 import Glibc
 import StateStore
 import TestSupport
+import TestTiers
 import Testing
 
 @testable import SimulatedCloud
 
 /// Runs the built binary against a store on an S3 server, and many processes at once against either kind of store.
-@Suite(.serialized, .enabled(if: ProcessHarness.binary != nil, "$SLIPWAY_TEST_BINARY names the program"))
+@Suite(.tier(.realTime), .serialized, .enabled(if: ProcessHarness.binary != nil, "$SLIPWAY_TEST_BINARY names the program"))
 struct SharedStoreTests {
     enum Kind: String, Sendable, CaseIterable {
         case folder, s3

@@ -1,11 +1,12 @@
 import Foundation
 import TestSupport
+import TestTiers
 import Testing
 
 /// Runs the real pod identity webhook and Load Balancer Controller on the mock. Part of `make test-long`, if it is given their images.
 @Suite(
-    "AWSAddonTests", .serialized, .harness("aws-addons"),
-    .enabled(if: AWSMock.mayRun && Setup.awsAddonImages.count == 2, "$SLIPWAY_TEST_POD_IDENTITY or $SLIPWAY_TEST_LB_CONTROLLER is not set"))
+    "AWSAddonTests", .tier(.long), .serialized, .harness("aws-addons"),
+    .needsMachines, .enabled(if: Setup.awsAddonImages.count == 2, "$SLIPWAY_TEST_POD_IDENTITY or $SLIPWAY_TEST_LB_CONTROLLER is not set"))
 struct AWSAddonTests {
     private static let name = AWSCluster.name
     private static let role = "arn:aws:iam::123456789012:role/web"

@@ -1,12 +1,13 @@
 import ClusterModel
 import Foundation
 import TestSupport
+import TestTiers
 import Testing
 
 /// The main AWS scenario, on real machines behind a network that only allows the traffic configured through the API.
 @Suite(
-    "AWSClusterTests", .serialized, .harness("aws-cluster"),
-    .enabled(if: AWSMock.mayRun, Comment(rawValue: AWSMock.missing ?? "")))
+    "AWSClusterTests", .tier(.sampled), .serialized, .harness("aws-cluster"),
+    .needsMachines)
 struct AWSClusterTests {
     static let name = "demo"
     static let zones = ["us-east-1a", "us-east-1b", "us-east-1c"]

@@ -1,11 +1,12 @@
 import Foundation
 import TestSupport
+import TestTiers
 import Testing
 
 /// Tests `spec.keeper` on AWS, using only the control plane's IAM role. Part of `make test-long`.
 @Suite(
-    "AWSKeeperTests", .serialized, .harness("aws-keeper"),
-    .enabled(if: AWSMock.mayRun, Comment(rawValue: AWSMock.missing ?? "")))
+    "AWSKeeperTests", .tier(.long), .serialized, .harness("aws-keeper"),
+    .needsMachines)
 struct AWSKeeperTests {
     private static let name = AWSCluster.name
     private static let location = "s3://clusters/slipway"

@@ -1,10 +1,11 @@
 import TestSupport
+import TestTiers
 import Testing
 
 /// AWS scenarios that are too slow for `make test`.
 @Suite(
-    "AWSLongTests", .serialized, .harness("aws-long"),
-    .enabled(if: AWSMock.mayRun, Comment(rawValue: AWSMock.missing ?? "")))
+    "AWSLongTests", .tier(.long), .serialized, .harness("aws-long"),
+    .needsMachines)
 struct AWSLongTests {
     @Test("validate reports each deleted rule and route")
     func validateReportsEachDeletedRuleAndRoute() async throws {

@@ -1,12 +1,13 @@
 import Foundation
 import Glibc
 import TestSupport
+import TestTiers
 import Testing
 
 /// Tests the AWS mock itself. If it allowed traffic that it should block, the other tests would prove nothing.
 @Suite(
-    "AWSMockSelfTests", .serialized, .harness("aws-world"),
-    .enabled(if: AWSMock.mayRun, Comment(rawValue: AWSMock.missing ?? "")))
+    "AWSMockSelfTests", .tier(.long), .serialized, .harness("aws-world"),
+    .needsMachines)
 struct AWSMockSelfTests {
     @Test("machines, groups, routes, addresses, load balancers and faults follow the API calls")
     func mockPassesItsSelfTest() async throws {

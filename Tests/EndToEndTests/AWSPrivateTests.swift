@@ -1,10 +1,11 @@
 import TestSupport
+import TestTiers
 import Testing
 
 /// Machines without public addresses, in a VPC that Slipway doesn't own.
 @Suite(
-    "AWSPrivateTests", .serialized, .harness("aws-private"),
-    .enabled(if: AWSMock.mayRun, Comment(rawValue: AWSMock.missing ?? "")))
+    "AWSPrivateTests", .tier(.long), .serialized, .harness("aws-private"),
+    .needsMachines)
 struct AWSPrivateTests {
     @Test("a cluster runs behind a bastion and a NAT gateway, and leaves the existing VPC unchanged")
     func privateClusterRunsInExistingVPC() async throws {

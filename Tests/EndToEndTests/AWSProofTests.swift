@@ -1,12 +1,13 @@
 import Foundation
 import Glibc
 import TestSupport
+import TestTiers
 import Testing
 
 /// Runs the script behind `make test-aws` against the mock. Part of `make test-long`.
 @Suite(
-    "AWSProofTests", .serialized, .harness("aws-proof"),
-    .enabled(if: AWSMock.mayRun, Comment(rawValue: AWSMock.missing ?? "")))
+    "AWSProofTests", .tier(.long), .serialized, .harness("aws-proof"),
+    .needsMachines)
 struct AWSProofTests {
     /// The steps that need a kernel of their own, AWS's metadata address, or programs that no package provides.
     private static let impossible = "cgroup-v2,apparmor,no-metadata,metrics,network-policy,volume,snapshot,load-balancer"

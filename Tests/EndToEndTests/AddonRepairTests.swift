@@ -2,10 +2,11 @@ import Bootstrap
 import Foundation
 import Glibc
 import TestSupport
+import TestTiers
 import Testing
 
 /// Edits the add-on `dns` of a real cluster, crowds its pods, and takes a node away from it.
-@Suite("AddonRepairTests", .serialized, .harness("addon-repair"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+@Suite("AddonRepairTests", .tier(.long), .serialized, .harness("addon-repair"), .needsMachines)
 struct AddonRepairTests {
     private static let name = "addons"
 

@@ -1,11 +1,12 @@
 import Foundation
 import Glibc
+import TestTiers
 import Testing
 
 /// Changes that would take an application down, on one cluster with two workers. Part of `make test-long`.
 @Suite(
-    "ApplicationGuardTests", .serialized, .harness("application-guard"),
-    .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+    "ApplicationGuardTests", .tier(.long), .serialized, .harness("application-guard"),
+    .needsMachines)
 struct ApplicationGuardTests {
     private static let name = TwoZoneCluster.name
 

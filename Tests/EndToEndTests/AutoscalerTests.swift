@@ -1,12 +1,13 @@
 import Foundation
 import Glibc
 import TestSupport
+import TestTiers
 import Testing
 
 /// Runs the real cluster-autoscaler through the add-on. Part of `make test-long`, if it is given an archive with the add-on's image.
 @Suite(
-    "AutoscalerTests", .serialized, .harness("autoscaler"),
-    .enabled(if: AWSMock.mayRun && Setup.environment["SLIPWAY_TEST_AUTOSCALER"] != nil, "$SLIPWAY_TEST_AUTOSCALER names no image archive"))
+    "AutoscalerTests", .tier(.long), .serialized, .harness("autoscaler"),
+    .needsMachines, .enabled(if: Setup.environment["SLIPWAY_TEST_AUTOSCALER"] != nil, "$SLIPWAY_TEST_AUTOSCALER names no image archive"))
 struct AutoscalerTests {
     private static let image = Setup.environment["SLIPWAY_TEST_AUTOSCALER"] ?? ""
     private static let addon = "addons=[{name: autoscaler}]"

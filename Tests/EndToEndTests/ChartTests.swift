@@ -2,10 +2,11 @@ import ClusterModel
 import Foundation
 import Glibc
 import TestSupport
+import TestTiers
 import Testing
 
 /// Installs charts with the real helm, on a cluster of one machine. Part of `make test-long`.
-@Suite("ChartTests", .serialized, .harness("charts"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+@Suite("ChartTests", .tier(.long), .serialized, .harness("charts"), .needsMachines)
 struct ChartTests {
     @Test func chartIsInstalledIntoItsNamespace() async throws {
         try await withHarness { harness in

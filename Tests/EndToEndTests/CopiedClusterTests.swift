@@ -1,8 +1,9 @@
 import TestSupport
+import TestTiers
 import Testing
 
 /// Creates a second cluster from the backup of a running one. Part of `make test-long`.
-@Suite("CopiedClusterTests", .serialized, .harness("copied"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+@Suite("CopiedClusterTests", .tier(.long), .serialized, .harness("copied"), .needsMachines)
 struct CopiedClusterTests {
     @Test("a copy has the first cluster's objects and Secrets but its own nodes, and each is deleted independently")
     func restoredCopyIsIndependent() async throws {

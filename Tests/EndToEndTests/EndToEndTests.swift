@@ -2,13 +2,14 @@ import ClusterModel
 import Foundation
 import Glibc
 import TestSupport
+import TestTiers
 import Testing
 
 /// Runs the built binary on real machines, as a user would. The tests run in source order and share clusters. Each requests the cluster it
 /// needs and gets it healthy, whatever the previous test did to it.
 @Suite(
     "EndToEndTests", .serialized, .harness("end-to-end"),
-    .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+    .needsMachines)
 struct EndToEndTests {
     // MARK: Creating the cluster
 
@@ -390,7 +391,7 @@ struct EndToEndTests {
         }
     }
 
-    @Test("validate reports a stopped etcd, and update --yes restarts it")
+    @Test("validate reports a stopped etcd, and update --yes restarts it", .tier(.long))
     func validateReportsStoppedEtcd() async throws {
         try await withHarness { harness in
             let sharedCluster = try await harness.sharedCluster()
@@ -483,7 +484,7 @@ struct EndToEndTests {
 
     // MARK: Restarts of the control plane
 
-    @Test("after a reboot of the host, update --yes brings the cluster back with its data")
+    @Test("after a reboot of the host, update --yes brings the cluster back with its data", .tier(.long))
     func clusterSurvivesHostReboot() async throws {
         try await withHarness { harness in
             try await Self.expectSurvivalOfReboot(try await harness.sharedCluster(), hidingEtcdData: false)
@@ -792,7 +793,7 @@ struct EndToEndTests {
         }
     }
 
-    @Test("clusters with the same name, created and deleted concurrently from two stores, are isolated")
+    @Test("clusters with the same name, created and deleted concurrently from two stores, are isolated", .tier(.sampled))
     func concurrentlyCreatedClustersAreIsolated() async throws {
         try await withHarness { harness in
             let stores = [harness.store("state-left"), harness.store("state-right")]

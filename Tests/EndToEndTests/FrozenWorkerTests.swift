@@ -1,11 +1,12 @@
 import ClusterModel
 import Foundation
 import Glibc
+import TestTiers
 import Testing
 
 /// Tests the keeper's ten-minute wait in real time. It mostly waits, so it is a separate suite that can run beside others. Part of `make
 /// test-long`.
-@Suite("FrozenWorkerTests", .serialized, .harness("frozen-worker"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+@Suite("FrozenWorkerTests", .tier(.long), .serialized, .harness("frozen-worker"), .needsMachines)
 struct FrozenWorkerTests {
     /// The wait that the manual promises, in seconds.
     private static let leastWait = 600.0

@@ -1,10 +1,11 @@
 import Foundation
 import Glibc
 import TestSupport
+import TestTiers
 import Testing
 
 /// Breaks one real cluster in many ways. `validate` has to name each fault, and pass again after the repair.
-@Suite("HealthCheckTests", .serialized, .harness("health"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+@Suite("HealthCheckTests", .tier(.sampled), .serialized, .harness("health"), .needsMachines)
 struct HealthCheckTests {
     struct Fault: Sendable, CustomTestStringConvertible {
         enum Place { case api, controlPlane, worker }
@@ -228,7 +229,7 @@ struct HealthCheckTests {
         }
     }
 
-    @Test func deepCheckLeavesNothingBehind() async throws {
+    @Test(.tier(.long)) func deepCheckLeavesNothingBehind() async throws {
         try await withHarness { harness in
             let store = try await cluster(harness)
             func objects() async throws -> String {
@@ -295,7 +296,7 @@ struct HealthCheckTests {
         }
     }
 
-    @Test func nodeThatStartsNoPodIsToldFromABrokenPod() async throws {
+    @Test(.tier(.long)) func nodeThatStartsNoPodIsToldFromABrokenPod() async throws {
         try await withHarness { harness in
             let store = try await cluster(harness)
             let (broken, working, file) = ("\(Self.name)-nodes-a-1", "\(Self.name)-nodes-a-2", "/etc/cni/net.d/05-other.conflist")

@@ -1,12 +1,13 @@
 import Foundation
 import Glibc
 import TestSupport
+import TestTiers
 import Testing
 
 /// The Hetzner Cloud provider on the mock's real machines. Part of `make test-long`.
 @Suite(
-    "HetznerClusterTests", .serialized, .harness("hetzner-cluster"),
-    .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+    "HetznerClusterTests", .tier(.long), .serialized, .harness("hetzner-cluster"),
+    .needsMachines)
 struct HetznerClusterTests {
     @Test("a cluster is created, rolled without a failed request, stopped, started and deleted, and its token is nowhere")
     func clusterLifecycleLeavesProjectEmpty() async throws {

@@ -1,10 +1,11 @@
 import Foundation
 import TestSupport
+import TestTiers
 import Testing
 
 /// Tests the machines of Hetzner's mock. If it passed traffic that it should block, other tests would prove nothing. Part of
 /// `make test-long`.
-@Suite("HetznerMockSelfTests", .harness("hetzner-mock"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+@Suite("HetznerMockSelfTests", .tier(.long), .harness("hetzner-mock"), .needsMachines)
 struct HetznerMockSelfTests {
     @Test("user data, the private interface, firewalls, routes and floating IPs follow the API")
     func machinesFollowTheAPI() async throws {

@@ -1,11 +1,12 @@
 import Foundation
 import TestSupport
+import TestTiers
 import Testing
 
 /// Runs the script behind `make test-hetzner` against the mock. Part of `make test-long`.
 @Suite(
-    "HetznerProofTests", .serialized, .harness("hetzner-proof"),
-    .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+    "HetznerProofTests", .tier(.long), .serialized, .harness("hetzner-proof"),
+    .needsMachines)
 struct HetznerProofTests {
     /// The steps that need a kernel of their own, or programs that no package provides.
     private static let impossible = "cgroup-v2,apparmor,metrics,network-policy,volume,load-balancer"

@@ -2,13 +2,14 @@ import ClusterModel
 import Foundation
 import Glibc
 import TestSupport
+import TestTiers
 import Testing
 
 /// Three control plane nodes in three zones and two pools, on real machines. The tests run in source order and share one cluster, which
 /// each gets in a healthy state. In regular runs, the control plane shrinks before the tests of workers, which makes those cheaper.
 @Suite(
     "HighAvailabilityTests", .serialized, .harness("high-availability"),
-    .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+    .needsMachines)
 struct HighAvailabilityTests {
     static let name = "ha"
     static let zones = ["local-a", "local-b", "local-c"]
@@ -71,7 +72,7 @@ struct HighAvailabilityTests {
         }
     }
 
-    @Test("a pod that fills a node gets nothing killed, and a pod over its own limit is the only one killed")
+    @Test("a pod that fills a node gets nothing killed, and a pod over its own limit is the only one killed", .tier(.long))
     func onlyPodOverItsLimitIsKilled() async throws {
         try await withHACluster { cluster in
             let node = try unwrap(
@@ -108,7 +109,7 @@ struct HighAvailabilityTests {
         }
     }
 
-    @Test("the API stays available at its address when the holder's API server or etcd stops")
+    @Test("the API stays available at its address when the holder's API server or etcd stops", .tier(.sampled))
     func apiAddressFailsOver() async throws {
         try await withHACluster { cluster in
             // systemd restarts a service that was killed, but not one that was stopped.
@@ -177,7 +178,7 @@ struct HighAvailabilityTests {
         try check(report.problems.contains { $0.address == "host/\(holder)" }, "validate does not mention \(holder):\(report.text)")
     }
 
-    @Test("two of three control plane nodes keep serving while a zone is disconnected, and the cluster recovers afterwards")
+    @Test("two of three control plane nodes keep serving while a zone is disconnected, and the cluster recovers afterwards", .tier(.long))
     func clusterSurvivesLossOfZone() async throws {
         try await withHACluster { cluster in
             let holder = try await cluster.holder()
@@ -210,7 +211,7 @@ struct HighAvailabilityTests {
         }
     }
 
-    @Test("three control plane nodes shrink to one, keeping the API and its data")
+    @Test("three control plane nodes shrink to one, keeping the API and its data", .tier(.sampled))
     func controlPlaneShrinksFromThreeToOne() async throws {
         try await withHACluster { cluster in
             let left = try await cluster.controlPlane.scale(to: 1)
@@ -250,7 +251,7 @@ struct HighAvailabilityTests {
         }
     }
 
-    @Test("a dead worker's pods run elsewhere")
+    @Test("a dead worker's pods run elsewhere", .tier(.long))
     func deadWorkersPodsAreRescheduled() async throws {
         try await withHACluster { cluster in
             let workload = SpreadPods(cluster: cluster)
@@ -266,7 +267,7 @@ struct HighAvailabilityTests {
         }
     }
 
-    @Test("stop shuts down every machine, and start brings the cluster back with its data")
+    @Test("stop shuts down every machine, and start brings the cluster back with its data", .tier(.long))
     func stopAndStartKeepData() async throws {
         try await withHACluster { cluster in
             _ = try await cluster.kubectl("create", "configmap", "slept")
@@ -283,7 +284,7 @@ struct HighAvailabilityTests {
         }
     }
 
-    @Test("a pool moves to another instance type, two workers at once, and no request fails")
+    @Test("a pool moves to another instance type, two workers at once, and no request fails", .tier(.sampled))
     func noRequestFailsDuringRoll() async throws {
         try await withHACluster { cluster in
             _ = try await cluster.kubectl("delete", "deployment", "spread", "heavy", "--ignore-not-found")

@@ -1,9 +1,10 @@
 import Foundation
 import Glibc
+import TestTiers
 import Testing
 
 /// Three hosts without workers, operated by an ordinary user through their SSH configuration. Part of `make test-long`.
-@Suite("HomeLabTests", .serialized, .harness("home-lab"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+@Suite("HomeLabTests", .tier(.long), .serialized, .harness("home-lab"), .needsMachines)
 struct HomeLabTests {
     @Test("three hosts run the tutorial's application over WireGuard, and are patched and rebooted under load")
     func threeHostsRunAnApplicationAndArePatched() async throws {

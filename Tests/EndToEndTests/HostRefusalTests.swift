@@ -1,13 +1,14 @@
 import Foundation
 import Glibc
 import TestSupport
+import TestTiers
 import Testing
 
 /// Runs the built binary on hosts that can't run a cluster, each simulated with private namespaces. Checks the exit code, the message, and
 /// that nothing is left behind.
 @Suite(
     "HostRefusalTests", .serialized, .harness("refusals"),
-    .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+    .needsMachines)
 struct HostRefusalTests {
     /// Runs `create --yes` in a shell that first runs the script `host` to set up the scenario.
     private func create(

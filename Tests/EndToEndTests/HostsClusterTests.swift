@@ -2,10 +2,11 @@ import ClusterModel
 import Foundation
 import Glibc
 import TestSupport
+import TestTiers
 import Testing
 
 /// The main scenario on existing hosts: behind a jump host, on two networks, with sudo and a firewall.
-@Suite("HostsClusterTests", .serialized, .harness("hosts"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+@Suite("HostsClusterTests", .tier(.sampled), .serialized, .harness("hosts"), .needsMachines)
 struct HostsClusterTests {
     /// The control plane at the create. In regular runs it grows to three hosts later, and `AWSClusterTests` creates three nodes at once.
     private static let controlPlane: [HostsMock.Host] = TestDepth.isLong ? HostsMock.Host.controlPlane : [.cp1]

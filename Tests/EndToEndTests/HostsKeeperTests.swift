@@ -1,10 +1,11 @@
 import Foundation
 import Glibc
 import TestSupport
+import TestTiers
 import Testing
 
 /// Tests `spec.keeper` on hosts, with a bucket and a file server on their router. Part of `make test-long`.
-@Suite("HostsKeeperTests", .serialized, .harness("hosts-keeper"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+@Suite("HostsKeeperTests", .tier(.long), .serialized, .harness("hosts-keeper"), .needsMachines)
 struct HostsKeeperTests {
     private typealias Host = HostsMock.Host
 

@@ -1,8 +1,9 @@
 import Foundation
+import TestTiers
 import Testing
 
 /// Failures that hosts suffer over the years. Too slow for `make test`.
-@Suite("HostsLongTests", .serialized, .harness("hosts-long"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+@Suite("HostsLongTests", .tier(.long), .serialized, .harness("hosts-long"), .needsMachines)
 struct HostsLongTests {
     /// There is no spare, so each machine's host is known.
     private static let workers: [HostsMock.Host] = [.w1, .w2]

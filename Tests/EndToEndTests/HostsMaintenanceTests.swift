@@ -1,9 +1,10 @@
 import ClusterModel
 import Foundation
+import TestTiers
 import Testing
 
 /// Maintenance commands on hosts that have their own firewalls. Too slow for `make test`.
-@Suite("HostsMaintenanceTests", .serialized, .harness("hosts-verbs"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+@Suite("HostsMaintenanceTests", .tier(.long), .serialized, .harness("hosts-verbs"), .needsMachines)
 struct HostsMaintenanceTests {
     @Test("a cluster behind ufw and nftables is upgraded, rolled through a spare, restored, rotated and reconciled")
     func maintenanceCommandsWorkOnHosts() async throws {

@@ -1,9 +1,10 @@
 import Foundation
 import Glibc
+import TestTiers
 import Testing
 
 /// Hosts that pull, download and install through tinyproxy. Part of `make test-long`.
-@Suite("HostsProxyTests", .serialized, .harness("hosts-proxy"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+@Suite("HostsProxyTests", .tier(.long), .serialized, .harness("hosts-proxy"), .needsMachines)
 struct HostsProxyTests {
     // The router runs all servers. Each role has another of its addresses, so that the proxy's log tells them apart.
     private static let proxy = "10.77.1.1"

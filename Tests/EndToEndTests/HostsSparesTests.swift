@@ -1,9 +1,10 @@
 import ClusterModel
 import Foundation
+import TestTiers
 import Testing
 
 /// An autoscaled pool of hosts, with the keeper on the operator's network. Part of `make test-long`.
-@Suite("HostsSparesTests", .serialized, .harness("hosts-spares"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+@Suite("HostsSparesTests", .tier(.long), .serialized, .harness("hosts-spares"), .needsMachines)
 struct HostsSparesTests {
     @Test("a pool grows onto its spare, releases the named host unchanged, and grows onto that host again")
     func hostPoolScalesOntoSpares() async throws {

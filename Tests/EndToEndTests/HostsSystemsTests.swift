@@ -1,9 +1,10 @@
 import ClusterModel
 import Foundation
+import TestTiers
 import Testing
 
 /// Hosts with extra services: `w3` runs firewalld, and `w2` runs the parts of Ubuntu Server that Debian also packages.
-@Suite("HostsSystemsTests", .serialized, .harness("hosts-systems"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+@Suite("HostsSystemsTests", .tier(.long), .serialized, .harness("hosts-systems"), .needsMachines)
 struct HostsSystemsTests {
     private static let workers: [HostsMock.Host] = [.w2, .w3]
 

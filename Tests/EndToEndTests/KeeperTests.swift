@@ -1,10 +1,11 @@
 import Foundation
 import Glibc
 import TestSupport
+import TestTiers
 import Testing
 
 /// Runs `slipway serve` against a real cluster. Part of `make test-long`.
-@Suite("KeeperTests", .serialized, .harness("keeper"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+@Suite("KeeperTests", .tier(.long), .serialized, .harness("keeper"), .needsMachines)
 struct KeeperTests {
     @Test("the keeper starts a killed worker, replaces a deleted one, yields to a command, and exits on SIGTERM")
     func keeperRepairsWorkers() async throws {

@@ -1,8 +1,9 @@
 import Foundation
+import TestTiers
 import Testing
 
 /// Kubernetes 1.20 is still supported. It takes etcd and containerd from the machine's own packages.
-@Suite("LegacyKubernetesTests", .serialized, .harness("legacy"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+@Suite("LegacyKubernetesTests", .tier(.long), .serialized, .harness("legacy"), .needsMachines)
 struct LegacyKubernetesTests {
     private static let name = "legacy"
 

@@ -1,8 +1,9 @@
 import Foundation
+import TestTiers
 import Testing
 
 /// Compares the predictions of `rehearse --lose` with what Kubernetes does when machines are cut off.
-@Suite("LossRehearsalTests", .serialized, .harness("loss-rehearsal"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+@Suite("LossRehearsalTests", .tier(.long), .serialized, .harness("loss-rehearsal"), .needsMachines)
 struct LossRehearsalTests {
     private struct Forecast: Decodable {
         struct Scenario: Decodable {

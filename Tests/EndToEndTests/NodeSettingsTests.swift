@@ -1,8 +1,9 @@
 import Foundation
+import TestTiers
 import Testing
 
 /// Changes flags, kubelet settings and files on real machines. Part of `make test-long`.
-@Suite("NodeSettingsTests", .serialized, .harness("node-settings"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+@Suite("NodeSettingsTests", .tier(.long), .serialized, .harness("node-settings"), .needsMachines)
 struct NodeSettingsTests {
     private static let name = TwoZoneCluster.name
     private static let controlPlane = "\(name)-control-plane-a-1"

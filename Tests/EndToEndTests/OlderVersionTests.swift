@@ -1,11 +1,12 @@
 import Foundation
 import TestSupport
+import TestTiers
 import Testing
 
 /// Manages a cluster that an older version of Slipway created. `make test-long` builds that version.
 @Suite(
-    "OlderVersionTests", .serialized, .harness("older"),
-    .enabled(if: Setup.mayRun && Setup.environment["SLIPWAY_TEST_OLDER_BINARY"] != nil, "$SLIPWAY_TEST_OLDER_BINARY names no program"))
+    "OlderVersionTests", .tier(.long), .serialized, .harness("older"),
+    .needsMachines, .enabled(if: Setup.environment["SLIPWAY_TEST_OLDER_BINARY"] != nil, "$SLIPWAY_TEST_OLDER_BINARY names no program"))
 struct OlderVersionTests {
     private static let name = "older"
 

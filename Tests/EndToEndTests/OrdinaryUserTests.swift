@@ -1,8 +1,9 @@
 import Foundation
+import TestTiers
 import Testing
 
 /// Part of `make test-long`.
-@Suite("OrdinaryUserTests", .serialized, .harness("ordinary-user"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+@Suite("OrdinaryUserTests", .tier(.long), .serialized, .harness("ordinary-user"), .needsMachines)
 struct OrdinaryUserTests {
     @Test("a user without root creates, rolls and deletes a cluster on hosts")
     func clusterOnHostsNeedsNoRoot() async throws {

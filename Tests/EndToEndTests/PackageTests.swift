@@ -1,11 +1,12 @@
 import Foundation
 import TestSupport
+import TestTiers
 import Testing
 
 /// A host with only a fresh Debian and the package, which `make test-long` builds.
 @Suite(
-    "PackageTests", .serialized, .harness("package"),
-    .enabled(if: Setup.mayRun && Setup.environment["SLIPWAY_TEST_PACKAGE"] != nil, "$SLIPWAY_TEST_PACKAGE names no Debian package"))
+    "PackageTests", .tier(.long), .serialized, .harness("package"),
+    .needsMachines, .enabled(if: Setup.environment["SLIPWAY_TEST_PACKAGE"] != nil, "$SLIPWAY_TEST_PACKAGE names no Debian package"))
 struct PackageTests {
     private static let name = "packed"
 

@@ -1,9 +1,10 @@
 import Foundation
 import TestSupport
+import TestTiers
 import Testing
 
 /// Runs the first commands that a new user types.
-@Suite("ReadmeTests", .serialized, .harness("readme"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+@Suite("ReadmeTests", .serialized, .harness("readme"), .needsMachines)
 struct ReadmeTests {
     @Test("the quick start and the commands of the README run when they are pasted as a whole")
     func quickStartCommandsRun() async throws {
@@ -17,6 +18,7 @@ struct ReadmeTests {
                 "nginx:1.29", of: harness.busybox, page: "Welcome to nginx!",
                 entry: #"["/bin/busybox", "httpd", "-f", "-p", "80", "-h", "/www"]"#, into: archive, harness)
             let load = """
+                cd \(harness.folder)
                 (until slipway load image demo \(archive) --yes --lock-timeout 5m; do sleep 1; done) >/dev/null 2>&1 &
                 trap "kill $! 2>/dev/null || :" EXIT
 

@@ -2,11 +2,12 @@ import ClusterModel
 import Foundation
 import Glibc
 import TestSupport
+import TestTiers
 import Testing
 
 /// Recovery from a lost store, lost machines and failed rolls, on real machines. The tests run in source order and share one cluster, so
 /// the rolls also show that a recovered cluster can get new machines.
-@Suite("RecoveryTests", .serialized, .harness("recovery"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+@Suite("RecoveryTests", .tier(.sampled), .serialized, .harness("recovery"), .needsMachines)
 struct RecoveryTests {
     private static let name = TwoZoneCluster.name
 

@@ -1,9 +1,10 @@
 import Bootstrap
 import Foundation
+import TestTiers
 import Testing
 
 /// Breaks everything that Slipway installs on real machines, and follows the advice of `validate`. Part of `make test-long`.
-@Suite("RepairTests", .serialized, .harness("repair"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+@Suite("RepairTests", .tier(.long), .serialized, .harness("repair"), .needsMachines)
 struct RepairTests {
     private static let name = TwoZoneCluster.name
     /// How many items break on one machine at a time.

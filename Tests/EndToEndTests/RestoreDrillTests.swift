@@ -1,10 +1,11 @@
 import Foundation
 import Glibc
 import TestSupport
+import TestTiers
 import Testing
 
 /// `slipway validate backup` with the real etcd and API server. Part of `make test-long`.
-@Suite("RestoreDrillTests", .serialized, .harness("restore-drill"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+@Suite("RestoreDrillTests", .tier(.long), .serialized, .harness("restore-drill"), .needsMachines)
 struct RestoreDrillTests {
     @Test("a drill compares, survives a kill, rejects bad backups, and needs neither the cluster nor root")
     func drill() async throws {

@@ -1,9 +1,10 @@
 import ClusterModel
 import TestSupport
+import TestTiers
 import Testing
 
 /// Scales pools, and kills rolls repeatedly. Part of `make test-long`.
-@Suite("RollingLongTests", .serialized, .harness("rolling-long"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+@Suite("RollingLongTests", .tier(.long), .serialized, .harness("rolling-long"), .needsMachines)
 struct RollingLongTests {
     /// The stages of replacing one machine, in order.
     private static let stages: [(kind: RunEvent.Kind, action: Action.Name)] = [

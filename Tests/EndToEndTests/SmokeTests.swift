@@ -1,8 +1,9 @@
 import Foundation
+import TestTiers
 import Testing
 
 /// The shortest real life of a cluster, for `make check`. The suites of `make test` cover each of its steps in more depth.
-@Suite("SmokeTests", .serialized, .harness("smoke"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+@Suite("SmokeTests", .tier(.long), .serialized, .harness("smoke"), .needsMachines)
 struct SmokeTests {
     @Test("a cluster is created, its worker is resized, and it is deleted without a trace")
     func createRollAndDelete() async throws {

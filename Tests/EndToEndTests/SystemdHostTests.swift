@@ -1,11 +1,12 @@
 import Foundation
 import TestSupport
+import TestTiers
 import Testing
 
 /// A cluster's lifecycle on a host that runs systemd, where each machine is a systemd unit.
 @Suite(
-    "SystemdHostTests", .serialized, .harness("systemd"),
-    .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+    "SystemdHostTests", .tier(.long), .serialized, .harness("systemd"),
+    .needsMachines)
 struct SystemdHostTests {
     private static let name = "ordinary"
 

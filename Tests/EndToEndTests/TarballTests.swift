@@ -1,10 +1,11 @@
 import Foundation
+import TestTiers
 import Testing
 
 /// The tarball on systems that have neither Swift nor libssh2. `make test-long` builds it.
 @Suite(
-    "TarballTests", .serialized, .harness("tarball"),
-    .enabled(if: Setup.mayRun && Setup.environment["SLIPWAY_TEST_TARBALL"] != nil, "$SLIPWAY_TEST_TARBALL names no tarball"))
+    "TarballTests", .tier(.long), .serialized, .harness("tarball"),
+    .needsMachines, .enabled(if: Setup.environment["SLIPWAY_TEST_TARBALL"] != nil, "$SLIPWAY_TEST_TARBALL names no tarball"))
 struct TarballTests {
     @Test("on a bare Debian, a user without root unpacks the tarball and operates a cluster", arguments: ["bookworm", "trixie"])
     func tarballRunsOnBareDebian(_ suite: String) async throws {

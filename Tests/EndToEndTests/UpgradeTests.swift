@@ -2,10 +2,11 @@ import ClusterModel
 import Foundation
 import Glibc
 import TestSupport
+import TestTiers
 import Testing
 
 /// Upgrades a cluster to another Kubernetes release under continuous load.
-@Suite("UpgradeTests", .serialized, .harness("upgrade"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+@Suite("UpgradeTests", .serialized, .harness("upgrade"), .needsMachines)
 struct UpgradeTests {
     private static let name = "up"
 
@@ -21,7 +22,7 @@ struct UpgradeTests {
         }
     }
 
-    @Test("the control plane, a pool and then the rest are upgraded, and no request fails")
+    @Test("the control plane, a pool and then the rest are upgraded, and no request fails", .tier(.long))
     func noRequestFailsDuringUpgrade() async throws {
         try await withHarness { harness in
             // The clients need a pool of their own, which is rolled last.

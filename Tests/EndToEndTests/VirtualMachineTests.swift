@@ -1,10 +1,11 @@
 import Bootstrap
 import ClusterModel
 import Foundation
+import TestTiers
 import Testing
 
 /// Checks what containers can't show, on Debian 13 in QEMU: a node with its own kernel, cgroup v2, AppArmor and cloud-init.
-@Suite("VirtualMachineTests", .serialized, .harness("virtual-machine"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+@Suite("VirtualMachineTests", .tier(.long), .serialized, .harness("virtual-machine"), .needsMachines)
 struct VirtualMachineTests {
     @Test("a worker with its own kernel confines pods, shuts them down gracefully, gets a new kernel, and is released unchanged")
     func workerRunsOnItsOwnKernel() async throws {

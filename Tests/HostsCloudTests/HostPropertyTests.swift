@@ -1,11 +1,12 @@
 import ClusterModel
 import TestSupport
+import TestTiers
 import Testing
 
 @testable import HostsCloud
 
 /// A worker's host writes its own claim file and survey, and may put anything there.
-@Suite struct HostPropertyTests {
+@Suite(.tier(.sampled)) struct HostPropertyTests {
     private static let words = ["x;forged", "$(forged)", "demo-control-plane-a-1", "demo-control-plane-a-9", "demo-nodes-a-9", ""]
 
     private func forgedClaim(_ random: inout SeededGenerator) throws -> String {

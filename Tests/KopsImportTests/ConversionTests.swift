@@ -1,9 +1,10 @@
 import ClusterModel
 import KopsImport
 import TestSupport
+import TestTiers
 import Testing
 
-@Suite struct ConversionTests {
+@Suite(.tier(.sampled)) struct ConversionTests {
     @Test func plainClusterLosesNothing() throws {
         let new = try Sample().imported()
         #expect(new.report.lost.isEmpty)

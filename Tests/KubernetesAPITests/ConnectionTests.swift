@@ -4,6 +4,7 @@ import KubernetesAPI
 import NIOCore
 import NIOPosix
 import TestSupport
+import TestTiers
 import Testing
 
 /// Tests connection and TLS failures.
@@ -19,7 +20,7 @@ import Testing
         #expect(error?.cause.contains(words) == true, "\(error?.cause ?? "no error")", sourceLocation: sourceLocation)
     }
 
-    @Test(arguments: [MockResponse.silence, .stall(#"{"kind":"NodeList","#)])
+    @Test(.tier(.realTime), arguments: [MockResponse.silence, .stall(#"{"kind":"NodeList","#)])
     func slowResponsesTimeOut(answer: MockResponse) async throws {
         try await withMockServer([(Self.nodes, [answer])], limits: .shortTimeouts) { client, _ in
             let began = ContinuousClock.now
@@ -30,7 +31,7 @@ import Testing
     }
 
     /// The connection of a timed-out request must not be reused.
-    @Test func worksAgainAfterATimeout() async throws {
+    @Test(.tier(.realTime)) func worksAgainAfterATimeout() async throws {
         try await withMockServer([(Self.nodes, [.silence, Self.none])], limits: .shortTimeouts) { client, _ in
             await #expect(throws: SlipwayError.self) { try await client.nodes() }
             let nodes = try await client.nodes()
@@ -125,7 +126,7 @@ import Testing
         }
     }
 
-    @Test func stalledHandshakeTimesOut() async throws {
+    @Test(.tier(.realTime)) func stalledHandshakeTimesOut() async throws {
         try await withListener(answering: nil) { port in
             let client = try KubernetesClient(
                 endpoint: try await TestCertificates.shared.endpoint(port: port),

@@ -1,6 +1,7 @@
 import ClusterModel
 import KubernetesAPI
 import TestSupport
+import TestTiers
 import Testing
 
 @Suite struct HealthTests {
@@ -34,7 +35,7 @@ import Testing
         }
     }
 
-    @Test func timeoutIsUnreachable() async throws {
+    @Test(.tier(.realTime)) func timeoutIsUnreachable() async throws {
         try await withMockServer([(Self.readyz, [.silence])], limits: .shortTimeouts) { client, server in
             #expect(
                 await client.health()

@@ -1,12 +1,13 @@
 import Foundation
 import Glibc
 import TestSupport
+import TestTiers
 import Testing
 
 @testable import LocalCloud
 
 /// Tests a host that has never run Slipway. This is a long test, because building the image takes minutes.
-@Suite(.serialized, .exclusiveHost, .timeLimit(.minutes(20))) struct FreshHostTests {
+@Suite(.tier(.long), .serialized, .needsMachines, .exclusiveHost, .timeLimit(.minutes(20))) struct FreshHostTests {
     @Test func firstImageBuildLeavesHostUnchanged() async throws {
         // mount(8) creates this folder on first use. If it isn't empty, something else is using it and rmdir leaves it.
         rmdir("/run/mount")

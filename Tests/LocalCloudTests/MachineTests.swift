@@ -3,12 +3,13 @@ import Foundation
 import Glibc
 import HostFiles
 import TestSupport
+import TestTiers
 import Testing
 
 @testable import LocalCloud
 
 /// Runs real machines on this host, which needs root. The tests are serialized because they compare the host before and after.
-@Suite(.serialized, .exclusiveHost, .timeLimit(.minutes(30))) struct MachineTests {
+@Suite(.serialized, .needsMachines, .exclusiveHost, .timeLimit(.minutes(30))) struct MachineTests {
     @Test func twoMachinesRunAndLeaveNoTrace() async throws {
         let before = try await HostSnapshot.settled()
         _ = try await LocalImage.ensure(cacheRoot: LocalCloud().cacheRoot, progress: { print($0) })

@@ -6,6 +6,7 @@ import SimulatedCloud
 import StateStore
 import Synchronization
 import TestSupport
+import TestTiers
 import Testing
 
 @testable import Operations
@@ -19,7 +20,7 @@ import Testing
     }
 
     /// The same command resumes wherever the run failed, and does nothing once the plan is complete.
-    @Test(arguments: TestDepth.sample([1, 4, 9, 14], oneIn: 2)) func interruptedPlanResumes(stop: Int) async throws {
+    @Test(.tier(.sampled), arguments: TestDepth.sample([1, 4, 9, 14], oneIn: 2)) func interruptedPlanResumes(stop: Int) async throws {
         try await Harness.withCluster { harness in
             let file = try await ApplyPlan(harness.context).plan("demo", spec: Self.larger)
             let count = Mutex(0)

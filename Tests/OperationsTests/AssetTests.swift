@@ -4,6 +4,7 @@ import Foundation
 import SimulatedCloud
 import StateStore
 import TestSupport
+import TestTiers
 import Testing
 
 @testable import Operations
@@ -42,7 +43,7 @@ import Testing
     }
 
     /// `.unreachable` stands for a missing file, `.failed` for a checksum mismatch.
-    @Test(arguments: KubernetesBinary.allCases, [SlipwayError.Code.unreachable, .failed])
+    @Test(.tier(.sampled), arguments: KubernetesBinary.allCases, [SlipwayError.Code.unreachable, .failed])
     func unavailableBinaryBlocksCreate(_ binary: KubernetesBinary, _ code: SlipwayError.Code) async throws {
         try await Harness.with { harness in
             let context = context(harness, missing: binary, code)

@@ -5,12 +5,13 @@ import Planning
 import SimulatedCloud
 import StateStore
 import TestSupport
+import TestTiers
 import Testing
 
 @testable import Operations
 
 /// Clusters over several years. Certificates are renewed in time, by the machines themselves or by the command that `validate` suggests.
-@Suite struct CertificateLifetimeTests {
+@Suite(.tier(.sampled)) struct CertificateLifetimeTests {
     private static let version = KubernetesVersion(major: 1, minor: 36, patch: 3)
     private static let kubeletClient = "/var/lib/kubelet/pki/kubelet-client"
 

@@ -6,12 +6,13 @@ import Planning
 import SimulatedCloud
 import StateStore
 import TestSupport
+import TestTiers
 import Testing
 
 @testable import Operations
 
 /// The operator's clock is two days ahead, and is then corrected.
-@Suite struct ClockTests {
+@Suite(.tier(.sampled)) struct ClockTests {
     private static let lead = 2 * 86_400.0
     private static let version = KubernetesVersion(major: 1, minor: 36, patch: 3)
 

@@ -3,12 +3,13 @@ import Foundation
 import SimulatedCloud
 import StateStore
 import TestSupport
+import TestTiers
 import Testing
 
 @testable import Operations
 
 /// Changing the token issuer of a running three-node control plane.
-@Suite struct IssuerSwitchTests {
+@Suite(.tier(.sampled)) struct IssuerSwitchTests {
     private static let version = KubernetesVersion(major: 1, minor: 36, patch: 3)
     private static let made = CreatedCluster(cluster(nil), versions: [version])
 

@@ -3,12 +3,13 @@ import Planning
 import SimulatedCloud
 import Synchronization
 import TestSupport
+import TestTiers
 import Testing
 
 @testable import Operations
 
 /// Tests `spec.repair`, including repairs of the control plane.
-@Suite struct KeeperPolicyTests {
+@Suite(.tier(.sampled)) struct KeeperPolicyTests {
     private static func spec(_ change: (inout RepairSpec) -> Void = { _ in }) -> Cluster {
         var cluster = Fixtures.cluster(workers: 4)
         cluster.spec.controlPlane.count = 3

@@ -5,12 +5,13 @@ import SimulatedCloud
 import StateStore
 import Synchronization
 import TestSupport
+import TestTiers
 import Testing
 
 @testable import Operations
 
 /// The keeper's loop, run one round at a time on the test clock.
-@Suite struct KeeperTests {
+@Suite(.tier(.sampled)) struct KeeperTests {
     private static let created = CreatedCluster(Fixtures.cluster(workers: 3))
     private static let successor = "demo-nodes-a-4"
 
@@ -460,7 +461,7 @@ import Testing
         }
     }
 
-    @Test(.enabled(if: TestDepth.isLong)) func thirtyDaysOfFaultsEndHealthy() async throws {
+    @Test(.tier(.long)) func thirtyDaysOfFaultsEndHealthy() async throws {
         try await withCluster { harness throws in
             var random = SeededGenerator(seed: 7)
             var keeper = harness.keeper()
@@ -483,7 +484,7 @@ import Testing
     }
 
     /// Process memory is meaningless while other tests run, so this counts the objects that rounds leave alive.
-    @Test(.enabled(if: TestDepth.isLong)) func tenThousandRoundsLeakNothing() async throws {
+    @Test(.tier(.long)) func tenThousandRoundsLeakNothing() async throws {
         try await withCluster { harness throws in
             let counter = InstanceCounter()
             let keeper = harness.keeper { context in

@@ -6,6 +6,7 @@ import SimulatedCloud
 import StateStore
 import Synchronization
 import TestSupport
+import TestTiers
 import Testing
 
 @testable import Operations
@@ -43,7 +44,7 @@ import Testing
 
     /// Every change from the n-th on fails, as if the process were killed just before the change, or just after it with the response lost.
     /// Rerunning the command must produce the same cluster.
-    @Test(arguments: [false, true]) func createResumesAfterFailureAtAnyChange(_ afterwards: Bool) async throws {
+    @Test(.tier(.sampled), arguments: [false, true]) func createResumesAfterFailureAtAnyChange(_ afterwards: Bool) async throws {
         let whole = try await ResumeTests.total.value
         #expect(whole.changes > 25)
         // For speed, each pass tries only some changes, from its own offset. The crash matrix kills a create at many more.

@@ -6,6 +6,7 @@ import SimulatedCloud
 import StateStore
 import Synchronization
 import TestSupport
+import TestTiers
 import Testing
 
 @testable import Operations
@@ -433,7 +434,7 @@ import Testing
     }
 
     /// A roll that is killed before or after any change and then rerun must produce the same cluster and leak nothing.
-    @Test(arguments: [false, true]) func rollResumesAfterFailureAtAnyChange(_ afterwards: Bool) async throws {
+    @Test(.tier(.sampled), arguments: [false, true]) func rollResumesAfterFailureAtAnyChange(_ afterwards: Bool) async throws {
         let total = try await withCluster { harness in
             harness.simulator.changes.clear()
             try await roll(harness)

@@ -6,12 +6,13 @@ import SimulatedCloud
 import StateStore
 import Synchronization
 import TestSupport
+import TestTiers
 import Testing
 
 @testable import Operations
 
 /// Rotating a cluster's certificate authorities and keys.
-@Suite struct RotateTests {
+@Suite(.tier(.sampled)) struct RotateTests {
     private static let version = KubernetesVersion(major: 1, minor: 36, patch: 3)
     private static let made: CreatedCluster = {
         var cluster = Fixtures.cluster(workers: 1)

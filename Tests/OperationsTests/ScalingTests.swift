@@ -5,12 +5,13 @@ import SimulatedCloud
 import StateStore
 import Synchronization
 import TestSupport
+import TestTiers
 import Testing
 
 @testable import Operations
 
 /// The keeper's loop, run one round at a time, with the test acting as cluster-autoscaler.
-@Suite struct ScalingTests {
+@Suite(.tier(.sampled)) struct ScalingTests {
     private static func spec() -> Cluster {
         var cluster = Fixtures.cluster(workers: 1)
         cluster.spec.pools[0].minimum = 1

@@ -4,12 +4,13 @@ import Foundation
 import SimulatedCloud
 import StateStore
 import TestSupport
+import TestTiers
 import Testing
 
 @testable import Operations
 
 /// Random sequences of user actions on same-named clusters across two stores and two accounts.
-@Suite struct TrustTests {
+@Suite(.tier(.sampled)) struct TrustTests {
     enum UserAction: CaseIterable { case create, grow, delete, move, recover, copy, restore, loseState }
 
     /// A snapshot of the machines in each account, as `UID/NAME`, and of the uid in each store.

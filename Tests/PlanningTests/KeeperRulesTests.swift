@@ -1,11 +1,12 @@
 import ClusterModel
 import Foundation
 import TestSupport
+import TestTiers
 import Testing
 
 @testable import Planning
 
-@Suite struct KeeperRulesTests {
+@Suite(.tier(.sampled)) struct KeeperRulesTests {
     @Test func machinesBeingScaledDownCountTowardMassFailure() {
         var scenario = Scenario(workers: 10)
         scenario.observation.maxima["nodes"] = 12

@@ -1,8 +1,9 @@
+import TestTiers
 import Testing
 
 @testable import SSH
 
-@Suite struct ConnectPauseTests {
+@Suite(.tier(.realTime)) struct ConnectPauseTests {
     @Test func retryPauseIsShorterWhileMachineMayBeBooting() {
         #expect(ConnectAttempts.longestPause(after: 6, waited: .seconds(2), mayBoot: true) == 0.5)
         #expect(ConnectAttempts.longestPause(after: 6, waited: .seconds(2), mayBoot: false) == 2.0)

@@ -1,13 +1,14 @@
 import ClusterModel
 import Foundation
 import Glibc
+import TestTiers
 import Testing
 
 @testable import SSH
 
 /// The parent of all suites in this folder. They are serialized because they start servers and count descriptors, which parallel tests
 /// would disturb.
-@Suite(.serialized, .timeLimit(.minutes(10)))
+@Suite(.tier(.realTime), .serialized, .timeLimit(.minutes(10)))
 enum SSHTests {}
 
 /// Polls until `condition` is true. Returns false after `seconds`, whose default is generous enough for a busy machine.

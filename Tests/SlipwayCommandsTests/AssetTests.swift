@@ -104,7 +104,7 @@ import Testing
 
     @Test func failuresHaveTheRightExitCodes() async throws {
         let rows: [(arguments: [String], code: Int32, words: String)] = [
-            (["get", "assets", "--kubernetes-version", "1.20"], 64, "MAJOR.MINOR.PATCH"),
+            (["get", "assets", "--kubernetes-version", "1"], 64, "is not a release"),
             (["get", "assets", "--kubernetes-version", "1.19.1", "--all"], 64, "doesn't support this release"),
             (["get", "assets", "--arch", "mips"], 64, "amd64"),
             (["get", "assets", "--kubernetes-version", "1.34.3", "--component", "runc"], 64, "write NAME=VERSION"),

@@ -3,6 +3,7 @@ import Engine
 import Foundation
 import SimulatedCloud
 import TestSupport
+import TestTiers
 import Testing
 
 @testable import SlipwayCommands
@@ -43,7 +44,7 @@ import Testing
         }
     }
 
-    @Test func timeoutStopsTheCommand() async throws {
+    @Test(.tier(.realTime)) func timeoutStopsTheCommand() async throws {
         try await Shell.withCluster { shell in
             shell.simulator.machine("demo-nodes-a-1") { $0.hangs = true }
             let run = await shell.run("validate", "cluster", "demo", "--wait", "100h", "--timeout", "1s")

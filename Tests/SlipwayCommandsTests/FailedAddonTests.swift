@@ -3,10 +3,11 @@ import ClusterModel
 import Foundation
 import SimulatedCloud
 import TestSupport
+import TestTiers
 import Testing
 
 /// An add-on's pods never become ready during a create, and the user runs the commands in the error.
-@Suite struct FailedAddonTests {
+@Suite(.tier(.sampled)) struct FailedAddonTests {
     struct Case: Sendable {
         var provider: CloudProvider
         var addon: String

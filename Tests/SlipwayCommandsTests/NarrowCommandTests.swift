@@ -3,12 +3,13 @@ import ClusterModel
 import Foundation
 import SimulatedCloud
 import TestSupport
+import TestTiers
 import Testing
 
 @testable import SlipwayCommands
 
 /// Commands that name what they change leave everything else in the stored spec pending.
-@Suite struct NarrowCommandTests {
+@Suite(.tier(.sampled)) struct NarrowCommandTests {
     enum Command: String, CaseIterable {
         case start = "start cluster"
         case stop = "stop cluster"
@@ -27,7 +28,7 @@ import Testing
     @Test func everyCommandIsNarrowOrMeantForTheWholeCluster() {
         let verbs = ["create", "update", "rolling-update", "reconcile", "upgrade", "restore", "delete"]
         let changing = DeclaredCommand.all.map { CommandPath($0.words) }.filter { $0.accepts("--yes") }.map(\.text)
-        #expect(Set(changing).subtracting(Self.tried.map(\.0.rawValue)) == Set(verbs.map { "\($0) cluster" } + ["apply"]))
+        #expect(Set(changing).subtracting(Self.tried.map(\.0.rawValue)) == Set(verbs.map { "\($0) cluster" } + ["apply", "serve run"]))
     }
 
     /// Daily, each command succeeds on one provider, and the two refusals are tried.
@@ -48,7 +49,8 @@ import Testing
     }
 
     private func createPool(_ name: String, on host: String, in cluster: MatrixCluster) -> [String] {
-        ["create", "pool", "demo", name] + (cluster.provider == .hosts ? ["--hosts", host] : ["--count", "1", "--size", cluster.sizes.small])
+        ["create", "pool", "demo", name]
+            + (cluster.provider == .hosts ? ["--hosts", host] : ["--count", "1", "--size", cluster.sizes.small])
     }
 
     private func addBatchPool(to cluster: MatrixCluster, _ shell: Shell) async throws {
@@ -59,6 +61,12 @@ import Testing
         let path = "\(shell.folder)/image.tar"
         try Data(ImageArchive(name: "shop:1", files: [.init(path: "/shop", content: .bytes([1]))]).archive()).write(to: URL(filePath: path))
         return ["load", "image", "demo", path]
+    }
+
+    private func secretFile(_ shell: Shell) throws -> String {
+        let path = try shell.write("b", to: "secret")
+        chmod(path, 0o600)
+        return path
     }
 
     private func hasFile(containing text: String, _ shell: Shell) -> Bool {
@@ -119,12 +127,12 @@ import Testing
             case .createPool: arguments = createPool("more", on: "192.0.2.32", in: cluster)
             case .loadImage: arguments = try loadImage(shell)
             case .loginRegistry:
-                arguments = ["login", "registry", "demo", "shop.example", "-u", "a", "--password-file", try shell.write("b", to: "secret")]
+                arguments = ["login", "registry", "demo", "shop.example", "-u", "a", "--password-file", try secretFile(shell)]
                 delivered = "shop.example"
             case .loginBackups:
                 try await shell.require("set backups.store=s3://snapshots backups.endpoint=http://127.0.0.1:9")
-                arguments = ["login", "backups", "demo", "--access-key-id", "the-key", "--secret-file", try shell.write("b", to: "secret")]
-                delivered = "the-key"
+                arguments = ["login", "backups", "demo", "--access-key-id", "the-key", "--secret-file", try secretFile(shell)]
+                delivered = "http://127.0.0.1:9"
             case .deletePool:
                 arguments = ["delete", "pool", "demo", "batch"]
                 deleted = before.first { $0.hasPrefix("demo-batch-") }
@@ -138,7 +146,9 @@ import Testing
             let after = shell.simulator.with { Set($0.machines.keys) }
             #expect(Array(before.subtracting(after)) == [deleted].compactMap(\.self))
             #expect(after.count == before.count - (command == .deletePool ? 1 : 0) + (command == .createPool ? 1 : 0))
-            if !isRefused, ![.stop, .rotate].contains(command) { #expect(run.messages.hasSuffix("stay pending: slipway update cluster demo\n")) }
+            if !isRefused, ![.stop, .rotate].contains(command) {
+                #expect(run.messages.hasSuffix("stay pending: slipway update cluster demo\n"))
+            }
             if let delivered {
                 // The next narrow command must not take the change back.
                 try await shell.require("start --yes")

@@ -2,6 +2,7 @@ import ClusterModel
 import Foundation
 import SimulatedCloud
 import TestSupport
+import TestTiers
 import Testing
 
 @testable import SlipwayCommands
@@ -88,7 +89,7 @@ import Testing
         #expect(MachineNames(cluster: "demo").list(machines) == "numbers 1-13, 20, 22-23")
     }
 
-    @Test func twoHundredWorkersFitAScreen() async throws {
+    @Test(.tier(.sampled)) func twoHundredWorkersFitAScreen() async throws {
         try await Shell.with { shell in
             let create = [
                 "create", "cluster", "demo", "--cloud", "local", "--zones", "local-a,local-b,local-c", "--control-plane-count", "3",

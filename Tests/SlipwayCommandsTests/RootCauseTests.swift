@@ -3,12 +3,13 @@ import Foundation
 import Planning
 import SimulatedCloud
 import TestSupport
+import TestTiers
 import Testing
 
 @testable import SlipwayCommands
 
 /// Kills one thing on each kind of cluster, expects exactly one root problem, and follows its remedy.
-@Suite struct RootCauseTests {
+@Suite(.tier(.sampled)) struct RootCauseTests {
     enum Death: Sendable, Equatable {
         case gone, stopped, hung, withoutSSH, network
         case service(NodeService)

@@ -1,6 +1,7 @@
 import ClusterModel
 import Foundation
 import TestSupport
+import TestTiers
 import Testing
 import Yams
 
@@ -8,7 +9,7 @@ import Yams
 
 /// Decodes many mutated specs. Each must give a cluster or an error, without crashing or hanging, and none that the JSON schema rejects may
 /// be accepted. Each failure names its seed.
-@Suite struct SpecFuzzTests {
+@Suite(.tier(.sampled)) struct SpecFuzzTests {
     private static let inputs = TestDepth.isLong ? 3000 : 1000
 
     private static let small = """

@@ -2,12 +2,13 @@ import Addons
 import ClusterModel
 import Foundation
 import TestSupport
+import TestTiers
 import Testing
 
 @testable import SpecFormat
 
 /// Checks properties over many random specs and texts. Each failure names its seed.
-@Suite struct SpecPropertyTests {
+@Suite(.tier(.sampled)) struct SpecPropertyTests {
     @Test func specsRoundTripThroughYAML() throws {
         for seed in UInt64(0)..<(TestDepth.isLong ? 300 : 100) {
             var generator = SeededGenerator(seed: seed)

@@ -2,11 +2,12 @@ import AWSAPI
 import ClusterModel
 import Foundation
 import TestSupport
+import TestTiers
 import Testing
 
 @testable import StateStore
 
-@Suite struct S3SessionTests {
+@Suite(.tier(.sampled)) struct S3SessionTests {
     @Test(arguments: S3Fixture.Kind.available)
     func everyChangeIsDurable(_ kind: S3Fixture.Kind) async throws {
         try await S3Fixture.with(kind) { fixture in

@@ -2,13 +2,14 @@ import ClusterModel
 import Foundation
 import SpecFormat
 import TestSupport
+import TestTiers
 import Testing
 
 @testable import StateStore
 
 /// Fuzzes state documents, journals and secrets. Loading must never crash or hang, or accept input that the schema rejects.
 /// Every fifth input gets a valid checksum, because the checksum would otherwise reject them all. Each failure reports its seed.
-@Suite struct StateFuzzTests {
+@Suite(.tier(.matrix)) struct StateFuzzTests {
     private static let inputs = TestDepth.isLong ? 100_000 : 20_000
     private static let documents = inputs / 2, journals = inputs * 9 / 20, secrets = inputs / 20
 

@@ -1,13 +1,14 @@
 import ClusterModel
 import Foundation
 import TestSupport
+import TestTiers
 import Testing
 
 @testable import StateStore
 
 /// Corrupts a real store's files, with many kinds of record. Loading must either return an earlier state, or fail with an error that names
 /// the damage and the last good backup.
-@Suite struct TornWriteTests {
+@Suite(.tier(.sampled)) struct TornWriteTests {
     private struct ExpectedState: Equatable {
         var state: ClusterState
         var unfinished: [String]

@@ -5,6 +5,7 @@
 # shellcheck disable=SC2034,SC2154 # variables are shared with lib.sh, runner.sh and the scripts that source this
 
 mirror= # of Kubernetes
+commit=$(git --git-dir="$root/.git" rev-parse --verify --quiet HEAD 2>/dev/null) || true
 
 # The installs run in the background, so that they can overlap with the build.
 start_installs() {
@@ -20,6 +21,14 @@ start_assets() { start_job assets "$artifacts/assets.log" "$root/scripts/prepare
 find_program() {
   SLIPWAY_TEST_BINARY=$(realpath "$root/.build/debug")/slipway
   export SLIPWAY_TEST_BINARY
+}
+
+# Exits unless the program is that of this clone's commit. Otherwise every result would be about another one.
+expect_own_program() {
+  local found
+  found=$("$SLIPWAY_TEST_BINARY" version -o json 2>/dev/null | grep -oE '[0-9a-f]{40}') || true
+  [[ -z $commit || $found == "$commit" ]] ||
+    die "$SLIPWAY_TEST_BINARY was built from ${found:-an unknown commit}, not from $commit; run make clean, and try again"
 }
 
 # needs_installs MODULE: whether its tests mention a program that start_installs provides.
@@ -46,6 +55,7 @@ tell_tests() {
 # Prepares the mirror and locks the host for tests with machines. Fails without root, and exits if the mirror can't be prepared.
 prepare_machines() {
   ((EUID == 0)) || return 1
+  "$root/scripts/prepare/host" test || exit 1
   start_assets
   tell_tests || exit 1
   lock_host || exit 1

@@ -49,7 +49,7 @@ slowest_tests() {
 }
 
 # start_tests NAME MINUTES ARGUMENT...: starts tests that are built already, as nice to others as $niceness says; they are
-# ended after MINUTES.
+# ended once they have printed nothing for MINUTES.
 start_tests() {
   local name=$1 minutes=$2
   shift 2
@@ -58,16 +58,16 @@ start_tests() {
   # Into a file, not a pipe: whatever outlives the tests cannot make this wait.
   # The tests' own program: `swift test` plans the build for twenty seconds before it starts it.
   # Threads choose their own niceness. The kernel divides the processors between sessions first, by the niceness of each.
-  # shellcheck disable=SC2016 # a script for another shell
+  # shellcheck disable=SC2016,SC2094 # a script for another shell; only the size of the log is read
   setsid sh -c 'echo "$0" 2>/dev/null >/proc/self/autogroup; exec "$@"' "${niceness:-0}" \
-    nice -n "${niceness:-0}" timeout --kill-after=30 "${minutes}m" \
+    nice -n "${niceness:-0}" "$root/scripts/testing/end-if-silent" $((minutes * 60)) "$artifacts/$name.log" \
     bash -c 'TIMEFORMAT="processor seconds: %0U + %0S"; time "$0" "$@"' "$root/.build/debug/slipwayPackageTests.xctest" \
     --testing-library swift-testing --xunit-output "$artifacts/$name.xml" "${left_out[@]}" "$@" >"$artifacts/$name.log" 2>&1 </dev/null &
   job_pid["$name"]=$!
 }
 
 # finish_tests NAME FILTER: waits for tests that were started; what passes FILTER (a pattern) of their output is shown as it
-# comes. Fails when a test does, when they took too long, or when none ran and $may_be_empty isn't set.
+# comes. Fails when a test does, when they hung, or when none ran and $may_be_empty isn't set.
 finish_tests() {
   local name=$1 filter=$2 log=$artifacts/$1.log report=$artifacts/$1.xml
   local pid=${job_pid[$1]} status=0 all bad left line
@@ -79,7 +79,7 @@ finish_tests() {
   # Swift Testing's status when no test matches.
   [[ $status != 69 || -z ${may_be_empty:-} ]] || return 0
   # As timeout(1) has it.
-  ((status != 124)) || say "$name: it hung or was far too slow, and was ended"
+  ((status != 124)) || say "$name: it hung, and was ended"
   if [[ -s $report ]]; then
     read -r all bad left < <(count_report "$report")
   else

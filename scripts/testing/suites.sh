@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 #
-# Lists which tests run daily, which only in `make test-long`, and which need processors of their own.
+# Turns the tests' tiers into filters, and orders the daily suites with machines. Source it after lib.sh.
 
-# shellcheck disable=SC2034 # the scripts that source this use the lists
+# shellcheck disable=SC2034,SC2154 # variables are shared with lib.sh and with the scripts that source this
 
 # Suites on machines, each a process. The longest come first, so that the last ones end together.
 readonly stories=(EndToEndTests HighAvailabilityTests RecoveryTests AWSClusterTests HostsClusterTests HealthCheckTests UpgradeTests others
@@ -14,22 +14,21 @@ readonly lanes=2
 readonly daily_benchmarks=(planning rolls growth validate loss calls state aws hetzner help hosts)
 readonly long_benchmarks=(create add kubeadm)
 
-# What is left to --long.
-readonly long_suites=(RollingLongTests RepairTests LegacyKubernetesTests KeeperTests AutoscalerTests OlderVersionTests OrdinaryUserTests HomeLabTests
-  SystemdHostTests PackageTests TarballTests CopiedClusterTests AWSMockSelfTests AWSPrivateTests AWSLongTests AWSKeeperTests AWSProofTests
-  AWSAddonTests HostsLongTests HostsMaintenanceTests HostsKeeperTests HostsSystemsTests HostsSparesTests FrozenWorkerTests
-  HostsProxyTests NodeSettingsTests ApplicationGuardTests AddonRepairTests ChartTests VirtualMachineTests SmokeTests LossRehearsalTests
-  RestoreDrillTests HetznerMockSelfTests HetznerClusterTests HetznerProofTests)
-readonly long_tests='onlyPodOverItsLimitIsKilled|stopAndStartKeepData|deadWorkersPodsAreRescheduled|clusterSurvivesLossOfZone|noRequestFailsDuringUpgrade|validateReportsStoppedEtcd|nodeThatStartsNoPodIsToldFromABrokenPod|clusterSurvivesHostReboot|deepCheckLeavesNothingBehind'
-long_stories="EndToEndTests[.]($(IFS='|' && echo "${long_suites[*]}"))/|$long_tests"
 # The variables that name the images of real programs, which no package provides.
 declare -rA archives=([AutoscalerTests]=SLIPWAY_TEST_AUTOSCALER [AWSAddonTests]='SLIPWAY_TEST_POD_IDENTITY SLIPWAY_TEST_LB_CONTROLLER')
-readonly long_units='thirtyDaysOfFaultsEndHealthy|tenThousandRoundsLeakNothing|ReportBrowserTests'
-# Stories and unit tests that try more with --long.
-readonly longer_suites=(AWSClusterTests HostsClusterTests HealthCheckTests RecoveryTests)
-readonly longer_tests='apiAddressFailsOver|controlPlaneShrinksFromThreeToOne|noRequestFailsDuringRoll|concurrentlyCreatedClustersAreIsolated'
-readonly longer_units='RotateTests|IssuerSwitchTests|OperationsTests[.]KeeperTests|ScalingTests|KeeperRulesTests|ReportBrowserTests|twoHundredWorkersFitAScreen|RootCauseTests|FailedAddonTests|NarrowCommandTests|WorkerPropertyTests|HostPropertyTests|TornWriteTests|S3SessionTests|CertificateLifetimeTests|OperationsTests[.]ClockTests|KeeperPolicyTests|unavailableBinaryBlocksCreate|interruptedPlanResumes|rollResumesAfterFailureAtAnyChange|createResumesAfterFailureAtAnyChange|OperationsTests[.]TrustTests|RollScheduleTests|NodeDigestsTests|SpecPropertyTests|SpecFuzzTests|ConversionTests'
-# Tests in which the code has a limit of true seconds. They do not run among the unit tests, which get only what others leave of the processors.
-readonly timed_tests='SSHTests|AWSServerTests|SharedStoreTests|MisbehavingServerTests|SignOnRenewalTests|timeoutStopsTheCommand|slowResponsesTimeOut|worksAgainAfterATimeout|stalledHandshakeTimesOut|HealthTests/timeoutIsUnreachable|tooSlowDownloadIsRetried|persistentlySlowServerIsAbandoned|stalledDownloadIsRetried'
+
+tiers() { "$root/scripts/testing/tiers" "$@"; }
+# Joins filters into one. A shared anchor lets the runner reject most names at their first character.
+any_of() { printf '^(%s)' "$(cut -c 2- | paste -sd '|')"; }
+
+readonly machine_modules='EndToEndTests|LocalCloudTests'
+long_tests=$(tiers long | any_of)
+timed_tests=$(tiers realTime | any_of)
+matrix_tests=$(tiers matrix | any_of)
 # Tests that run in other parts of `make test` than the unit tests, or not daily.
-readonly not_units="EndToEndTests|LocalCloudTests|CrashMatrixTests|StateFuzzTests|SafetyMatrixTests|TerraformTests|$long_units"
+not_units=$({ echo "^($machine_modules|CrashMatrixTests)[.]" && tiers long matrix | grep -vE "$machine_modules"; } | any_of)
+
+# The parts of `make test-long`. Each suite with machines is one, and the single tests of all other such suites are another.
+mapfile -t long_suites < <(tiers long sampled | sed -nE "s/^.($machine_modules)...(\w+)\/$/\2/p")
+long_single_tests=$(tiers long sampled | grep -E "($machine_modules).*[^/]$" | any_of)
+long_units=$(tiers long sampled | grep -vE "$machine_modules" | any_of)

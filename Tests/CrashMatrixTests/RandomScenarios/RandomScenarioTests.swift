@@ -3,11 +3,12 @@ import Foundation
 import PKI
 import SimulatedCloud
 import TestSupport
+import TestTiers
 import Testing
 
 /// Runs random sequences of commands and failures. Afterwards an update, with the remedies that its errors suggest, must recover the
 /// cluster and the objects that users wrote to it.
-@Suite(.serialized) struct RandomScenarioTests {
+@Suite(.tier(.matrix), .serialized) struct RandomScenarioTests {
     private static let acts = 8
     /// Rare scenarios that the long run found. The daily run repeats them.
     private static let rareSeeds = [

@@ -32,7 +32,6 @@ final class AWSMock: Sendable {
         }
         return nil
     }()
-    static var mayRun: Bool { missing == nil || Setup.isCI }
 
     /// The script that tests the mock itself.
     static var selftest: String { "\(sources)/selftest.py" }

@@ -6,10 +6,6 @@ import Glibc
 enum Setup {
     static let environment = ProcessInfo.processInfo.environment
 
-    static var isCI: Bool { environment["CI"] == "true" }
-    /// With CI=true nothing is skipped: a missing prerequisite fails the tests instead.
-    static var mayRun: Bool { missing == nil || isCI }
-
     /// Why the tests cannot run here, or nil if they can.
     static let missing: String? = {
         guard geteuid() == 0 else { return "local machines need root" }

@@ -2,13 +2,14 @@ import ClusterModel
 import Engine
 import Foundation
 import TestSupport
+import TestTiers
 import Testing
 
 @testable import Planning
 
 /// Replays a roll in random legal orders, with nodes that fail at random. The surge and availability budgets must always hold, and all
 /// machines must end up replaced.
-@Suite struct RollScheduleTests {
+@Suite(.tier(.sampled)) struct RollScheduleTests {
     private struct Replay {
         var model: ModelCluster
         let pool: PoolSpec

@@ -5,12 +5,13 @@ import Rehearsal
 import SimulatedCloud
 import StateStore
 import TestSupport
+import TestTiers
 import Testing
 
 @testable import SlipwayCommands
 
 /// Opens `report.html` in Chromium, which only `make test-long` installs.
-@Suite(.enabled(if: TestDepth.isLong), .serialized) struct ReportBrowserTests {
+@Suite(.tier(.long), .serialized) struct ReportBrowserTests {
     private static let spec = """
         apiVersion: slipway.dev/v1alpha1
         kind: Cluster

@@ -2,12 +2,13 @@ import ClusterModel
 import Foundation
 import SimulatedCloud
 import TestSupport
+import TestTiers
 import Testing
 
 /// Runs the commands that end pods against each shape of application.
 ///
 /// `SLIPWAY_TEST_CASE=spread/rollAll` selects cases by prefix; commas separate several.
-@Suite struct ApplicationSafetyMatrixTests {
+@Suite(.tier(.matrix)) struct ApplicationSafetyMatrixTests {
     private static let all: [ApplicationCase] = WorkloadShape.allCases.flatMap { shape in
         ApplicationCase.Command.allCases.flatMap { command in
             [CloudProvider.aws, .local, .hosts].filter(command.applies).map {

@@ -2,6 +2,7 @@ import ArgumentParser
 import ClusterModel
 import Foundation
 import TestSupport
+import TestTiers
 import Testing
 
 @testable import SlipwayCommands
@@ -10,7 +11,7 @@ import Testing
 ///
 /// `SLIPWAY_TEST_CASE=update/workerHung/more/aws-3` runs a single case; commas separate several. `SLIPWAY_TEST_SEED` chooses another
 /// long sample.
-@Suite struct SafetyMatrixTests {
+@Suite(.tier(.matrix)) struct SafetyMatrixTests {
     private static let all: [MatrixCase] = cases(on: MatrixCluster.all)
     private static let onHetzner: [MatrixCase] = cases(on: MatrixCluster.onHetzner)
 

@@ -2,12 +2,13 @@ import Bootstrap
 import ClusterModel
 import Foundation
 import TestSupport
+import TestTiers
 import Testing
 
 /// Runs every command on every provider while one worker gives arbitrary responses, and compares it with a run in which it is honest.
 ///
 /// `SLIPWAY_TEST_CASE=rotate/aws SLIPWAY_TEST_SEED=7` repeats a failure.
-@Suite struct WorkerPropertyTests {
+@Suite(.tier(.sampled)) struct WorkerPropertyTests {
     private struct Case: Sendable {
         var command: ForgedRun.Command
         var provider: CloudProvider

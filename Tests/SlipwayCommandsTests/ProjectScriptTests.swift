@@ -1,0 +1,106 @@
+import Foundation
+import TestTiers
+import Testing
+
+/// Runs the scripts behind `make` on what looks like another computer: `fake NAME SCRIPT` puts a program first on PATH.
+@Suite struct ProjectScriptTests {
+    private func run(_ script: String) async throws -> Program.Run {
+        let preamble = #"""
+            mkdir bin; PATH=$PWD/bin:$PATH
+            fake() { printf '#!/bin/sh\n%s\n' "$2" >"bin/$1"; chmod +x "bin/$1"; }
+
+            """#
+        return try await Program.with { try await $0.run(preamble + script, environment: ["ROOT": Manual.root.path]) }
+    }
+
+    @Test(arguments: ["demo", "test", "install"]) func makeExplainsItselfOnMacOS(_ target: String) async throws {
+        let run = try await run(#"fake uname 'echo Darwin'; make --dry-run -C "$ROOT" \#(target)"#)
+        #expect(run.code == 2 && run.messages.contains("make container"), "\(run)")
+    }
+
+    @Test func hostCheckNamesAnotherArchitecture() async throws {
+        let run = try await run(#"fake uname 'echo aarch64'; "$ROOT/scripts/prepare/host" demo"#)
+        #expect(run.code == 1 && run.messages.contains("its processor is aarch64"), "\(run)")
+    }
+
+    @Test(.enabled(if: geteuid() == 0, "mounting needs root"), arguments: [true, false])
+    func hostCheckLoadsTheBridgeModule(exists: Bool) async throws {
+        let run = try await run(
+            #"""
+            fake df 'echo 99'
+            fake modprobe '\#(exists ? "mkdir /proc/sys/net/bridge" : "false")'
+            unshare --mount sh -c 'mount -t tmpfs none /proc/sys/net && "$ROOT/scripts/prepare/host" demo && ls /proc/sys/net'
+            """#)
+        let isReported = exists ? run.output.hasSuffix("\nbridge\n") : run.messages.contains("br_netfilter can't be loaded")
+        #expect(run.code == (exists ? 0 : 1) && isReported, "\(run)")
+    }
+
+    @Test(.enabled(if: geteuid() == 0, "installing needs root")) func setupDisablesUbuntusSSHSocket() async throws {
+        let run = try await run(
+            #"""
+            mkdir enabled; touch enabled/ssh.socket
+            fake swift 'echo Swift version 6.3.1'; fake apt-get true; fake dpkg-query 'echo installed git'
+            fake systemctl 'if [ $1 = is-enabled ]; then [ -e enabled/$2 ] && echo enabled; else rm enabled/$3; fi'
+            unshare --mount sh -c 'mount -t tmpfs none /usr/sbin && "$ROOT/scripts/setup" test' && rmdir enabled
+            """#)
+        #expect(run.code == 0, "\(run)")
+    }
+
+    /// A copy of the build script, whose `swift` prints its compilers, and warns about a file only if it has changed.
+    private static let build = #"""
+        cp -r "$ROOT/scripts" "$ROOT/.swift-version" .
+        mkdir -p Sources toolchain/bin; touch -d yesterday Sources/A.swift; cp /bin/true toolchain/bin/clang
+        export SLIPWAY_CACHE=$PWD/cache
+        fake swiftc 'echo "\"runtimeResourcePath\": \"$HOME/toolchain/lib/swift\""'
+        fake swift '[ $1 = build ] || exec echo "Swift version $(cat version)"
+            echo "wrapper=${SWIFT_EXEC:+yes} $(command -v clang) $*"
+            [ built -nt Sources/A.swift ] || echo "$HOME/Sources/A.swift:1:1: warning: unused"
+            touch -d "1 hour ago" built'
+
+        """#
+
+    @Test(arguments: [true, false]) func onlyTheTestedSwiftGetsTheWrapper(isTested: Bool) async throws {
+        let version = isTested ? "cp .swift-version version" : "echo 99.1 >version"
+        let run = try await run(Self.build + "\(version); scripts/build >&2 && cat artifacts/build.log")
+        #expect(run.output.hasPrefix(isTested ? "wrapper=yes " : "wrapper= "), "\(run)")
+        #expect(run.output.contains("/toolchain/bin/clang build --build-system native"))
+    }
+
+    @Test func warningFailsOnlyAStrictBuildEvenIfItIsOld() async throws {
+        let run = try await run(Self.build + "cp .swift-version version; for o in '' '' --strict; do scripts/build $o >&2; echo $?; done")
+        #expect(run.output == "0\n0\n1\n", "\(run)")
+    }
+
+    @Test func harnessRefusesTheProgramOfAnotherCommit() async throws {
+        let run = try await run(
+            #"""
+            fake git 'echo \#(String(repeating: "a", count: 40))'
+            . "$ROOT/scripts/lib.sh"; . "$ROOT/scripts/testing/environment.sh"
+            SLIPWAY_TEST_BINARY=$SLIPWAY expect_own_program
+            """#)
+        #expect(run.code == 1 && run.messages.contains("not from aaaa"), "\(run)")
+    }
+
+    @Test(.tier(.realTime)) func onlySilenceEndsTests() async throws {
+        let run = try await run(
+            #"""
+            "$ROOT/scripts/testing/end-if-silent" 4 log sh -c 'for i in $(seq 30); do echo; sleep 0.2; done; exit 3' >log; echo $?
+            "$ROOT/scripts/testing/end-if-silent" 1 log sleep 600 >log; echo $?
+            """#)
+        #expect(run.output == "3\n124\n", "\(run)")
+    }
+
+    @Test func containerKeepsTheUsersFilesAndHidesTheirSecrets() async throws {
+        let run = try await run(
+            #"""
+            fake docker 'printf "%s\n" "$@" | sed "s|$HOME|~|g"'
+            mkdir .aws work; touch agent; cd work; unset KUBECONFIG SLIPWAY_KEY_FILE
+            HCLOUD_TOKEN=planted SSH_AUTH_SOCK=~/agent "$ROOT/packaging/slipway-container" state move demo --to '../my store'
+            """#)
+        let words = run.output.components(separatedBy: "\n")
+        for path in ["work", "state", "my store", ".kube", ".config/slipway", ".aws", ".ssh", "agent"] {
+            #expect(words.contains("~/\(path):~/\(path)"), "\(run)")
+        }
+        #expect(words.contains("HCLOUD_TOKEN") && !run.output.contains("planted") && run.output.hasSuffix("--to\n../my store\n"))
+    }
+}
