@@ -48,4 +48,15 @@ import Testing
             }
         }
     }
+
+    @Test func fileThatOnlyUndoesAStoredEditIsAChange() async throws {
+        try await Shell.withCluster { shell in
+            let file = try shell.write(await shell.run("get", "spec", "demo").output, to: "cluster.yaml")
+            try await shell.require("set deletionProtection=true")
+            #expect(await shell.run("apply", "-f", file, "--detailed-exit-code").code == 2)
+            #expect(await shell.run("apply", "-f", file, "--yes").messages.hasSuffix("stored its spec\n"))
+            let settled = await shell.run("apply", "-f", file, "--detailed-exit-code", "-o", "json")
+            #expect(settled.code == 0 && settled.output.contains(#""steps""#), "\(settled)")
+        }
+    }
 }

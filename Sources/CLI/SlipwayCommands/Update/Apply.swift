@@ -10,7 +10,8 @@ struct Apply: AsyncParsableCommand {
         usage: "slipway apply -f <file> [--yes] [options]\nslipway apply <plan> [--yes] [options]",
         discussion: """
             With -f, Slipway creates the spec's cluster, or brings it to the spec: it repairs and updates the cluster, and replaces or \
-            upgrades the machines that differ. Without --yes it only shows the plan. Run the same command again to resume.
+            upgrades the machines that differ. Without --yes it shows the plan, and stores a new cluster's spec as planned. \
+            Run the same command again to resume.
 
               slipway apply -f cluster.yaml
               slipway apply -f cluster.yaml --yes

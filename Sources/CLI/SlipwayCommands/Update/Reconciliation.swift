@@ -2,6 +2,7 @@ import ArgumentParser
 import ClusterModel
 import Operations
 import Planning
+import StateStore
 
 /// The work of `reconcile` and `apply -f`.
 struct Reconciliation {
@@ -26,11 +27,18 @@ struct Reconciliation {
             {
                 return try preview.finish(result)
             }
-            await StoredSpec.printChanges(of: name, by: spec, context: context, console: console)
+            let changesSpec = await StoredSpec.printChanges(of: name, by: spec, context: context, console: console)
             let results = try await ReconcileCluster(context)(
                 name, spec: spec, opensToWorld: opensToWorld, options: options, yes: run.yes, preview: preview.show)
             try preview.finish(phases: results)
-            if results.isEmpty { console.say("no changes: cluster \(name) matches its spec") }
+            guard results.isEmpty else { return }
+            // A program that reads the output expects a document.
+            if run.output != .table, let state = try await context.store.readState(name) {
+                preview.show(Plan(intent: .update, cluster: state.identity, steps: []))
+            }
+            guard changesSpec else { return console.say("no changes: cluster \(name) matches its spec") }
+            console.say("the machines match the file; " + (run.yes ? "stored its spec" : "--yes only stores its spec"))
+            if run.detailedExitCode { throw SilentExit.no }
         }
     }
 

@@ -9,18 +9,23 @@ import Synchronization
 enum StoredSpec {
     /// Prints how a file differs from the stored spec, or without a file, the scripts and files whose stored changes are pending. A plan's
     /// steps show only the effects on machines and in the cluster.
-    static func printChanges(of name: String? = nil, by file: Cluster?, context: OperationContext, console: Console) async {
+    /// - Returns: whether the file differs from the stored spec.
+    @discardableResult
+    static func printChanges(of name: String? = nil, by file: Cluster?, context: OperationContext, console: Console) async -> Bool {
         // With --recover, there is no state to compare with yet.
-        guard context.recovery == nil, let name = file?.name ?? name, let state = try? await context.store.readState(name) else { return }
+        guard context.recovery == nil, let name = file?.name ?? name, let state = try? await context.store.readState(name) else {
+            return false
+        }
         let resolved = file?.resolved(as: state.desired).keepingHostKeys(of: state) ?? state.desired
         // The command itself reports a secret file without content.
-        guard let wanted = try? await context.versioningSecretFiles(in: resolved) else { return }
+        guard let wanted = try? await context.versioningSecretFiles(in: resolved) else { return false }
         let pending = try? await Inspect(context).changes(to: wanted, of: state)
         CommandEnvironment.current.pendingChanges.all = pending
         let own = (try? SpecChange.all(from: state.desired, to: wanted)) ?? []
         let fields = Set(own.map(\.field))
         print(pending?.filter { $0.lines != nil && !fields.contains($0.field) } ?? [], under: "stored, but not applied yet:", console)
         print(own, under: "the file changes the spec:", console)
+        return !own.isEmpty
     }
 
     /// Stores the spec, and prints its changes and the command that applies them.
