@@ -236,4 +236,16 @@ import Testing
             #expect(roll.code == 0 && !roll.messages.contains("still differ"), "\(roll)")
         }
     }
+
+    @Test func loadImageDoesNotJoinAMachineToEtcd() async throws {
+        try await MatrixCluster(provider: .local, controlPlaneCount: 1).withCopy { shell in
+            try await shell.require("set controlPlane.count=3")
+            await shell.runFailing(at: ": deliver", "update", "cluster", "demo", "--yes")
+            shell.simulator.changes.clear()
+            let run = await shell.run(try loadImage(shell) + ["--yes"])
+            #expect(run.code == 77 && run.messages.contains("slipway reconcile") && shell.simulator.changes.all.isEmpty, "\(run)")
+            try await shell.require("reconcile --yes")
+            try await require(shell, try loadImage(shell) + ["--yes"])
+        }
+    }
 }

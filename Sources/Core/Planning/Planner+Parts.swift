@@ -40,10 +40,16 @@ extension Planner {
 
     /// Plans an update that creates and deletes machines only in these pools, even if an earlier command left others unfinished.
     /// A cluster without etcd is built in full, because etcd would form permanently from the machines that happen to exist.
+    /// - Throws: `.refused` if the members of etcd would change, or any error from `converge`.
     public static func amend(_ facts: PlanningInput, pools: Set<String>) throws -> Plan {
         var input = facts
         if input.state.etcd.isInitialised { input.onlyPools = pools }
-        return try converge(input, intent: .update)
+        let plan = try converge(input, intent: .update)
+        guard let step = plan.steps.first(where: { [.joinEtcd, .leaveEtcd].contains($0.action.name) }) else { return plan }
+        throw SlipwayError(
+            .refused, at: Address(.machine, step.machineName), doing: "planning the change",
+            cause: "an unfinished change of the control plane has to come first",
+            hint: "review and finish that change: slipway reconcile cluster \(input.state.name)")
     }
 
     /// Keeps the steps of these machines and actions, and the steps that they wait for.
