@@ -21,7 +21,8 @@ import Testing
         try await AssetTests.with { shell, server in
             let run = await shell.run("doctor", "-f", "-", "-o", "json", input: Self.spec)
             #expect(run.code == 0, "\(run)")
-            #expect(try statuses(run) == ["state": "ok", "cloud": "ok", "assets": "ok", "kubectl": "warning", "ssh": "warning"])
+            #expect(
+                try statuses(run) == ["state": "ok", "key": "ok", "cloud": "ok", "assets": "ok", "kubectl": "warning", "ssh": "warning"])
             let written = try FileManager.default.contentsOfDirectory(atPath: shell.folder)
             #expect(written == [] && shell.simulator.changes.all.isEmpty)
             let paths = server.requests.map(\.path).filter { $0.contains("kubelet") }
@@ -45,5 +46,27 @@ import Testing
             try await $0.run("HCLOUD_ENDPOINT=http://127.0.0.1:9 slipway doctor --cloud hetzner --assets absent")
         }
         #expect(run.code == 2 && run.output.contains("HCLOUD_TOKEN") && run.output.contains(/cloud +FAILED/), "\(run)")
+    }
+
+    @Test(arguments: [("--state", "state"), ("--key-file", "key"), ("--passphrase-file", "key")])
+    func unusableStoreOrKeyFails(option: String, check: String) async throws {
+        try await Shell.with { shell in
+            let run = await shell.run("doctor", option, try shell.write("x", to: "other"), "--assets", shell.folder, "-o", "json")
+            #expect(try statuses(run)[check] == "failed", "\(run)")
+        }
+    }
+
+    @Test(.enabled(if: geteuid() == 0, "changing the user needs root"), arguments: [true, false])
+    func previewWithoutRootPrintsTheCommandForSudo(hasOtherClusters: Bool) async throws {
+        let run = try await Program.with {
+            try await $0.run(
+                """
+                chown nobody .; cp "$SLIPWAY" program; \(hasOtherClusters ? "mkdir -m 700 local" : "")
+                SLIPWAY_LOCAL_ROOT=$PWD/local HCLOUD_TOKEN=x setpriv --reuid nobody --regid nogroup --clear-groups \
+                  ./program create demo --kubernetes-version 1.36.3 --assets "$PWD" 2>&1
+                """)
+        }
+        let command = /sudo --preserve-env=HOME,KUBECONFIG,\S+ \/\S+\/program create cluster demo --kubernetes-version/
+        #expect(run.code == (hasOtherClusters ? 77 : 0) && run.output.contains(command), "\(run)")
     }
 }

@@ -1,6 +1,7 @@
 import Bootstrap
 public import ClusterModel
-import StateStore
+import HostFiles
+public import StateStore
 
 /// The result of checking one thing that a cluster needs.
 public struct SetupCheck: Encodable, Sendable {
@@ -26,10 +27,11 @@ public struct CheckSetup: Sendable {
     public init(_ context: OperationContext) { self.context = context }
 
     /// - Parameter isSample: whether the spec only stands for a cloud's defaults, and so is unrelated to any stored cluster.
-    public func callAsFunction(_ spec: Cluster, isSample: Bool, source: any AssetSource) async throws -> [SetupCheck] {
+    public func callAsFunction(_ spec: Cluster, isSample: Bool, key: SecretsKey, source: any AssetSource) async throws -> [SetupCheck] {
         var stored: ClusterState?
         var checks = [
             try await check("state") {
+                try (context.store as? FileStateStore)?.checkWritable()
                 let names = try await context.store.clusters()
                 if !isSample, try await !CreateCluster(context).isNeeded(for: spec.name) {
                     stored = try await context.store.readState(spec.name)
@@ -38,13 +40,13 @@ public struct CheckSetup: Sendable {
             }
         ]
         let state = stored
-        if let state {
-            let key = try await check("key") {
-                let secrets = try await context.secretsIfCreated(of: state, doing: "reading the secrets")
-                return secrets == nil ? "the cluster has no secrets yet" : "it opens the cluster's secrets"
+        let keyCheck = try await check("key") {
+            guard let state, try await context.secretsIfCreated(of: state, doing: "reading the secrets") != nil else {
+                return try await BlockingWork.run { try key.check(cluster: spec.name) }
             }
-            checks.append(key)
+            return "it opens the cluster's secrets"
         }
+        checks.append(keyCheck)
         let cluster = state.map { spec.resolved(as: $0.desired) } ?? spec
         let remote: [@Sendable () async throws -> [SetupCheck]] = [
             { try await checkCloud(cluster, state: state) }, { [try await check("assets") { try await findAssets(cluster, in: source) }] },

@@ -1,8 +1,13 @@
 public import ClusterModel
+import Glibc
 
 extension LocalCloud {
     public func observe(_ cluster: ClusterIdentity) async throws -> CloudObservation {
         try await at(Address(.cluster, cluster.name), doing: "observing the cluster on this host") {
+            if access(records.root, X_OK) != 0, errno == EACCES {
+                throw SlipwayError(
+                    .refused, doing: "observing the cluster on this host", cause: "only root may read \(records.root)", hint: rootHint)
+            }
             let names = try LocalNames(uid: cluster.uid)
             guard let network = try records.network(cluster.uid) else { return CloudObservation() }
             let cgroups = try Cgroups.current()

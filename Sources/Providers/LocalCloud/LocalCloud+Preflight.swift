@@ -33,6 +33,8 @@ extension LocalCloud {
         return ["creating a cluster would be refused: \(refusal.cause)" + (refusal.hint.map { "; \($0)" } ?? "")]
     }
 
+    var rootHint: String { commandAsRoot.map { "run it as root: \($0)" } ?? "run it as root" }
+
     /// Whether this host has no cluster with the spec's name.
     func isNew(_ spec: Cluster) -> Bool { (try? records.networks())?.contains { $0.identity.name == spec.name } != true }
 
@@ -42,7 +44,7 @@ extension LocalCloud {
         var hints: [String] = []
         if geteuid() != 0 {
             missing.append("root privileges (this is user \(geteuid()))")
-            hints.append(commandAsRoot.map { "run it as root: \($0)" } ?? "run it as root")
+            hints.append(rootHint)
         }
         let programs = Self.programs + (spec.spec.network.egress == true ? Uplink.programs : [])
         let absent = programs.filter { Tool.locate($0.0) == nil }

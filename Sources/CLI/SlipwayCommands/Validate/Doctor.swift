@@ -41,6 +41,7 @@ struct Doctor: AsyncParsableCommand {
             if isSample { try StarterSpec(name: "sample", provider: cloud?.provider ?? .byDefault).sample() } else {
                 try await SpecFile.read(file, console: console)
             }
+        let key = try store.access.key()
         let cache = FileManager.default.temporaryDirectory.appending(path: "slipway-doctor-\(UUID().uuidString)")
         defer { try? FileManager.default.removeItem(at: cache) }
         // The source is opened apart from the cloud, so that it is checked even without credentials.
@@ -49,7 +50,7 @@ struct Doctor: AsyncParsableCommand {
             cacheRoot: cache.path, environment: environment.environment
         ) { _ in }
         var checks = try await CommandContext.with(store) { context in
-            try await RunContext.waiting { try await CheckSetup(context)(spec, isSample: isSample, source: source) }
+            try await RunContext.waiting { try await CheckSetup(context)(spec, isSample: isSample, key: key, source: source) }
         }
         await source.close()
         checks += Self.programs.map { Self.find($0.name, remedy: $0.remedy) }

@@ -95,6 +95,13 @@ public struct SecretsKey: Sendable {
         return try seal(with: keyFile, neededID: try neededElsewhere(), files)
     }
 
+    /// Checks the key for a new cluster's secrets without creating it, and describes it. Blocks.
+    public func check(cluster: String) throws -> String {
+        if preferred == .passphrase, let passphrase { return try seal(with: passphrase).use.path }
+        if preferred == .kms, let kms { return try seal(with: kms, cluster: cluster).use.path }
+        return try keyFile.load() == nil ? "the first cluster will create \(keyFile.path)" : keyFile.path
+    }
+
     private func seal(with file: KeyFile, neededID: String?, _ files: FileSystem) throws -> Seal {
         let (key, created) = try file.loadOrCreate(neededID: neededID, files)
         return Seal(key: key, derivation: nil, use: KeyInfo(id: key.id, path: file.path, created: created))
