@@ -68,7 +68,8 @@ import Testing
                     String(contentsOfFile: "\(shell.folder)/man1/\(file)", encoding: .utf8)
                         .replacing(SlipwayVersion.text, with: "VERSION"), equals: golden)
             }
-            for path in HelpTests.commands {
+            // The help of these verbs is that of their subcommand.
+            for path in HelpTests.commands where CommandPath(path).subcommands != ["cluster"] {
                 let page = try String(
                     contentsOfFile: "\(shell.folder)/man1/\((["slipway"] + path).joined(separator: "-")).1", encoding: .utf8)
                 // Every option in the help must be in the manual page.

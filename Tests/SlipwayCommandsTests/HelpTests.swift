@@ -29,7 +29,8 @@ import Testing
             expectFits(run.output, 80)
             let made = try FileManager.default.contentsOfDirectory(atPath: shell.folder)
             #expect(made.isEmpty && shell.simulator.changes.all.isEmpty && shell.simulator.scripts.all.isEmpty, "help touches nothing")
-            try Golden.expect(run.output, equals: "help/\((["slipway"] + path).joined(separator: "-")).txt")
+            let page: [String] = CommandPath(path).subcommands == ["cluster"] ? path + ["cluster"] : path
+            try Golden.expect(run.output, equals: "help/\((["slipway"] + page).joined(separator: "-")).txt")
         }
     }
 

@@ -29,7 +29,7 @@ import Testing
         }
     }
 
-    @Test(arguments: [["a: b"], ["aws"], ["--cloud", "gcp"], ["--cloud", "aws", "--access", "]"], ["--hosts", "192.0.2.1"]])
+    @Test(arguments: [["a: b"], ["aws"], ["cluster"], ["--cloud", "gcp"], ["--cloud", "aws", "--access", "]"], ["--hosts", "192.0.2.1"]])
     func badInputWritesNothing(_ words: [String]) async throws {
         try await Shell.with { shell in
             let run = await shell.run(["init", "--out", "\(shell.folder)/cluster.yaml"] + words)

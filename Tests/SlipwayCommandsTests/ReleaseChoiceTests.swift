@@ -12,6 +12,8 @@ import Testing
             await shell.expectSuccess("upgrade", "demo", option, "1.\(next.minor)", "--yes")
             let releases = shell.simulator.with { Set($0.machines.values.compactMap(\.kubeletRelease)) }
             #expect(releases == ["\(next)"])
+            let again = await shell.run("upgrade", "demo", option, "1.\(next.minor)")
+            #expect(again.messages == "no changes: cluster demo already runs Kubernetes \(next)\n")
         }
     }
 

@@ -29,7 +29,10 @@ import Testing
         }
     }
 
-    @Test(arguments: [["update", "cluster", "demo", "-refresh"], ["help", "frobnicate"], ["frobnicate", "--help"], ["delete", "--yes"]])
+    @Test(arguments: [
+        ["update", "cluster", "demo", "-refresh"], ["help", "frobnicate"], ["help", "get", "bogus"], ["frobnicate", "--help"],
+        ["delete", "--yes"],
+    ])
     func mistakeIsAUsageError(_ words: [String]) async throws {
         try await Shell.withCluster { shell in
             var shell = shell

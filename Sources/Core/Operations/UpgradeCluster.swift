@@ -39,10 +39,11 @@ public struct UpgradeCluster: Sendable {
         for (index, version) in versions.enumerated() {
             let state = try await context.recoveredState(of: name)
             let stored = state.desired.spec.kubernetesVersion ?? version
-            context.say(
-                stored == version
-                    ? "continuing the upgrade to Kubernetes \(version)" : "Kubernetes \(state.releaseBeforeUpgrade ?? stored) -> \(version)"
-            )
+            if stored != version {
+                context.say("Kubernetes \(state.releaseBeforeUpgrade ?? stored) -> \(version)")
+            } else if state.isBetweenReleases || options.version == nil {
+                context.say("continuing the upgrade to Kubernetes \(version)")
+            }
             var run = PlanRun(
                 command: .upgrade,
                 planners: [

@@ -4,17 +4,17 @@ import ClusterModel
 /// Turns ArgumentParser's built-in successes into usage errors, unless the user asked for them. By itself, it prints the version for
 /// `--version` anywhere, and help for a verb without its subcommand or for any cluster of letters with an `h`.
 enum StrictParser {
-    private static let helpFlags: Set = ["-h", "-help", "--help", "--help-hidden", "-help-hidden", "--experimental-dump-help"]
-    private static let completionFlags: Set = ["--generate-completion-script", "-generate-completion-script", "---completion"]
+    private static let helpFlags: Set = ["-h", "-help", "--help"]
+    private static let toolFlags: Set = [
+        "--help-hidden", "--experimental-dump-help", "--generate-completion-script", "-generate-completion-script", "---completion",
+    ]
 
     static func command(for arguments: [String], parse: ([String]) async throws -> any ParsableCommand) async throws -> any ParsableCommand
     {
         let path = CommandPath(arguments)
         let options = arguments.prefix { $0 != "--" }.map { KopsSynonyms.split($0).option }
-        let asksForHelp = arguments.first == "help" || options.contains(where: helpFlags.contains)
-        let isBuiltIn = asksForHelp || path.rest == ["--version"] || options.contains(where: completionFlags.contains)
-        if asksForHelp { try checkTopic(CommandPath(arguments.first == "help" ? Array(arguments.dropFirst()) : arguments)) }
-        guard !isBuiltIn else { return try await parse(arguments) }
+        if arguments.first == "help" || options.contains(where: helpFlags.contains) { return try await parse(helpRequest(arguments)) }
+        if path.rest == ["--version"] || options.contains(where: toolFlags.contains) { return try await parse(arguments) }
         guard !options.contains("--version") else {
             throw ValidationError("--version prints Slipway's own version, and can't be combined with other arguments")
         }
@@ -25,8 +25,15 @@ enum StrictParser {
         return command
     }
 
-    private static func checkTopic(_ path: CommandPath) throws {
-        guard path.words.isEmpty, let word = path.rest.first, !word.hasPrefix("-"), word != "help" else { return }
-        if let advice = CommandLineAdvice.error(for: path.rest) { throw advice }
+    /// Returns the command line that shows the most useful page. That of a verb with one subcommand would only name it.
+    /// - Throws: `.usage` for an unknown command.
+    private static func helpRequest(_ arguments: [String]) throws -> [String] {
+        let topic = Array(arguments.drop { $0 == "help" }.filter { !helpFlags.contains($0) })
+        let typed = CommandPath(topic)
+        let path = typed.rest.isEmpty && typed.subcommands.count > 1 ? typed : CommandPath(KopsSynonyms.translate(topic))
+        if !path.subcommands.isEmpty, path.rest.first?.hasPrefix("-") == false, let advice = CommandLineAdvice.error(for: topic) {
+            throw advice
+        }
+        return path.words + ["--help"]
     }
 }

@@ -33,6 +33,7 @@ struct InitCommand: AsyncParsableCommand {
     func validate() throws {
         if access != nil, !spec.needsAccess { throw ValidationError("--access needs a public cloud, such as --cloud aws") }
         if hosts != nil, !spec.needsHosts { throw ValidationError("--hosts needs --cloud hosts") }
+        if name == "cluster" { throw ValidationError("Leave out the word cluster: slipway init NAME") }
         if cloud == nil, OfferedCloud(argument: name) != nil { throw ValidationError("To choose the cloud, write --cloud \(name)") }
     }
 

@@ -47,7 +47,8 @@ struct UpgradeClusterCommand: AsyncParsableCommand {
             let results = try await UpgradeCluster(context)(name, options: options, yes: run.yes) { preview.show($0) }
             try preview.finish(phases: results)
             guard results.isEmpty else { return }
-            console.say("no changes: cluster \(name) already runs the newest release available to it")
+            let release = options.version.map { "Kubernetes \($0)" } ?? "the newest release available to it"
+            console.say("no changes: cluster \(name) already runs \(release)")
             if let version = try await Inspect(context).spec(name).spec.kubernetesVersion, version < SupportedVersions.example,
                 !SupportedVersions.canUpgrade(from: version, to: SupportedVersions.example)
             {
