@@ -1,10 +1,12 @@
 import AWSAPI
 import AWSRequests
 import ClusterModel
+import TestSupport
 import Testing
 
 @testable import AWSCloud
 
+@Suite(.enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
 struct TerminationProtectionTests {
     @Test func `The preview of a delete names only the protected machine`() async throws {
         let account = try await Account()

@@ -34,7 +34,7 @@ import Testing
 
     private func finish() throws { try FileManager.default.removeItem(atPath: "\(folder.path)/etc/changed") }
 
-    @Test func writesOnlyChangedFiles() async throws {
+    @Test(.enabled(if: geteuid() == 0, "changing owners needs root")) func writesOnlyChangedFiles() async throws {
         defer { folder.remove() }
         let large = String(repeating: "x", count: 5000)
         let files = [file("a", "one"), file("deep/b", large, mode: 0o755), file("private/c", ""), file("d", "last\n", mode: 0o644)]
@@ -57,7 +57,7 @@ import Testing
     }
 
     /// Only a full delivery removes files, and only files that an earlier delivery wrote.
-    @Test func removesObsoleteFiles() async throws {
+    @Test(.enabled(if: geteuid() == 0, "changing owners needs root")) func removesObsoleteFiles() async throws {
         defer { folder.remove() }
         let sums = ["a", "old", "more/older", "gone"].map { "0123abcd  \(folder.path)/\($0)\n" }.joined()
         for name in ["old", "more/older", "theirs"] { try folder.write("old", to: name) }
@@ -69,7 +69,7 @@ import Testing
         #expect(!FileManager.default.fileExists(atPath: "\(folder.path)/more"))
     }
 
-    @Test func changesOfInterruptedDeliveryStayPending() async throws {
+    @Test(.enabled(if: geteuid() == 0, "changing owners needs root")) func changesOfInterruptedDeliveryStayPending() async throws {
         defer { folder.remove() }
         #expect(try await deliver([file("a", "one")]) == ["a"])
         #expect(try await deliver([file("a", "one"), file("b", "two")]) == ["a", "b"])
@@ -77,7 +77,7 @@ import Testing
         #expect(try await deliver([file("a", "one"), file("b", "two")]) == [])
     }
 
-    @Test func leavesNoSecretsInStagingFolder() async throws {
+    @Test(.enabled(if: geteuid() == 0, "changing owners needs root")) func leavesNoSecretsInStagingFolder() async throws {
         defer { folder.remove() }
         _ = try await deliver([file("a", "one")])
         #expect(try FileManager.default.contentsOfDirectory(atPath: "\(folder.path)/run") == [])
@@ -158,7 +158,7 @@ import Testing
         #expect(facts.certificatesUntil == (secondsSinceExpiry < 0 ? nil : expiry))
     }
 
-    @Test func provisionedMachineIsObserved() async throws {
+    @Test(.enabled(if: geteuid() == 0, "changing owners needs root")) func provisionedMachineIsObserved() async throws {
         defer { folder.remove() }
         var content = try NodeContent.render(Fixture.input())
         content.files =
@@ -229,7 +229,7 @@ import Testing
         #expect((until != nil) == age.isDue)
     }
 
-    @Test func existingCertificatesAreKept() async throws {
+    @Test(.enabled(if: geteuid() == 0, "changing owners needs root")) func existingCertificatesAreKept() async throws {
         defer { folder.remove() }
         var content = try NodeContent.render(Fixture.input(.worker))
         content.certificates = content.certificates.map { certificate in

@@ -76,7 +76,7 @@ import Testing
     // MARK: Pod bridge
 
     /// Linux drops a packet that a bridge floods to all ports if the packet is queued to a userspace filter.
-    @Test func bridgeRemembersIdlePods() async throws {
+    @Test(.enabled(if: geteuid() == 0, "creating network namespaces needs root")) func bridgeRemembersIdlePods() async throws {
         defer { folder.remove() }
         // Use a network namespace and a stub modprobe, so that the host is unaffected.
         let values = "BRIDGE=pods0 BRIDGE_ADDRESS=10.244.1.1/24 BRIDGE_MAC=02:00:00:00:00:01"

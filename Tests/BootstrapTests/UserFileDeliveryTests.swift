@@ -41,7 +41,7 @@ import Testing
 
     private func facts() async throws -> HostFacts { try ObservationScript.facts(from: try await run(ObservationScript.text).output) }
 
-    @Test func secretFilesArePrivateAndTheirDamageIsFound() async throws {
+    @Test(.enabled(if: geteuid() == 0, "changing owners needs root")) func secretFilesArePrivateAndTheirDamageIsFound() async throws {
         defer { folder.remove() }
         let settings = try await deliver(["token": ""], isSecret: true)
         let modes = try await run("cd \(folder.path) && stat -c %a token etc/content.sha256 etc/content.settings")
@@ -52,7 +52,7 @@ import Testing
         #expect(try await facts().damagedFiles == ["\(folder.path)/token"])
     }
 
-    @Test func originalsComeBackAndNewFilesGo() async throws {
+    @Test(.enabled(if: geteuid() == 0, "changing owners needs root")) func originalsComeBackAndNewFilesGo() async throws {
         defer { folder.remove() }
         try folder.write("debian", to: "motd", mode: 0o640)
         try FileManager.default.createSymbolicLink(atPath: "\(folder.path)/link", withDestinationPath: "motd")
@@ -74,7 +74,7 @@ import Testing
         #expect(folder.read("motd") == "the owner's")
     }
 
-    @Test func interruptedChangeIsNoticedWhenTheSpecGoesBack() async throws {
+    @Test(.enabled(if: geteuid() == 0, "changing owners needs root")) func interruptedChangeIsNoticedWhenTheSpecGoesBack() async throws {
         defer { folder.remove() }
         try await deliver(["kept": "x"])
         try await deliver(["added": "x"], finishes: false)

@@ -4,7 +4,12 @@ import Testing
 
 /// The provider is only as right as its mock, so Hetzner's own Python client, which `make test` puts on `PATH`, has to accept the mock too.
 @Suite struct OfficialClientTests {
-    @Test func hetznersClientWorksAgainstTheMock() async throws {
+    private static func hasClient() async throws -> Bool {
+        try await Subprocess.run(.name("python3"), arguments: ["-c", "import hcloud"], output: .discarded).terminationStatus.isSuccess
+    }
+
+    @Test(.enabled("Python has no hcloud: run it with make test") { try await OfficialClientTests.hasClient() })
+    func hetznersClientWorksAgainstTheMock() async throws {
         let result = try await Subprocess.run(
             .name("python3"), arguments: Arguments(["-B", "\(HetznerMock.sources)/client_test.py"]), output: .string(limit: 1 << 16),
             error: .string(limit: 1 << 16))

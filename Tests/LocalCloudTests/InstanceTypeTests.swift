@@ -125,7 +125,7 @@ import Testing
     }
 
     /// The kernel accepts the written limits and keeps them until the cgroup is removed.
-    @Test(.exclusiveHost) func kernelAcceptsLimits() throws {
+    @Test(.enabled(if: geteuid() == 0, "creating cgroups needs root"), .exclusiveHost) func kernelAcceptsLimits() throws {
         let cgroups = try Cgroups.current()
         let name = "slw-limits-test"
         // One CPU is fewer than any host that can run the tests has.

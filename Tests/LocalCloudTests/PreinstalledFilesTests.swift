@@ -17,7 +17,7 @@ import Testing
         return AssetFile(path: path, sha256: digest, size: text.utf8.count)
     }
 
-    @Test func machinesShareOneCachedCopy() async throws {
+    @Test(.enabled(if: geteuid() == 0, "changing owners needs root")) func machinesShareOneCachedCopy() async throws {
         try await withFolder { folder in
             let wanted = try await PreinstalledFiles([path: try source(folder)], cacheRoot: "\(folder)/cache")
             for machine in ["a", "b"] { try await wanted.lay(at: "\(folder)/\(machine)") }
@@ -31,7 +31,7 @@ import Testing
         }
     }
 
-    @Test func cachedCopyOutlivesSource() async throws {
+    @Test(.enabled(if: geteuid() == 0, "changing owners needs root")) func cachedCopyOutlivesSource() async throws {
         try await withFolder { folder in
             let file = try source(folder)
             let wanted = try await PreinstalledFiles([path: file], notes: ["\(path).note": "whole"], cacheRoot: "\(folder)/cache")
@@ -42,7 +42,7 @@ import Testing
         }
     }
 
-    @Test func changedSourceDoesNotReplaceCachedCopy() async throws {
+    @Test(.enabled(if: geteuid() == 0, "changing owners needs root")) func changedSourceDoesNotReplaceCachedCopy() async throws {
         try await withFolder { folder in
             _ = try await PreinstalledFiles([path: source(folder)], cacheRoot: "\(folder)/cache")
             let cut = try source(folder, "bin")
@@ -51,7 +51,9 @@ import Testing
         }
     }
 
-    @Test(arguments: ["bin", "BINARY"]) func damagedCopyIsRecreated(_ damaged: String) async throws {
+    @Test(.enabled(if: geteuid() == 0, "changing owners needs root"), arguments: ["bin", "BINARY"]) func damagedCopyIsRecreated(
+        _ damaged: String
+    ) async throws {
         try await withFolder { folder in
             let file = try source(folder)
             _ = try await PreinstalledFiles([path: file], cacheRoot: "\(folder)/cache")
