@@ -59,6 +59,7 @@ struct AWSAddonTests {
             ]
         ).expect(0)
         try await store.slipway("load", "image", Self.name, Setup.awsAddonImages[0], controller, "--yes").expect(0)
+        try await store.slipway("update", "cluster", Self.name, "--yes").expect(0)
     }
 
     private func expectLoadBalancers(_ cluster: AWSCluster) async throws {

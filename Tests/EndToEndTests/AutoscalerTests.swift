@@ -22,6 +22,7 @@ struct AutoscalerTests {
                 try await cluster.slipway("create", "cluster", cluster.name, "-f", cluster.specFile, "--yes").expect(0)
                 try await cluster.slipway("set", "cluster", cluster.name, Self.addon).expect(0)
                 try await cluster.slipway("load", "image", cluster.name, Self.image, "--yes").expect(0)
+                try await cluster.slipway("update", "cluster", cluster.name, "--yes").expect(0)
                 try await harness.withKeeper(store: cluster.store, in: mock) { keeper in
                     try await cluster.kubectl("apply", "-f", "-", input: KeeperTests.twoPodsApart)
                     try await expectLogged("done: grow pool nodes to 2", by: keeper)
@@ -44,6 +45,7 @@ struct AutoscalerTests {
                 ).expect(0)
                 try await store.slipway("set", "cluster", name, "pools.nodes.max=2", Self.addon).expect(0)
                 try await store.slipway("load", "image", name, Self.image, "--yes").expect(0)
+                try await store.slipway("update", "cluster", name, "--yes").expect(0)
                 try await store.slipway("serve", name, "--yes") { keeper in
                     try await store.kubectl(name, "apply", "-f", "-", input: KeeperTests.twoPodsApart)
                     try await expectLogged("done: grow pool nodes to 2", by: keeper)

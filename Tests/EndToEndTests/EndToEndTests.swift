@@ -643,6 +643,7 @@ struct EndToEndTests {
             try await sharedCluster.installAddonsAndRegistries()
             try await store.slipway("set", "cluster", SharedCluster.name, "addons=[]", "registries=[]", "manifests=[]").expect(0)
             try await store.slipway("login", "registry", SharedCluster.name, "registry.example", "--remove", "--yes").expect(0)
+            try await store.slipway("update", "cluster", SharedCluster.name, "--yes").expect(0)
             let pods = try await sharedCluster.kubectl("get", "pods", "--namespace", "kube-system", "-o", "name")
             try check(pods.isEmpty, "the add-on has left pods behind: \(pods)")
             _ = try await until("nothing of the DNS add-on is left") {

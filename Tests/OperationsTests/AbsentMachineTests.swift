@@ -29,6 +29,16 @@ import Testing
         harness.simulator.with { $0.machines[machine]?.images?.contains(Self.image) == true }
     }
 
+    @Test func loadLeavesALostMachineToTheNextUpdate() async throws {
+        try await Self.created.copy(updatesStoreTag: true) { harness in
+            try await harness.simulator.deleteMachine(try await harness.state().identity, name: Self.second)
+            try await loadImage(harness)
+            #expect(hasImage(Harness.worker, harness))
+            let successor = try #require(try await harness.update().plan.newMachines.first)
+            #expect(hasImage(successor.name, harness))
+        }
+    }
+
     @Test func stoppedMachineThatThePlanRemovesIsLeftOut() async throws {
         try await Self.created.copy(updatesStoreTag: true) { harness in
             try await harness.simulator.stopMachine(try await harness.state().identity, name: Self.second)

@@ -132,7 +132,7 @@ import Testing
             case .loginBackups:
                 try await shell.require("set backups.store=s3://snapshots backups.endpoint=http://127.0.0.1:9")
                 arguments = ["login", "backups", "demo", "--access-key-id", "the-key", "--secret-file", try secretFile(shell)]
-                delivered = "http://127.0.0.1:9"
+                delivered = Data("the-key:b".utf8).base64EncodedString()
             case .deletePool:
                 arguments = ["delete", "pool", "demo", "batch"]
                 deleted = before.first { $0.hasPrefix("demo-batch-") }

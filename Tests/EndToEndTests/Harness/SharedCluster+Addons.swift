@@ -2,8 +2,7 @@ import Foundation
 import Glibc
 
 extension SharedCluster {
-    /// Installs DNS, storage, and the settings and login for `ImageRegistry`, unless an earlier test has. They are applied in one run,
-    /// because each run would restart every kubelet.
+    /// Installs DNS, storage, and the settings and login for `ImageRegistry`, unless an earlier test has.
     func installAddonsAndRegistries() async throws {
         guard try await !store.slipway("get", "spec", Self.name).expect(0).output.contains("localhost:5000") else { return }
         let mirror = try await PodImage.mirrorWithAddons(harness)
@@ -18,5 +17,6 @@ extension SharedCluster {
         try await store.slipway(
             "login", "registry", Self.name, "registry.example", "--username", ImageRegistry.user, "--password-file", password, "--yes"
         ).expect(0)
+        try await store.slipway("update", "cluster", Self.name, "--yes").expect(0)
     }
 }
