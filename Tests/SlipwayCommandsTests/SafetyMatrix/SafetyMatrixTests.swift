@@ -99,13 +99,14 @@ import Testing
     @Test func everyCommandIsClassified() {
         let readOnly = [
             "status", "report", "version", "get", "validate", "plan", "rehearse", "export", "import", "completion", "schema", "man",
+            "init", "doctor", "explain",
         ]
         // `SafetyExampleTests` covers `state move`.
         let storeOnly = ["replace", "set", "edit", "state", "unlock"]
-        // These apply their plans the way that update does.
-        let updates = ["load", "login"]
+        // `NarrowCommandTests` covers these.
+        let amending = ["load", "login"]
         let interactive = ["ssh"]
-        let known = Set(readOnly + storeOnly + updates + interactive + MatrixCase.Command.allCases.map(\.verb))
+        let known = Set(readOnly + storeOnly + amending + interactive + MatrixCase.Command.allCases.map(\.verb))
         #expect(Set(Slipway.configuration.subcommands.map { $0._commandName }) == known)
     }
 }
