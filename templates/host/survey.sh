@@ -12,8 +12,15 @@ if [ -e "$kept/digest" ]; then
     sha256sum $OWN_FILES 2>/dev/null | sed 's/^/checksum /'
     for path in $OWN_FILES; do [ ! -x "$path" ] || echo "executable $path"; done
     # shellcheck disable=SC2086 # a list
-    { systemctl show --property=Id,ActiveState,UnitFileState $OWN_UNITS 2>/dev/null || :; echo; } |
-        awk -F = 'NF { unit[$1] = $2; next } { print "unit", unit["Id"], unit["ActiveState"], unit["UnitFileState"]; split("", unit) }'
+    { systemctl show --property=Id,ActiveState $OWN_UNITS 2>/dev/null || :; echo; } |
+        awk -F = 'NF { unit[$1] = $2; next } { print unit["Id"], unit["ActiveState"]; split("", unit) }' |
+        while read -r unit state; do
+            # The links decide what starts at boot. Systemd's own answer is cached until its next reload.
+            boot=static
+            ! grep -qs '^WantedBy=' "/etc/systemd/system/$unit" || boot=disabled
+            for link in /etc/systemd/system/*.wants/"$unit"; do [ ! -L "$link" ] || boot=enabled; done
+            [ -z "$unit" ] || echo "unit $unit $state $boot"
+        done
 fi
 say wireguard-key "$kept/wireguard.pub"
 # The control plane's tables have the keys of hosts that don't respond.
