@@ -74,6 +74,10 @@ struct MatrixCase: Sendable, CustomStringConvertible {
         }
     }
 
+    func expectNoViolation(sourceLocation: SourceLocation = #_sourceLocation) async throws {
+        for violation in try await violations() { Issue.record("\(violation)", sourceLocation: sourceLocation) }
+    }
+
     private func arguments(machine: String, file: String, in shell: Shell) async -> [String] {
         switch command {
         case .create: return Shell.arguments("create -f") + [file]
@@ -150,7 +154,7 @@ struct MatrixCase: Sendable, CustomStringConvertible {
             let isDone = others.allSatisfy {
                 change == .release ? $0.kubeletRelease == "\(MatrixCluster.releases[1])" : $0.record.instanceType == cluster.sizes.large
             }
-            if !isDone { found.append("blocked: the other workers weren't rolled: \(run.messages.suffix(300))") }
+            if !isDone { found.append("blocked: the other workers weren't rolled: \(run.messages.suffix(30000))") }
         }
         if situation.isLasting, hasAPI, change == .more, [.update, .roll, .reconcile].contains(command) {
             let admitted = shell.simulator.with { $0.networks.values.flatMap(\.nodes) }.filter {

@@ -170,19 +170,18 @@ import Testing
 
     @Test func rollOutOfAZoneDoesNotWaitForTheLoadBalancer() async throws {
         let cluster = MatrixCluster(provider: .aws, controlPlaneCount: 3)
-        #expect(
-            try await MatrixCase(command: .rollAll, situation: .healthy, change: .controlPlaneZone, cluster: cluster).violations() == [])
+        try await MatrixCase(command: .rollAll, situation: .healthy, change: .controlPlaneZone, cluster: cluster).expectNoViolation()
     }
 
     @Test func replacementIsNotBlockedByAnUncreatedMachine() async throws {
         let cluster = MatrixCluster(provider: .aws, controlPlaneCount: 3)
-        #expect(try await MatrixCase(command: .upgrade, situation: .controlPlaneHung, change: .none, cluster: cluster).violations() == [])
+        try await MatrixCase(command: .upgrade, situation: .controlPlaneHung, change: .none, cluster: cluster).expectNoViolation()
     }
 
     @Test(arguments: [(CloudProvider.local, MatrixCluster.Change.sizeInPlace), (.hosts, .release)])
     func brokenWorkerDoesNotStopAnInPlaceRoll(_ provider: CloudProvider, _ change: MatrixCluster.Change) async throws {
         let cluster = MatrixCluster(provider: provider, controlPlaneCount: 1)
-        #expect(try await MatrixCase(command: .roll, situation: .workerKubeletBroken, change: change, cluster: cluster).violations() == [])
+        try await MatrixCase(command: .roll, situation: .workerKubeletBroken, change: change, cluster: cluster).expectNoViolation()
     }
 
     // MARK: Releases
