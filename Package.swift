@@ -79,7 +79,9 @@ let package = Package(
         .executableTarget(
             name: "slipway-simulated", dependencies: ["SimulatedProgram", "SlipwayCommands"], path: "Tests/Support/slipway-simulated",
             swiftSettings: swiftSettings),
-        target("SimulatedProgram", in: .testSupport, ["SlipwayCommands", "Operations", "SimulatedCloud", "StateStore", "ClusterModel"]),
+        target(
+            "SimulatedProgram", in: .testSupport,
+            ["SlipwayCommands", "Operations", "SimulatedCloud", "KubernetesAPI", "StateStore", "ClusterModel"]),
         target(
             "SlipwayCommands", in: .cli,
             [

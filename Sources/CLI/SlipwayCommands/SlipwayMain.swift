@@ -1,5 +1,5 @@
 import ArgumentParser
-import ClusterModel
+public import ClusterModel
 import Engine
 import Foundation
 import HostFiles
@@ -9,18 +9,19 @@ import SpecFormat
 public enum SlipwayMain {
     /// Runs the program. Call this before anything else, because the concurrency runtime also opens files.
     /// - Parameter commit: The Git commit that the program was built from.
-    public static func start(commit: String? = nil, overrides: Overrides.Factory? = nil) -> Never {
+    public static func start(commit: String? = nil, clock: RunContext = .live, overrides: Overrides.Factory? = nil) -> Never {
         StandardOutputs.reserve()
-        Task { await run(overrides ?? Overrides.real, commit: commit) }
+        Task { await run(overrides ?? Overrides.real, commit: commit, clock: clock) }
         dispatchMain()
     }
 
-    private static func run(_ overrides: @escaping Overrides.Factory, commit: String?) async -> Never {
+    private static func run(_ overrides: @escaping Overrides.Factory, commit: String?, clock: RunContext) async -> Never {
         ProcessMemory.keepPrivate()
         // Capture the environment first, then unset the passphrase so that child processes don't inherit it.
         var commandEnvironment = CommandEnvironment.process
         commandEnvironment.overrides = overrides
         commandEnvironment.commit = commit
+        commandEnvironment.run = clock
         unsetenv(CommandEnvironment.passphraseVariable)
         let code = await main(Array(CommandLine.arguments.dropFirst()), in: commandEnvironment)
         // Avoid `exit`, which tears down OpenSSL while another thread may still be closing a connection. All output is either unbuffered or

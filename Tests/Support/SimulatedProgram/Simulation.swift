@@ -8,6 +8,12 @@ import Synchronization
 
 /// Runs the simulated provider in a separate process. Its state is kept in a file, and the process can be made to crash mid-operation.
 public enum Simulation {
+    /// Runs the program. With `$SLIPWAY_SIMULATED_RIG`, it uses the API server and the clock of that rig.
+    public static func start() throws -> Never {
+        let rig = try Rig { ProcessInfo.processInfo.environment[$0] }
+        SlipwayMain.start(clock: rig?.clock ?? .live) { try overrides($0, $1) }
+    }
+
     /// Returns the overrides that connect commands to the simulator. Its state file is `$SLIPWAY_SIMULATED_WORLD`, or else a file in the
     /// state store's folder or the working directory.
     ///
@@ -18,6 +24,7 @@ public enum Simulation {
         let folder = location?.isFileURL == true ? location?.path ?? "." : "."
         let path = variable("SLIPWAY_SIMULATED_WORLD") ?? "\(folder)/.simulated-world.json"
         let failpoints = try failpoints(variable)
+        let rig = try Rig(variable)
         return Overrides(store: failpoints.map { FailpointStore(store, failpoints: $0) } ?? store) { place in
             guard place.provider.isSimulated else {
                 guard failpoints == nil else {
@@ -31,9 +38,11 @@ public enum Simulation {
             let releases = SupportedVersions.tested.prefix(place.provider == .simulatedHosts ? .max : 1)
             // A `SimulatorFile` caches what its simulator has read and can't be shared, and a keeper requests a new simulator in each round.
             let file = SimulatorFile(path: path)
-            let simulator = Simulator(provider: place.provider, versions: releases.map(\.version), failpoints: failpoints, file: file)
+            let simulator = Simulator(
+                provider: place.provider, versions: releases.map(\.version), run: rig?.clock ?? .live, failpoints: failpoints, file: file)
             return Infrastructure(
-                cloud: simulator, hosts: simulator, assets: { _, _ in simulator.assets }, connect: { simulator.connect($0) })
+                cloud: simulator, hosts: simulator, assets: { _, _ in simulator.assets },
+                connect: { try rig?.api(beside: simulator.connect($0)) ?? simulator.connect($0) })
         }
     }
 

@@ -1,4 +1,3 @@
 import SimulatedProgram
-import SlipwayCommands
 
-SlipwayMain.start { try Simulation.overrides($0, $1) }
+try Simulation.start()

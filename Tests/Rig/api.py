@@ -1,0 +1,93 @@
+"""A small client for the rig's API server."""
+
+import http.client
+import json
+import ssl
+import threading
+import time
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+Object = dict[str, Any]
+
+
+class API:
+    def __init__(self, port: int, certificate: Path, key: Path) -> None:
+        self.port = port
+        self.certificate = certificate
+        self.key = key
+        self.tls = ssl.create_default_context(cafile=certificate)
+        self.tls.load_cert_chain(certificate, key)
+        self.local = threading.local()
+
+    def connect(self) -> http.client.HTTPSConnection:
+        return http.client.HTTPSConnection("127.0.0.1", self.port, context=self.tls)
+
+    def send(self, method: str, path: str, body: Object | None = None) -> Object:
+        """Returns an empty object after a 404 or a 409, which mean that someone else was faster."""
+        # The server closes idle connections.
+        if time.monotonic() - getattr(self.local, "used", float("-inf")) > 30:
+            self.local.connection = self.connect()
+        kind = "application/merge-patch+json" if method == "PATCH" else "application/json"
+        self.local.connection.request(method, path, body and json.dumps(body), {"Content-Type": kind})
+        response = self.local.connection.getresponse()
+        text = response.read()
+        self.local.used = time.monotonic()
+        if response.status == 429:
+            time.sleep(0.5)
+            return self.send(method, path, body)
+        if response.status in (404, 409):
+            return {}
+        if response.status >= 300:
+            raise OSError(f"{method} {path}: {text.decode()}")
+        return json.loads(text)
+
+    def items(self, path: str) -> list[Object]:
+        return self.send("GET", path).get("items", [])
+
+
+class Watch:
+    """Keeps a copy of a collection, and reports each of its states."""
+
+    def __init__(self, api: API, path: str, changed: Callable[[list[Object]], None] = lambda _: None) -> None:
+        self.objects: list[Object] = []
+        # This waits until the server's cache is ready.
+        api.items(path)
+        threading.Thread(target=self.follow, args=(api, path, changed), daemon=True).start()
+
+    def follow(self, api: API, path: str, changed: Callable[[list[Object]], None]) -> None:
+        known: dict[str, Object] = {}
+        connection = api.connect()
+        connection.request("GET", f"{path}?watch=1&timeoutSeconds=86400")
+        for line in connection.getresponse():
+            event = json.loads(line)
+            uid = event["object"]["metadata"]["uid"]
+            known[uid] = event["object"]
+            if event["type"] == "DELETED":
+                del known[uid]
+            self.objects = list(known.values())
+            changed(self.objects)
+        raise OSError(f"the watch of {path} has ended")
+
+
+def holds_within(seconds: float, condition: Callable[[], object]) -> bool:
+    deadline = time.monotonic() + seconds
+    while not condition():
+        if time.monotonic() > deadline:
+            return False
+        time.sleep(0.1)
+    return True
+
+
+def wait_until(what: str, condition: Callable[[], object]) -> None:
+    if not holds_within(180, condition):
+        raise TimeoutError(f"timed out waiting until {what}")
+
+
+def condition_of(item: Object, kind: str) -> Object:
+    return next((entry for entry in item.get("status", {}).get("conditions", []) if entry["type"] == kind), {})
+
+
+def is_ready(pod: Object) -> bool:
+    return condition_of(pod, "Ready").get("status") == "True" and "deletionTimestamp" not in pod["metadata"]

@@ -1,0 +1,159 @@
+"""A cluster of simulated machines on the real control plane, and Slipway's commands on it."""
+
+import json
+import shutil
+import subprocess
+import threading
+import time
+from collections.abc import Callable
+from dataclasses import dataclass
+from pathlib import Path
+
+from api import Object, condition_of, is_ready, wait_until
+from control_plane import TIED, ControlPlane
+from herds import Operator
+from kubelet import Kubelets
+from monitor import Monitor
+from workloads import KINDS, PRIORITIES, App, collection
+
+
+@dataclass
+class Run:
+    code: int
+    text: str
+
+    def says(self, words: str) -> bool:
+        return words in " ".join(self.text.split())
+
+
+class Cluster:
+    def __init__(self, program: Path, mirror: Path, speed: int) -> None:
+        self.program = program
+        self.speed = speed
+        self.control_plane = ControlPlane(mirror)
+        self.api = self.control_plane.api
+        self.home = self.control_plane.folder / "home"
+        self.operator = Operator(self.api)
+        self.monitor = Monitor(self.api)
+        self.apps: dict[str, App] = {}
+        self.kubelets = Kubelets(self.api, self.home / "world", self.apps)
+        self.generation = 0
+        self.transcript: list[str] = []
+        self.lock = threading.Lock()
+        for name, value in PRIORITIES.items():
+            self.api.send("POST", "/apis/scheduling.k8s.io/v1/priorityclasses", {"metadata": {"name": name}, "value": value})
+        threading.Thread(target=self.run_stand_ins, daemon=True).start()
+
+    @property
+    def namespace(self) -> str:
+        return f"trial-{self.generation}"
+
+    def run_stand_ins(self) -> None:
+        while True:
+            with self.lock:
+                # A controller may create one more pod after its deletion.
+                for old in {pod["metadata"]["namespace"] for pod in self.monitor.pods.objects} - {self.namespace}:
+                    self.clear(old)
+                self.kubelets.step(self.pods())
+                self.operator.step(self.namespace, self.pods())
+            time.sleep(0.1)
+
+    def clear(self, namespace: str) -> None:
+        paths = [collection(kind, namespace) for kind in KINDS] + [f"/api/v1/namespaces/{namespace}/{name}" for name in ("pods", "events")]
+        for path in paths:
+            self.api.send("DELETE", path, {"gracePeriodSeconds": 0, "propagationPolicy": "Background"})
+
+    def create(self, **pools: tuple[int, str]) -> None:
+        """Replaces the cluster with an empty one. Each pool has a count and a size."""
+        with self.lock:
+            self.monitor.begin([])
+            self.clear(self.namespace)
+            self.api.send("DELETE", "/api/v1/nodes")
+            self.generation += 1
+            self.api.send("POST", "/api/v1/namespaces", {"metadata": {"name": self.namespace}})
+            shutil.rmtree(self.home, ignore_errors=True)
+            self.home.mkdir()
+            self.apps.clear()
+            self.kubelets = Kubelets(self.api, self.home / "world", self.apps)
+            self.operator.is_paused = False
+        (self.home / "rig").write_text(json.dumps({
+            "url": f"https://127.0.0.1:{self.api.port}", "authority": self.api.certificate.read_text(), "key": self.api.key.read_text(),
+            "certificate": self.api.certificate.read_text(), "epoch": int(time.time()), "speed": self.speed}))
+        (self.home / "spec.yaml").write_text(json.dumps({
+            "apiVersion": "slipway.dev/v1alpha1", "kind": "Cluster", "metadata": {"name": "rig"},
+            "spec": {
+                "cloud": {"provider": "simulated"}, "assets": {"source": "/mirror"}, "addons": [],
+                "pools": [{"name": name, "count": count, "instanceType": f"local.{size}"} for name, (count, size) in pools.items()]}}))
+        self.require("create", "-f", "spec.yaml", "--yes")
+        self.transcript = [f"pools: {pools}"]
+
+    def pods(self, app: str | None = None) -> list[Object]:
+        own = [pod for pod in self.monitor.pods.objects if pod["metadata"]["namespace"] == self.namespace]
+        return [pod for pod in own if app in (None, pod["metadata"]["labels"]["app"])]
+
+    def workers(self) -> dict[str, str]:
+        """Returns each worker's size."""
+        records = [machine["record"] for machine in self.kubelets.read_machines().values()]
+        return {record["name"]: record["instanceType"].removeprefix("local.") for record in records if record["role"] == "worker"}
+
+    def deploy(self, *apps: App) -> None:
+        """Creates the applications, waits until their pods run or have no room, and takes that as the monitor's beginning."""
+        for app in apps:
+            self.apps[app.name] = app
+            self.transcript.append(str(app))
+            for item in app.objects():
+                self.api.send("POST", collection(item["kind"], self.namespace), item)
+        wait_until("the applications have started", lambda: all(map(self.has_started, self.apps.values())))
+        self.monitor.begin(self.apps.values())
+
+    def has_started(self, app: App) -> bool:
+        pods = self.pods(app.name)
+        waiting = sum(condition_of(pod, "PodScheduled").get("status") == "False" for pod in pods)
+        started = sum(pod["status"]["phase"] != "Pending" and "deletionTimestamp" not in pod["metadata"] for pod in pods)
+        return waiting + started == len(pods) and (len(pods) >= app.replicas or waiting > 0)
+
+    def make_unready(self, app: App, pod: str) -> None:
+        app.unready.add(pod)
+        wait_until(f"{pod} is unready", lambda: not all(map(is_ready, self.pods(app.name))))
+        self.monitor.begin(self.apps.values())
+
+    def patch(self, app: App, change: Object) -> None:
+        self.api.send("PATCH", f"{collection(app.kind, self.namespace)}/{app.name}", change)
+
+    def scale(self, app: App, replicas: int) -> None:
+        app.replicas = replicas
+        self.patch(app, {"spec": {"replicas": replicas}})
+
+    def slipway(self, verb: str, *arguments: str, kill_at: Callable[[str], object] = lambda _: False) -> Run:
+        """Runs a command on the cluster. `kill_at` sees each line of its output, and may end it with SIGKILL."""
+        environment = {
+            "PATH": "/usr/bin:/bin", "HOME": str(self.home), "SLIPWAY_STATE": str(self.home / "state"),
+            "SLIPWAY_SIMULATED_WORLD": str(self.home / "world"), "SLIPWAY_SIMULATED_RIG": str(self.home / "rig")}
+        places = sorted(f"{pod['metadata']['name']} on {pod['spec'].get('nodeName')}" for pod in self.pods())
+        text = ""
+        with subprocess.Popen(
+            [*TIED, self.program, verb, "cluster", "rig", *arguments], cwd=self.home, env=environment, text=True,
+            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+        ) as process:
+            for line in process.stdout or []:
+                text += line
+                if kill_at(line):
+                    process.kill()
+        shown = "" if "json" in arguments and process.returncode == 0 else text
+        self.transcript.append(f"pods: {', '.join(places)}\n$ slipway {verb} {' '.join(arguments)}\n{shown}exit code {process.returncode}")
+        return Run(process.returncode, text)
+
+    def require(self, verb: str, *arguments: str) -> Run:
+        run = self.slipway(verb, *arguments)
+        assert run.code == 0, f"{verb} exited with {run.code}"
+        return run
+
+    def resize(self, size: str, *pools: str) -> None:
+        self.require("set", *[f"pools.{pool}.instanceType=local.{size}" for pool in pools or ["nodes"]])
+
+    def preview(self) -> Object:
+        text = self.require("rolling-update", "-o", "json").text
+        return json.JSONDecoder().raw_decode(text[text.index("{"):])[0]
+
+    def roll(self, *flags: str, kill_at: Callable[[str], object] = lambda _: False) -> Run:
+        return self.slipway("rolling-update", "--yes", *flags, kill_at=kill_at)

@@ -1,0 +1,65 @@
+import ClusterModel
+
+/// Sends the calls about nodes, pods and their controllers to a real API server. The simulator answers those about the machines' health
+/// and about Slipway's own objects.
+struct RigAPI: ClusterAccess {
+    let rig: Rig
+    let real: any ClusterAccess
+    let simulated: any ClusterAccess
+
+    private static let operatorGroup = "rig.slipway.dev/v1"
+
+    func nodes() async throws -> [NodeObservation] { try await real.nodes() }
+    func nodeChanges(since version: String?) async throws -> NodeChanges? { try await real.nodeChanges(since: version) }
+    func node(_ name: String) async throws -> NodeObservation? { try await real.node(name) }
+    func patchNode(_ name: String, _ patch: JSONValue) async throws -> NodeObservation? { try await real.patchNode(name, patch) }
+    func deleteNode(_ name: String) async throws { try await real.deleteNode(name) }
+    func pods(namespace: String?) async throws -> [PodObservation] { try await real.pods(namespace: namespace).map(onFastClock) }
+    func pods(onNode node: String) async throws -> [PodObservation] { try await real.pods(onNode: node).map(onFastClock) }
+    func pods(namespace: String, labels: [String: String]) async throws -> [PodObservation] {
+        try await real.pods(namespace: namespace, labels: labels).map(onFastClock)
+    }
+    func disruptionBudgets() async throws -> [DisruptionBudget] { try await real.disruptionBudgets() }
+    func evict(_ pod: PodObservation) async throws -> EvictionResult { try await real.evict(pod) }
+    func deletePod(_ pod: PodObservation) async throws { try await real.deletePod(pod) }
+    func boundVolumes(among nodes: [NodeObservation]) async throws -> [BoundVolume] { try await real.boundVolumes(among: nodes) }
+    func events(kind: String, name: String) async throws -> [String] { try await real.events(kind: kind, name: name) }
+
+    func get(_ object: JSONValue) async throws -> JSONValue? { try await server(of: object).get(object) }
+    func delete(_ object: JSONValue) async throws { try await server(of: object).delete(object) }
+
+    func get(path: String) async throws -> JSONValue? {
+        guard ["/apis/apps/", "/apis/batch/", "/apis/\(Self.operatorGroup)"].contains(where: path.hasPrefix) else {
+            return try await simulated.get(path: path)
+        }
+        let object = try await real.get(path: path)
+        guard let seconds = object?["spec"]?["minReadySeconds"]?.number else { return object }
+        return object?.merging(["spec": ["minReadySeconds": .int(seconds * rig.speed)]])
+    }
+
+    func health() async -> APIHealth { await simulated.health() }
+    func version() async throws -> String { try await simulated.version() }
+    func apply(_ object: JSONValue) async throws { try await simulated.apply(object) }
+    func forecast(applying object: JSONValue) async throws -> ApplyForecast { try await simulated.forecast(applying: object) }
+    func names(of kind: ObjectKind, label: String) async throws -> Set<String>? { try await simulated.names(of: kind, label: label) }
+    func removeFinalizers(of object: JSONValue) async throws { try await simulated.removeFinalizers(of: object) }
+    func rewrite(path: String) async throws { try await simulated.rewrite(path: path) }
+    func metrics() async throws -> String { try await simulated.metrics() }
+    func probe(_ request: APIProbeRequest) async throws -> String? { try await simulated.probe(request) }
+    func log(of pod: PodObservation, container: String, lines: Int) async throws -> [String] {
+        try await simulated.log(of: pod, container: container, lines: lines)
+    }
+
+    func close() async { await real.close() }
+
+    private func server(of object: JSONValue) -> any ClusterAccess {
+        object["kind"] == "Pod" || object["apiVersion"]?.text == Self.operatorGroup ? real : simulated
+    }
+
+    private func onFastClock(_ pod: PodObservation) -> PodObservation {
+        guard let traits = pod.traits else { return pod }
+        var pod = pod
+        pod.traits?.created = rig.time(traits.created)
+        return pod
+    }
+}
