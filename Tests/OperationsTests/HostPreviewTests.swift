@@ -29,7 +29,7 @@ import Testing
             var pending = state.desired
             pending.spec.cloud = CloudSpec(provider: .hosts, hosts: HostsCloudSpec())
             pending.spec.cloud.hosts?.floatingAddress = Fixtures.address("192.0.2.100")
-            try await AppliedSpec.keep(of: state, in: harness.store)
+            try await harness.context.locked("demo", "replace") { try await $0.note(.specPending, in: harness.store) }
             try await harness.context.locked("demo", "replace") { [pending] in try await $0.record(.desired(pending)) }
             let stored = try await harness.state().apiURL
             let after = try await AdminAccess(harness.context).kubeconfig("demo", ttl: .seconds(3600)).url

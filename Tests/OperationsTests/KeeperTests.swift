@@ -48,7 +48,7 @@ import Testing
             #expect(try await harness.runRound(keeper, times: 2) == .wouldRepair)
             #expect(keeper.status.detail == "replace \(Harness.worker) (gone)")
             #expect(harness.simulator.changes.all.isEmpty)
-            #expect(try await harness.store.keepers.list("demo") == ["demo/notes.json"])
+            #expect(try await harness.store.keepers.list("demo").allSatisfy(NotesFile.paths(of: "demo").contains))
         }
     }
 

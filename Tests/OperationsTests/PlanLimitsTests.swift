@@ -134,7 +134,7 @@ import Testing
     /// An earlier release, such as a keeper that hasn't been updated, refuses a progress without `isFinished`.
     @Test func progressKeepsItsStoredForm() throws {
         let stored = #"{"planProgress":{"created":["a"],"digest":"d","isFinished":true}}"#
-        let metadata = try JSONDecoder().decode(ClusterMetadata.self, from: Data(stored.utf8))
+        let metadata = try JSONDecoder().decode(ClusterNotes.self, from: Data(stored.utf8))
         let encoder = JSONEncoder()
         encoder.outputFormatting = .sortedKeys
         #expect(String(decoding: try encoder.encode(metadata), as: UTF8.self) == stored)

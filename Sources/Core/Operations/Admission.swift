@@ -29,7 +29,7 @@ struct Admission {
 
     func checkStore(_ state: ClusterState, seen: CloudObservation) async throws {
         guard !state.deleting, context.recovery == nil, let owner = try await otherStore(in: seen.network?.tags ?? [:]) else { return }
-        let notes = try await ClusterMetadata.read(for: state, in: context.store)
+        let notes = try await context.store.notes(of: state)
         if notes.movedFrom == owner, let moved = notes.movedAt, abs(context.run.now().timeIntervalSince(moved)) < Self.tagDelay { return }
         throw SlipwayError(
             .refused, at: Address(.state, state.name), doing: Self.doing, cause: "the cluster belongs to another store: \(owner)",
@@ -81,13 +81,13 @@ struct Admission {
     func hasOlderSpec(_ state: ClusterState, seen: CloudObservation) async throws -> Bool {
         guard let applied = seen.appliedSerial else { return false }
         if state.serial < applied { return true }
-        return try await ClusterMetadata.read(for: state, in: context.store).appliedSerial.map { $0 < applied } ?? false
+        return try await context.store.notes(of: state).appliedSerial.map { $0 < applied } ?? false
     }
 
     /// Records that the spec of `state` was applied, so that copies of the store without it are detected as outdated.
-    func recordAppliedSpec(_ state: ClusterState, seen: CloudObservation, in cloud: any Cloud) async throws {
+    func recordAppliedSpec(_ state: ClusterState, seen: CloudObservation, in cloud: any Cloud, session: any StateSession) async throws {
         // Write to the store first, so that it is never behind its own tag.
-        try await ClusterMetadata.update(for: state, in: context.store) { $0.appliedSerial = state.serial }
+        try await session.note(.specDelivered(serial: state.serial), in: context.store)
         guard seen.network != nil, state.etcd.isInitialised else { return }
         do {
             try await cloud.tagNetwork(state.identity, tags: [Tag.appliedSerial: "\(state.serial)"])

@@ -3,48 +3,23 @@ import StateStore
 
 /// The spec that the cluster runs with. It differs from the stored spec while changes made with `set`, `edit` or `replace` are pending.
 ///
-/// The recovery bundles hold it too, but those of a stopped cluster can't be read, so the store keeps a copy in `ClusterMetadata`.
+/// The recovery bundles hold it too, but those of a stopped cluster can't be read, so the store keeps a copy in `ClusterNotes`.
 struct AppliedSpec {
     let cluster: Cluster
     /// Whether the command that applied it stopped early, so that some machines may not have it yet.
     let isUnfinished: Bool
 
     static func read(for state: ClusterState, in store: any StateStore) async throws -> AppliedSpec {
-        let notes = try await ClusterMetadata.read(for: state, in: store)
+        let notes = try await store.notes(of: state)
         return AppliedSpec(
             cluster: notes.appliedSpec?.withProcedures(of: state) ?? state.desired, isUnfinished: notes.isSpecUnfinished == true)
-    }
-
-    /// Call this before storing a spec that isn't applied.
-    static func keep(of state: ClusterState, in store: any StateStore) async throws {
-        guard !state.machines.isEmpty else { return }
-        try await ClusterMetadata.update(for: state, in: store) { $0.appliedSpec = $0.appliedSpec ?? state.desired }
-    }
-
-    /// Call this before the first step towards `desired`.
-    /// - Parameter plan: the saved plan that `desired` comes from, if any.
-    static func begin(_ desired: Cluster, of plan: PlanFile?, on state: ClusterState, in store: any StateStore) async throws {
-        try await ClusterMetadata.update(for: state, in: store) { notes in
-            if !state.machines.isEmpty, desired != notes.appliedSpec ?? state.desired {
-                notes.isSpecUnfinished = true
-                notes.unfinishedPlanSpec = plan?.specDigest
-            }
-            notes.appliedSpec = nil
-        }
     }
 
     /// Stores an amendment in both specs. The stored one comes first, so that a kill in between leaves the change pending.
     static func amend(stored: Cluster, applied: Cluster, in session: any StateSession, store: any StateStore) async throws {
         let state = try await session.known()
         if state.desired != stored { try await session.record(.desired(stored)) }
-        try await ClusterMetadata.update(for: state, in: store) { $0.appliedSpec = applied == stored ? nil : applied }
-    }
-
-    /// Call this once the stored spec has been applied in full.
-    static func finish(on state: ClusterState, in store: any StateStore) async throws {
-        try await ClusterMetadata.update(for: state, in: store) { notes in
-            (notes.appliedSpec, notes.isSpecUnfinished, notes.unfinishedPlanSpec) = (nil, nil, nil)
-        }
+        try await session.note(.specAmended(applied == stored ? nil : applied), in: store)
     }
 
     /// Returns a warning if the plan of a narrow command may deliver part of an unfinished update.

@@ -16,7 +16,7 @@ extension ClusterSession {
             state.isBetweenReleases && state.releaseBeforeUpgrade == nil
                 ? "backup \(backup.id) has the cluster as it is now, between two releases"
                 : "backup \(backup.id) has everything as it was: slipway restore cluster \(state.name) --backup \(backup.id)")
-        try await ClusterMetadata.update(for: state, in: context.store) { $0.upgradeTarget = desired.spec.kubernetesVersion }
+        try await note(.upgradeTarget(desired.spec.kubernetesVersion))
         await memory.recordUpgradePrepared()
     }
 
@@ -50,7 +50,7 @@ extension ClusterSession {
     func finishUpgrade() async throws {
         let state = try await session.known()
         guard !state.isBetweenReleases else { return }
-        try await ClusterMetadata.update(for: state, in: context.store) { $0.upgradeTarget = nil }
+        try await note(.upgradeTarget(nil))
     }
 
     /// - Throws: `.refused` while clients use APIs that the release has removed, unless the user accepts that.

@@ -291,7 +291,9 @@ struct ClusterSession: Sendable {
             }
             try await protectTags(state, seen: seen)
             // The recovery bundles are rewritten whenever the spec differs from the one that was applied last.
-            if !plan.targets(of: .keepRecoveryKit).isEmpty { try await Admission(context).recordAppliedSpec(state, seen: seen, in: cloud) }
+            if !plan.targets(of: .keepRecoveryKit).isEmpty {
+                try await Admission(context).recordAppliedSpec(state, seen: seen, in: cloud, session: session)
+            }
         }
         let broken = await memory.observation?.brokenMachines(of: await journal.state()) ?? []
         let leaving = Set(plan.targets(of: .deleteMachine))

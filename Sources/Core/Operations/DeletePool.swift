@@ -27,7 +27,7 @@ public struct DeletePool: Sendable {
             let result = try await context.execute(run, in: session, yes: yes, preview: preview).finalResult
             guard yes else { return result }
             // The stored spec comes last, so that a rerun after a kill still finds the pool.
-            try await ClusterMetadata.update(for: state, in: context.store) { $0.appliedSpec?.spec.pools.removeAll { $0.name == pool } }
+            try await session.note(.poolDeleted(pool), in: context.store)
             if remaining != state.desired { try await session.record(.desired(remaining)) }
             return result
         }

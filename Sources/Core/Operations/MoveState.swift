@@ -74,9 +74,9 @@ public struct MoveState: Sendable {
         if await target.state == nil {
             var arriving = try await session.known()
             arriving.movingTo = nil
-            var notes = try await ClusterMetadata.read(for: state, in: context.store)
-            (notes.movedFrom, notes.movedAt) = (context.store.location, context.run.now())
-            try await ClusterMetadata.update(for: state, in: destination) { $0 = notes }
+            var file = try await NotesFile(of: state.identity, in: context.store)
+            (file.notes.movedFrom, file.notes.movedAt) = (context.store.location, context.run.now())
+            try await file.save(in: destination, holding: target)
             try await target.create(arriving)
         }
         var use: KeyInfo?
@@ -93,7 +93,7 @@ public struct MoveState: Sendable {
         // Remove the state last: while it is here, the same command can remove the rest.
         try await context.store.backups.remove(backups)
         try await images.removeAll()
-        try await KeeperFiles(state.name, in: context.store).removeMetadata()
+        try await context.store.keepers.remove(NotesFile.paths(of: state.name))
         try await session.remove()
         return use
     }

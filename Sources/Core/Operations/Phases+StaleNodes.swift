@@ -18,7 +18,7 @@ extension Phases {
     func recordUncheckedNodes(plannedWith seen: Observation) async throws {
         let state = try await open.session.known()
         guard deletesStaleNodes, state.etcd.isInitialised, seen.cluster.api.status != .ready else { return }
-        try await ClusterMetadata.update(for: state, in: open.context.store) { $0.hasUncheckedNodes = true }
+        try await open.note(.nodesUnchecked(true))
     }
 
     /// Runs a plan that only deletes nodes, because the command's own planner might roll or replace machines again. If the API is still
@@ -26,7 +26,7 @@ extension Phases {
     func deleteStaleNodes() async throws {
         guard deletesStaleNodes else { return }
         let (state, store) = (try await open.session.known(), open.context.store)
-        guard try await ClusterMetadata.read(for: state, in: store).hasUncheckedNodes == true else { return }
+        guard try await store.notes(of: state).hasUncheckedNodes == true else { return }
         // There is rarely a stale node, so the first check logs in to no machine and reads no pods.
         let seen = try await open.clients.observe(state, inspecting: Observer.Inspection(logins: []))
         guard seen.cluster.api.status == .ready else { return }
@@ -36,6 +36,6 @@ extension Phases {
             open.context.say("deleting nodes whose machines are gone: \(plan.targets(of: .deleteNode).sorted().joined(separator: ", "))")
             _ = try await open.run(open.audit(plan, permissions: []), operation: "\(run.command.name)-stale-nodes")
         }
-        try await ClusterMetadata.update(for: state, in: store) { $0.hasUncheckedNodes = nil }
+        try await open.note(.nodesUnchecked(false))
     }
 }

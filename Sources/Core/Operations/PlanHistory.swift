@@ -6,7 +6,7 @@ import StateStore
 /// A saved plan whose spec has been stored. A cluster can return to the state that a plan was created for, so only this record tells
 /// a rerun from a first run.
 struct StartedPlan: Codable, Equatable, Sendable {
-    /// How many plans `ClusterMetadata` keeps.
+    /// How many plans `ClusterNotes` keeps.
     static let limit = 200
 
     /// The digest of the plan file.
@@ -18,7 +18,7 @@ struct StartedPlan: Codable, Equatable, Sendable {
     var summary: String { isFinished ? "the plan has already been applied" : "the plan was partly applied" }
 }
 
-extension ClusterMetadata {
+extension ClusterNotes {
     mutating func recordStart(ofPlan digest: String) {
         let plans = startedPlans ?? []
         guard !plans.contains(where: { $0.digest == digest }) else { return }
@@ -50,12 +50,12 @@ extension ClusterSession {
     /// - Throws: as `checkRerun` and `enforce` do.
     func adopt(_ file: PlanFile) async throws {
         let (state, digest) = (try await session.known(), try file.digest)
-        let metadata = try await ClusterMetadata.read(for: state, in: context.store)
-        if let started = metadata.startedPlans?.first(where: { $0.digest == digest }) {
+        let notes = try await context.store.notes(of: state)
+        if let started = notes.startedPlans?.first(where: { $0.digest == digest }) {
             try await checkRerun(of: file, started: started, state: state)
             await memory.track(started)
         }
-        if let limits = file.plan.limits { try await enforce(limits, of: file, stored: metadata.planProgress) }
+        if let limits = file.plan.limits { try await enforce(limits, of: file, stored: notes.planProgress) }
     }
 
     /// - Throws: `.refused` if running the plan again would undo what someone has done since it began.

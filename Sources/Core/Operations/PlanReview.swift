@@ -2,7 +2,7 @@ import ClusterModel
 import Planning
 import StateStore
 
-/// How far a saved plan with limits has come. `ClusterMetadata` keeps it for the plan that was started last.
+/// How far a saved plan with limits has come. `ClusterNotes` keeps it for the plan that was started last.
 struct PlanProgress: Codable, Equatable, Sendable {
     /// The digest of the plan file.
     var digest: String
@@ -76,12 +76,12 @@ extension ClusterSession {
         let state = try await session.known()
         if var review = await memory.review {
             review.progress.created = names.union(review.progress.created).sorted()
-            try await ClusterMetadata.update(for: state, in: context.store) { $0.planProgress = review.progress }
+            try await note(.planProgressed(review.progress))
             return await memory.track(review)
         }
         // A saved plan that stopped early may have announced the names that this command now takes.
         let taken = names.filter { state.machines[$0] == nil }
         guard state.begunPlan != nil, !taken.isEmpty else { return }
-        try await ClusterMetadata.update(for: state, in: context.store) { $0.planProgress?.created.removeAll(where: taken.contains) }
+        try await note(.namesTaken(taken))
     }
 }

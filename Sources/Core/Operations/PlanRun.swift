@@ -138,13 +138,13 @@ struct Phases {
         try await deleteStaleNodes()
         try await verifyOutcome(of: results)
         if command.rollsAll, try await session.known().rolling != nil { try await session.record(.rolling(nil)) }
-        if command.appliesSpec { try await AppliedSpec.finish(on: try await session.known(), in: open.context.store) }
+        if command.appliesSpec { try await open.note(.specFinished) }
         if command.finishesRestore { try await open.finishRestore() }
         if command.permissions.contains(.introduceRelease) { try await open.finishUpgrade() }
         if command.awaitsApplications { try await awaitApplications(after: results.map(\.plan), isResumed: isResumed) }
         try await reportNewAPIURL(replacing: formerURL)
         if let digest = command.planDigest, try await session.known().begunPlan == digest {
-            try await ClusterMetadata.update(for: try await session.known(), in: open.context.store) { $0.recordEnd(ofPlan: digest) }
+            try await open.note(.planFinished(digest: digest))
         }
         try await verifyDNSReset()
         try await warnOfAddressConflict(after: results.map(\.plan))
@@ -153,13 +153,12 @@ struct Phases {
     }
 
     private func awaitApplications(after plans: [Plan], isResumed: Bool) async throws {
-        let (state, store) = (try await session.known(), open.context.store)
-        let stopped = command == .start ? try await StoppedApplications.read(for: state, in: store) : []
+        let stopped = command == .start ? Set(try await open.notes().stoppedApplications ?? []) : []
         await open.awaitUnwatchedApplications(after: plans, stopped: stopped, isResumed: isResumed)
         try await open.verifyApplications(after: plans, stopped: stopped)
         // Applying a spec starts a stopped cluster too.
         let hasStarted = (command.updatesAllMachines || command == .amend) && plans.contains { !$0.targets(of: .startMachine).isEmpty }
-        if !stopped.isEmpty || hasStarted { try await StoppedApplications.forget(for: state, in: store) }
+        if !stopped.isEmpty || hasStarted { try await open.note(.started) }
     }
 
     /// Returns the first plan of a phase, or nil if the phase is skipped.
@@ -229,7 +228,7 @@ struct Phases {
         try await open.recordCreator(of: plan)
         try await storeSpec()
         let state = try await session.known()
-        if !plan.isEmpty { try await recordRollRequest(on: state) }
+        if !plan.isEmpty { try await recordRollRequest() }
         if command.rollsAll, !plan.isEmpty, state.rolling == nil { try await session.record(.rolling(state.highWater)) }
         // Applying a spec in any other way abandons an interrupted roll of all machines. Stopping and starting doesn't.
         if command.updatesAllMachines, !command.rollsAll || plan.isEmpty, state.rolling != nil { try await session.record(.rolling(nil)) }
@@ -260,13 +259,13 @@ struct Phases {
     private func storeSpec() async throws {
         if let amended { try await AppliedSpec.amend(stored: amended, applied: desired, in: session, store: open.context.store) }
         guard command.appliesSpec else { return }
-        try await AppliedSpec.begin(desired, of: run.savedPlan, on: try await session.known(), in: open.context.store)
+        try await open.note(.specBegun(desired, planSpecDigest: run.savedPlan?.specDigest))
         if let digest = command.planDigest { try await session.record(.planBegun(digest)) }
         try await open.saveSecretFiles(of: desired)
         if try await session.known().desired != desired { try await session.record(.desired(desired)) }
         // This comes last, so that a run that is killed before its spec is stored can start over.
         if let digest = command.planDigest {
-            try await ClusterMetadata.update(for: try await session.known(), in: open.context.store) { $0.recordStart(ofPlan: digest) }
+            try await open.note(.planStarted(digest: digest))
         }
     }
 

@@ -33,7 +33,7 @@ public struct ReplaceSpec: Sendable {
             try await context.saveSecretFiles(of: cluster, in: session)
             let differences = SpecDiff.differences(old: stored, new: cluster)
             guard !differences.isEmpty else { return [] }
-            try await AppliedSpec.keep(of: try await session.known(), in: context.store)
+            try await session.note(.specPending, in: context.store)
             try await session.record(.desired(cluster))
             return differences
         }

@@ -14,8 +14,8 @@ public struct StopCluster: Sendable {
             let (state, seen) = (try await open.session.known(), try await open.observe())
             let plan = try Planner.stop(state, observation: seen)
             if yes, !plan.isEmpty {
-                try await StoppedApplications.record(seen, for: state, in: context.store)
-                try await ClusterMetadata.update(for: state, in: context.store) { $0.recordStop() }
+                let isResumed = seen.cloud.machines.contains { $0.status == .stopped }
+                try await open.note(.stopping(running: seen.runningApplications ?? [], isResumed: isResumed))
             }
             return plan
         }

@@ -1,7 +1,7 @@
 import ClusterModel
 import Planning
 
-/// The machines that a rolling update was asked to roll. `ClusterMetadata` keeps them, so that `validate` can name the command again.
+/// The machines that a rolling update was asked to roll. `ClusterNotes` keeps them, so that `validate` can name the command again.
 struct RollRequest: Codable, Equatable, Sendable {
     var pool: String?
     var role: MachineRole?
@@ -30,18 +30,18 @@ struct RollRequest: Codable, Equatable, Sendable {
 
 extension Phases {
     /// Records the request of a command that is logged as a rolling update.
-    func recordRollRequest(on state: ClusterState) async throws {
+    func recordRollRequest() async throws {
         let request: RollRequest?
         switch run.command {
         case .roll(let selection): request = RollRequest(selection)
         case .deleteMachine: request = nil
         default: return
         }
-        try await ClusterMetadata.update(for: state, in: open.context.store) { $0.lastRoll = request }
+        try await open.note(.rollRequested(request))
     }
 }
 
-extension ClusterMetadata {
+extension ClusterNotes {
     /// Returns the command that finishes an interrupted replacement of machines, or nil if there is none or its options are unknown.
     /// - Parameter unfinished: The verb of the last run, if it was killed or interrupted.
     func commandFinishingRoll(of state: ClusterState, isRotating: Bool, after unfinished: String?) -> String? {

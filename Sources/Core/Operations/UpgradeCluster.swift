@@ -79,7 +79,7 @@ public struct UpgradeCluster: Sendable {
             throw SlipwayError(.bug, doing: "planning the upgrade", cause: "the Kubernetes version was not resolved")
         }
         // An upgrade that has begun is finished first.
-        let target = try await ClusterMetadata.read(for: state, in: context.store).upgradeTarget
+        let target = try await context.store.notes(of: state).upgradeTarget
         let isMixed = running == nil && (state.isBetweenReleases || target == now)
         let source = try context.infrastructure(state.place).assets(
             options.assets ?? state.desired.spec.assets.source, .host)

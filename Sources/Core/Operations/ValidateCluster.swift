@@ -56,8 +56,8 @@ public struct ValidateCluster: Sendable {
                 .renderingManifests(with: known, stored: state.desired)
             let content = try DesiredContent(
                 desired: desired, state: state, secretsVersion: known?.versionID, digests: context.digests)
-            let metadata = try await ClusterMetadata.read(for: state, in: context.store)
-            let changes = SpecDiff.differences(old: metadata.appliedSpec ?? state.desired, new: desired)
+            let notes = try await context.store.notes(of: state)
+            let changes = SpecDiff.differences(old: notes.appliedSpec ?? state.desired, new: desired)
             var report = Validation.report(
                 desired: desired, state: state, observation: observation, content: content, changedFields: changes.map(\.field),
                 now: context.run.now()
@@ -65,7 +65,7 @@ public struct ValidateCluster: Sendable {
                 endOfCAs: CertificateRenewal.start(ofCAs: known?.latestCAStart, of: state, now: context.run.now())
                     ?? CertificateRenewal.end(ofCAs: known?.caExpiry, of: name, now: context.run.now()))
             report = rules.adding(to: report)
-            let history = try await self.history(of: state, metadata: metadata, secrets: known)
+            let history = try await self.history(of: state, notes: notes, secrets: known)
             report.warnings =
                 HealthWarnings(
                     desired: desired, state: state, observation: observation, probes: probes, history: history, now: context.run.now()
@@ -77,11 +77,11 @@ public struct ValidateCluster: Sendable {
             report = try await storeError(seeing: observation, name, in: clients.infrastructure.cloud).map(report.prefixed) ?? report
             if let holder = try await context.store.lockHolder(name) ?? (report.isHealthy ? nil : earlierHolder) {
                 report = report.during(holder.activity)
-            } else if !report.isHealthy, try metadata.hasUnfinishedPlan(for: state) {
+            } else if !report.isHealthy, try notes.hasUnfinishedPlan(for: state) {
                 report = report.after(unfinished: "apply")
             } else if !report.isHealthy {
                 let unfinished = await unfinishedCommand(on: name)
-                let resume = metadata.commandFinishingRoll(of: state, isRotating: history.isRotating, after: unfinished)
+                let resume = notes.commandFinishingRoll(of: state, isRotating: history.isRotating, after: unfinished)
                 if let unfinished { report = report.after(unfinished: unfinished, resume: resume) }
                 if let resume { report = report.finishingRoll(with: resume) }
             }
@@ -106,12 +106,11 @@ public struct ValidateCluster: Sendable {
         return [.killed, .interrupted].contains(last.outcome) && last.command != "serve" ? last.command : nil
     }
 
-    private func history(of state: ClusterState, metadata: ClusterMetadata, secrets: ClusterSecrets?) async throws -> HealthWarnings.History
-    {
+    private func history(of state: ClusterState, notes: ClusterNotes, secrets: ClusterSecrets?) async throws -> HealthWarnings.History {
         var history = HealthWarnings.History()
         history.isRotating = secrets?.rotation != nil
-        history.upgradeTarget = metadata.upgradeTarget
-        history.forcedRollCommand = metadata.commandFinishingRoll(of: state, isRotating: history.isRotating, after: nil)
+        history.upgradeTarget = notes.upgradeTarget
+        history.forcedRollCommand = notes.commandFinishingRoll(of: state, isRotating: history.isRotating, after: nil)
         let backups = try await BackupStore(state.name, in: context.store).records(uid: state.uid)
         history.lastBackup = backups.compactMap { BackupID.date($0.id) }.max()
         return history

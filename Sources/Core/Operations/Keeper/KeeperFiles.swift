@@ -16,8 +16,6 @@ struct KeeperFiles: Sendable {
         /// Written by commands that want the keeper's lock. Any change of content is a request, so there are no clocks to compare and
         /// nothing to clean up.
         case request
-        /// Written by commands that hold the cluster's lock. Stored here because a keeper may read only its own folders.
-        case notes = "notes.json"
     }
 
     private struct Document<Body: Codable>: Codable {
@@ -71,21 +69,16 @@ struct KeeperFiles: Sendable {
     }
 
     func pause(until end: Date, uid: String) async throws { try await write(end, .pause, uid: uid) }
-    func notes(uid: String) async throws -> ClusterMetadata? { try await read(ClusterMetadata.self, .notes, uid: uid) }
-
-    func save(_ notes: ClusterMetadata, uid: String) async throws { try await write(notes, .notes, uid: uid) }
-
-    func removeMetadata() async throws { try await files.remove([path(.notes)]) }
 
     func resume() async throws { try await files.remove([path(.pause)]) }
 
     func request() async throws -> [UInt8] { try await files.read(path(.request)) ?? [] }
     func request(_ token: String) async throws { try await files.write(path(.request), Array("\(token)\n".utf8)) }
 
-    /// Removes the cluster's keeper files. Writes nothing if there are none.
+    /// Removes the cluster's keeper files and notes. Writes nothing if there are none.
     func removeAll() async throws {
         let there: [String] = try await files.list(cluster)
-        try await files.remove(File.allCases.map { path($0) }.filter { there.contains($0) })
+        try await files.remove((File.allCases.map { path($0) } + NotesFile.paths(of: cluster)).filter { there.contains($0) })
     }
 
     private func path(_ file: File) -> String { "\(cluster)/\(file.rawValue)" }

@@ -147,11 +147,10 @@ public struct RecoverCluster: Sendable {
         // The cluster's tags were found in this account.
         state.account = try await infrastructure.cloud.account()
         context.reportIfCreated(try await session.rebuild(state, secrets: secrets.encoded()))
-        try await ClusterMetadata.update(for: state, in: context.store) { notes in
-            notes.appliedSerial = survey.seen.appliedSerial ?? 0
-            // An older copy of the store doesn't know what was applied last.
-            if isBundleNewer || hasOlderSpec { notes.appliedSpec = nil }
-        }
+        // An older copy of the store doesn't know what was applied last.
+        try await session.note(
+            .stateRebuilt(appliedSerial: survey.seen.appliedSerial ?? 0, knowsAppliedSpec: !isBundleNewer && !hasOlderSpec),
+            in: context.store)
         var text = "rebuilt the state of cluster \(name): \(rebuilt.state.machines.count) machines by their tags"
         let taken = [isBundleNewer ? "the spec" : nil, stored?.versionID == secrets.versionID ? nil : "the secrets"].compactMap(\.self)
             .joined(

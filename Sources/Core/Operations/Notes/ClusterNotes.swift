@@ -1,10 +1,9 @@
 import ClusterModel
 import Foundation
-import StateStore
 
 /// Cluster data stored beside the state file, because earlier releases refuse a state with unknown keys.
-/// Only the holder of the cluster's lock writes it.
-struct ClusterMetadata: Codable, Equatable, Sendable {
+/// Only the holder of the cluster's lock changes it, through a `NoteChange`.
+struct ClusterNotes: Codable, Equatable, Sendable {
     /// The serial of the state when this copy of the store last applied a changed spec.
     var appliedSerial: Int?
     /// The spec that was applied last, while the stored one has pending changes. See `AppliedSpec`.
@@ -18,7 +17,7 @@ struct ClusterMetadata: Codable, Equatable, Sendable {
     var upgradeTarget: KubernetesVersion?
     /// The request of the last rolling update that changed something.
     var lastRoll: RollRequest?
-    /// The applications that `start` has to bring back. See `StoppedApplications`.
+    /// The applications that `start` has to bring back. A stopped cluster can't be asked for them.
     var stoppedApplications: [Application]?
     /// True from the first step of a plan that was created while the API was down until the nodes have been checked for stale ones.
     var hasUncheckedNodes: Bool?
@@ -29,15 +28,4 @@ struct ClusterMetadata: Codable, Equatable, Sendable {
     /// The store that the cluster was moved here from, and when. A cloud may show the previous tags for a while.
     var movedFrom: String?
     var movedAt: Date?
-
-    static func read(for state: ClusterState, in store: any StateStore) async throws -> ClusterMetadata {
-        try await KeeperFiles(state.name, in: store).notes(uid: state.uid) ?? ClusterMetadata()
-    }
-
-    static func update(for state: ClusterState, in store: any StateStore, _ change: (inout ClusterMetadata) -> Void) async throws {
-        let old = try await read(for: state, in: store)
-        var new = old
-        change(&new)
-        if new != old { try await KeeperFiles(state.name, in: store).save(new, uid: state.uid) }
-    }
 }
