@@ -182,7 +182,7 @@ let package = Package(
                 "Addons", "AWSCloud", "Bootstrap", "Drivers", "Engine", "PKI", "Planning", "Rehearsal", "SimulatedCloud", "StateStore",
                 crypto, cryptoExtras, subprocess,
             ],
-            exclude: ["instance.py"]),
+            exclude: ["Fixtures", "instance.py"]),
         tests(
             "SlipwayCommands",
             [

@@ -68,7 +68,7 @@ struct ApplicationGuardTests {
                 program.send(SIGINT)
             }.expect(75)
 
-            try await pods.run("rolling-update", keeping: 1, within: .seconds(240)).expect(77)
+            try await pods.run("rolling-update", keeping: 1, within: .seconds(420)).expect(77)
                 .expectErrors(contain: "Deployment default/shop")
 
             try await cluster.kubectl("create", "configmap", "shop")

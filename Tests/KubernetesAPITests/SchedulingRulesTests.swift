@@ -49,4 +49,16 @@ import Testing
         #expect(node.allocatable == ComputeResources(milliCPUs: 1900, memoryMiB: 1664))
         #expect(node.podLimit == 1000)
     }
+
+    @Test(arguments: [
+        ("safe-to-evict", "true", false), ("safe-to-evict", "false", true), ("safe-to-evict-local-volumes", "a", true),
+        ("safe-to-evict-local-volumes", "a,b", false),
+    ])
+    func ownerCanMarkEmptyDirsAsExpendable(_ key: String, _ value: String, _ hasData: Bool) throws {
+        let json = """
+            {"metadata": {"name": "p", "annotations": {"cluster-autoscaler.kubernetes.io/\(key)": "\(value)"}},
+             "spec": {"volumes": [{"name": "a", "emptyDir": {}}, {"name": "b", "emptyDir": {}}]}}
+            """
+        #expect(try JSONDecoder().decode(PodObject.self, from: Data(json.utf8)).observation.usesEmptyDir == hasData)
+    }
 }

@@ -9,13 +9,13 @@ import Testing
 @testable import Operations
 
 /// A session that loses its lock when the test calls `lose()`.
-private final class LeasedSession: StateSession {
+final class LeasedSession: StateSession {
     let cluster = "demo"
     let owner = LockInfo.current(operation: "test", version: "0")
     let leaseLength: Duration?
     private let status = Mutex((isHeld: true, asked: [Duration]()))
 
-    init(lease: Duration?) { leaseLength = lease }
+    init(lease: Duration?, state: ClusterState? = nil) { (leaseLength, self.state) = (lease, state) }
 
     func lose() { status.withLock { $0.isHeld = false } }
     var asked: [Duration] { status.withLock { $0.asked } }
@@ -28,7 +28,7 @@ private final class LeasedSession: StateSession {
         guard isHeld else { throw SlipwayError(.tryAgain, doing: "holding the lock", cause: "it is lost") }
     }
 
-    var state: ClusterState? { nil }
+    let state: ClusterState?
     var unfinishedSteps: [String] { [] }
     func create(_ initial: ClusterState) async throws { throw UnexpectedCall("create") }
     func rebuild(_ state: ClusterState, secrets: [String: Secret]) async throws -> KeyInfo { throw UnexpectedCall("rebuild") }

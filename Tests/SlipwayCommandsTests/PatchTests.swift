@@ -111,7 +111,8 @@ private final class CompetingHosts: HostAccess {
             let run = await patch(shell, "--pool", "nodes", "--yes")
             #expect(run.code == 1 && run.messages.contains("dpkg returned an error code"), "\(run.messages)")
             #expect(shell.simulator.with { $0.machines[workers[1]]?.upgrades } == ["curl"])
-            try await shell.require("validate")
+            // The pod that the drain has moved may still be starting.
+            try await shell.require("validate --wait 1m")
         }
     }
 

@@ -17,15 +17,18 @@ extension ClusterDriver {
         let (name, state, cluster, context) = (wait.node, wait.state, wait.cluster, wait.context)
         let lines = ProgressOnChange(context.progress)
         var drain = Drain(options: options, start: context.run.now())
-        var lastAnswer = context.run.now()
-        var heldSince: [String: Date] = [:]
+        let start = context.run.now()
+        var lastAnswer = start
+        var heldSince: [Application?: Date] = [:]
         var nextKubeletCheck = Date.distantPast
         while true {
             do {
                 let snapshot = try await RunContext.waiting { () -> NodeSnapshot? in
                     guard let node = try await find(name, cluster) else { return nil }
                     let pods = try await cluster.pods(onNode: name).filter(isEvicted)
-                    return NodeSnapshot(isReady: node.isReady, pods: pods, orphans: try await orphans(among: pods, cluster: cluster))
+                    return NodeSnapshot(
+                        isReady: node.isReady, isCordoned: node.unschedulable, pods: pods,
+                        orphans: try await orphans(among: pods, cluster: cluster))
                 }
                 guard let snapshot else { return drain.hasKubelet }
                 let left = snapshot.pods.count { DrainVerdict($0, options: options) == .evict }
@@ -44,11 +47,17 @@ extension ClusterDriver {
                 case .wait: break
                 case .evict(let due):
                     let (allowed, held) = (snapshot.isReady ? try await applications?.evictable(among: due, wait) : nil) ?? (due, [])
+                    if snapshot.isCordoned, allowed.contains(where: \.toleratesCordon) {
+                        _ = try await taint(name, cluster: cluster, context: context)
+                    }
                     let answers = try await evict(allowed, cluster: cluster)
                     let now = context.run.now()
                     for (pod, answer) in answers {
                         drain.answered(pod, answer, now: now)
-                        if answer == .accepted { applications?.recordEnded(pod, on: name) }
+                        guard answer == .accepted else { continue }
+                        applications?.recordEnded(pod, on: name)
+                        // The members of a StatefulSet leave in turn, and each gets the whole time.
+                        heldSince[pod.application] = nil
                     }
                     for (pod, obstacle) in held {
                         // If the other pods can't be evicted, their obstacle is the one to report.
@@ -57,8 +66,8 @@ extension ClusterDriver {
                             continue
                         }
                         drain.hold(pod, because: obstacle.problem, now: now)
-                        let since = heldSince[pod.uid] ?? now
-                        heldSince[pod.uid] = since
+                        let since = heldSince[pod.application] ?? now
+                        heldSince[pod.application] = since
                         guard options.isForced != true else { continue }
                         try await wait.refuseIfOverdue(obstacle, doing: "draining the node", waited: now.timeIntervalSince(since))
                     }
@@ -82,7 +91,15 @@ extension ClusterDriver {
                         cause: refused.map { "the pod \($0.pod.title): \($0.why)" }.joined(separator: "; "),
                         hint: "move them, or allow it: " + Set(refused.map(\.flag)).sorted().joined(separator: " "))
                 }
-                lines.report(drain.progress(snapshot.pods))
+                let (progress, now) = (drain.progress(snapshot.pods), context.run.now())
+                lines.report(progress)
+                // The guard explains the pods that it holds, and a terminating pod needs no explanation.
+                if heldSince.isEmpty, snapshot.pods.contains(where: { !$0.isEnding && DrainVerdict($0, options: options) != .leave }) {
+                    let wayOut = left == 0 ? "--drain-timeout gives a Job more time" : "with --force-drain, it then deletes the pod"
+                    await wait.explain(
+                        name, waited: now.timeIntervalSince(start), left: drain.deadline.timeIntervalSince(now), wayOut: wayOut
+                    ) { progress }
+                }
             } catch let error as SlipwayError where error.retry == .transient {
                 // Tolerate an API server restart.
                 guard context.run.now().timeIntervalSince(lastAnswer) < wait.outageTimeout else { throw error }
@@ -103,6 +120,7 @@ extension ClusterDriver {
     /// A snapshot of a node that is being drained.
     private struct NodeSnapshot: Sendable {
         var isReady: Bool
+        var isCordoned: Bool
         var pods: [PodObservation]
         /// The UIDs of pods whose DaemonSet was deleted.
         var orphans: Set<String>

@@ -59,7 +59,7 @@ extension ClusterSession {
     /// - Parameters:
     ///   - plans: the plans that the command has applied.
     ///   - stopped: the applications that ran before the cluster was stopped. They count even if the plans are empty, as in a rerun.
-    /// - Throws: `.failed` if one is still down, unless the user knew that it would be.
+    /// - Throws: `.failed` if one is still down, unless the user knew that it would be, or the plans can't have caused it.
     func verifyApplications(after plans: [Plan], stopped: Set<Application>) async throws {
         let before = stopped.union(plans.contains(where: \.mayEndPods) ? await memory.runningApplications ?? [] : [])
         guard !before.isEmpty, !plans.contains(where: \.takesClusterDown) else { return }
@@ -67,17 +67,24 @@ extension ClusterSession {
         let given = plans.flatMap { $0.outages ?? [] }.filter { $0.cause == .nowhereToGo }.map(\.application)
         let state = try await session.known()
         let cluster = try await clusterAccess(state)
-        let count: Int
-        let down: [ApplicationStatus]
-        do {
-            (count, down) = try await Interrupt.$current.withValue(context.interrupt) {
-                try await waitUntilRunning(before, except: isWaived ? before : Set(given), cluster: cluster)
-            }
-        } catch is CancellationError {
-            throw SlipwayError(
-                .tryAgain, doing: "checking that applications run again", cause: "interrupted after the last step",
-                hint: "check the cluster: slipway validate cluster \(state.name)")
+        let formerNodes = await memory.formerNodes ?? [:]
+        let reach: [Set<String>?] = plans.map { $0.reach(in: state) }
+        let bystanders = before.subtracting(stopped).filter { application in
+            reach.allSatisfy { $0?.isDisjoint(with: formerNodes[application] ?? []) == true }
         }
+        let excused = isWaived ? before : bystanders.union(given)
+        let latest = Mutex<(count: Int, down: [ApplicationStatus])>((0, []))
+        let failed = try await awaitingApplications(in: cluster) {
+            let running = try await cluster.pods(namespace: nil).filter(\.isServing).byApplication
+            let missing = before.filter { running[$0] == nil }.sorted()
+            // Applications that were deleted or scaled to zero meanwhile don't count.
+            let wanted = try await missing.concurrentMap { try await ApplicationStatus.read($0, from: cluster) }
+                .compactMap(\.self).filter { $0.wanted > 0 }
+            let down = wanted.filter { !$0.isRunning }
+            latest.withLock { $0 = (before.count - missing.count + wanted.count, down) }
+            return down.filter { !excused.contains($0.application) }.map { ($0, "\($0.application) has no ready pod") }
+        }
+        let (count, down) = latest.withLock { $0 }
         let summary = "\(TerminalText.counted(count, "application")) \(count == 1 ? "was" : "were") running before"
         guard !down.isEmpty else {
             guard count > 0, plans.contains(where: { !$0.targets(of: .drainNode).isEmpty }) else { return }
@@ -85,7 +92,10 @@ extension ClusterSession {
         }
         let problem = "\(summary), and \(down.count) \(down.count == 1 ? "is" : "are") not running now: "
         let names = Self.list(down.map(\.application))
-        guard !isWaived, let first = down.first(where: { !given.contains($0.application) }) else { return context.say(problem + names) }
+        guard let first = failed.first?.status else {
+            let isUnrelated = down.allSatisfy { bystanders.contains($0.application) }
+            return context.say(isUnrelated ? "warning: \(problem)\(names); the command didn't touch those pods' nodes" : problem + names)
+        }
         var error = await first.refusal(
             doing: "checking that applications run again", problem: problem + names, controller: nil, state: state, cluster: cluster)
         error.code = .failed
@@ -138,24 +148,42 @@ extension ClusterSession {
         applications.prefix(5).map(\.description).joined(separator: ", ") + (applications.count > 5 ? " and others" : "")
     }
 
-    /// Waits until the applications run, apart from those in `except`.
-    /// - Returns: the number of applications that haven't been deleted or scaled to zero meanwhile, and those of them that are down.
-    private func waitUntilRunning(
-        _ applications: Set<Application>, except: Set<Application>, cluster: any ClusterAccess
-    ) async throws -> (count: Int, down: [ApplicationStatus]) {
-        @Sendable func check() async throws -> (count: Int, down: [ApplicationStatus]) {
-            let running = try await cluster.pods(namespace: nil).filter(\.isServing).byApplication
-            let missing = applications.filter { running[$0] == nil }.sorted()
-            let wanted = try await missing.concurrentMap { try await ApplicationStatus.read($0, from: cluster) }
-                .compactMap(\.self).filter { $0.wanted > 0 }
-            return (applications.count - missing.count + wanted.count, wanted.filter { !$0.isRunning })
+    /// Repeats `check` after a command's last step, until it finds no problem or the time is up.
+    /// - Returns: the problems that remain.
+    func awaitingApplications(
+        in cluster: any ClusterAccess, _ check: @Sendable () async throws -> [(status: ApplicationStatus, problem: String)]
+    ) async throws -> [(status: ApplicationStatus, problem: String)] {
+        let (state, start) = (try await session.known(), context.run.now())
+        let explained = Mutex<Set<Application>>([])
+        do {
+            let isDone = try await Interrupt.$current.withValue(context.interrupt) {
+                try await context.run.poll(every: .seconds(5), for: Self.recoveryTimeout, onTransientError: { _ in }) { () -> Bool? in
+                    guard let (status, problem) = try await check().first else { return true }
+                    let waited = context.run.now().timeIntervalSince(start)
+                    guard waited >= WaitNotice.delay, explained.withLock({ $0.insert(status.application).inserted }) else { return nil }
+                    context.say(
+                        WaitNotice.text(
+                            "waiting: \(await status.explaining(problem, cluster: cluster))",
+                            left: Self.recoveryTimeout / .seconds(1) - waited,
+                            wayOut: "to go on without it: \(status.application.exemption(using: state.kubectl))"))
+                    return nil
+                }
+            }
+            return isDone == true ? [] : try await check()
+        } catch is CancellationError {
+            throw SlipwayError(
+                .tryAgain, doing: "checking that applications run again", cause: "interrupted after the last step",
+                hint: "check the cluster: slipway validate cluster \(state.name)")
         }
-        let found = try await context.run.poll(every: .seconds(5), for: Self.recoveryTimeout, onTransientError: { _ in }) {
-            let result = try await check()
-            return result.down.allSatisfy { except.contains($0.application) } ? result : nil
-        }
-        if let found { return found }
-        return try await check()
+    }
+}
+
+extension Plan {
+    /// Returns the workers whose pods the plan can affect, or nil if it changes something that all pods depend on.
+    fileprivate func reach(in state: ClusterState) -> Set<String>? {
+        let acting = steps.filter { ![.keepRecoveryKit, .connect, .waitForAPI, .spreadDNS].contains($0.action.name) }
+        let (names, deleted) = (Set(acting.map(\.machineName)), targets(of: .deleteMachine))
+        return names.allSatisfy { state.machines[$0]?.role == .worker || deleted.contains($0) } ? names : nil
     }
 }
 

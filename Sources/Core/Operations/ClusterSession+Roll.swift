@@ -26,7 +26,7 @@ extension ClusterSession {
                     + ([accepting].compactMap(\.self) + ["--delete-volumes"]).joined(separator: " "))
         }
         let refused =
-            Planner.refusedPods(plan, workload: seen.cluster.workload)
+            Planner.refusedPods(plan, workload: seen.cluster.workload).filter { !$0.pod.belongsToJob }
             + Planner.refusedPods(taintedBy: plan, seen: seen, drain: await memory.drain)
         guard let first = refused.first else { return }
         throw SlipwayError(

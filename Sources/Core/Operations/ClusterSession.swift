@@ -34,10 +34,16 @@ struct ClusterSession: Sendable {
         private(set) var drain = DrainOverrides()
         /// The applications that were running when the command first read the pods.
         private(set) var runningApplications: Set<Application>?
+        /// The nodes that each application had pods on then.
+        private(set) var formerNodes: [Application: Set<String>]?
+        /// The baseline that the command is held to.
+        private(set) var baseline: Baseline?
         /// The saved plan whose limits apply to this session.
         private(set) var review: PlanReview?
         /// The record of earlier attempts to apply the session's saved plan, or nil on the first attempt.
         private(set) var startedPlan: StartedPlan?
+
+        func hold(to baseline: Baseline?) { self.baseline = baseline }
 
         func track(_ review: PlanReview) { self.review = review }
 
@@ -46,6 +52,7 @@ struct ClusterSession: Sendable {
         func track(_ observation: Observation) {
             self.observation = observation
             runningApplications = runningApplications ?? observation.runningApplications
+            formerNodes = formerNodes ?? observation.cluster.workload?.pods.byApplication.mapValues { Set($0.compactMap(\.node)) }
         }
 
         fileprivate func track(_ drain: DrainOverrides) { self.drain = drain }
@@ -301,7 +308,7 @@ struct ClusterSession: Sendable {
         let runID = RunID.text(operation, at: context.run.now())
         let log = try await session.runLog(runID)
         let drain = await memory.drain
-        let applications = ApplicationGuard(for: plan, seen: await memory.observation, drain: drain)
+        let applications = ApplicationGuard(for: plan, seen: await memory.observation, baseline: await memory.baseline, drain: drain)
         let drivers = clients.drivers(
             for: plan, store: context.store.location, storeID: try await context.store.id(), runID: runID, backup: context.backup,
             digests: digests, applications: applications, drain: drain, seen: await memory.observation,

@@ -141,7 +141,12 @@ struct Phases {
         if command.appliesSpec { try await open.note(.specFinished) }
         if command.finishesRestore { try await open.finishRestore() }
         if command.permissions.contains(.introduceRelease) { try await open.finishUpgrade() }
-        if command.awaitsApplications { try await awaitApplications(after: results.map(\.plan), isResumed: isResumed) }
+        if command.awaitsApplications {
+            try await verifyBaseline()
+            try await awaitApplications(after: results.map(\.plan), isResumed: isResumed)
+        } else {
+            await dropBaselineIfUnharmed()
+        }
         try await reportNewAPIURL(replacing: formerURL)
         if let digest = command.planDigest, try await session.known().begunPlan == digest {
             try await open.note(.planFinished(digest: digest))
@@ -242,10 +247,12 @@ struct Phases {
         let name = run.planners.count > 1 ? "\(command.name)-\(plan.intent.rawValue)" : command.name
         let seen = try await open.lastObservation()
         try await recordUncheckedNodes(plannedWith: seen)
+        try await recordBaseline(before: plan, seen: seen)
         let report: RunReport
         do {
             report = try await open.runCleaningUpOnFailure(audited, operation: name, removes: run.consents.contains(.removeFailedMachines))
         } catch let failure as RunFailure {
+            await dropBaselineIfUnharmed()
             throw await open.addingLostQuorum(to: failure, plannedWith: seen)
                 .namingCommandForFlags(commandAcceptingLosses)
                 .advisingToSkipAddons(after: plan, of: desired)

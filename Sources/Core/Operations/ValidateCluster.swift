@@ -65,6 +65,11 @@ public struct ValidateCluster: Sendable {
                 endOfCAs: CertificateRenewal.start(ofCAs: known?.latestCAStart, of: state, now: context.run.now())
                     ?? CertificateRenewal.end(ofCAs: known?.caExpiry, of: name, now: context.run.now()))
             report = rules.adding(to: report)
+            // A running command watches the pods that it moves.
+            if let baseline = notes.baseline, earlierHolder == nil, let pods = observation.cluster.workload?.pods {
+                let cluster = try await clients.api.access(state.refreshed(by: observation.cloud))
+                report = report.adding([try await baseline.condition(among: pods, state: state, cluster: cluster, now: context.run.now())])
+            }
             let history = try await self.history(of: state, notes: notes, secrets: known)
             report.warnings =
                 HealthWarnings(

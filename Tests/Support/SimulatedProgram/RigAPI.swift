@@ -60,6 +60,7 @@ struct RigAPI: ClusterAccess {
         guard let traits = pod.traits else { return pod }
         var pod = pod
         pod.traits?.created = rig.time(traits.created)
+        pod.traits?.readySince = traits.readySince.map(rig.time)
         return pod
     }
 }

@@ -11,6 +11,7 @@ public struct PodObservation: Codable, Sendable, Equatable {
     public var controller: Controller?
     /// Whether this is the mirror pod of a static pod.
     public var isMirror: Bool
+    /// Whether it has an `emptyDir` volume that its owner hasn't marked as safe to evict.
     public var usesEmptyDir: Bool
     /// The persistent volume claims that the pod uses.
     public var claims: [String]?
@@ -42,6 +43,10 @@ public struct PodObservation: Codable, Sendable, Equatable {
         public var requests: ComputeResources
         /// Nil if the pod has none.
         @Boxed public var rules: SchedulingRules?
+        /// The Unix time since which the pod has been ready without a restart.
+        public var readySince: Int?
+        /// True if one of its containers has restarted.
+        public var hasRestarted: Bool?
 
         public init(
             created: Int = 0, runsOnce: Bool = false, allowsDowntime: Bool = false, placement: PodPlacement = PodPlacement(),
@@ -125,6 +130,13 @@ public struct PodObservation: Codable, Sendable, Equatable {
     public var isServing: Bool { isReady && !isEnding && !isFinished }
     public var title: String { "\(namespace)/\(name)" }
     public var placement: PodPlacement { traits?.placement ?? PodPlacement() }
+    public var created: Int { traits?.created ?? 0 }
+    public var priority: Int { traits?.rules?.priority ?? 0 }
+    /// Whether every ordinary pod preempts it, as with pods that only reserve spare capacity.
+    public var isPlaceholder: Bool { priority < 0 }
+    /// Whether the scheduler has found no node for it.
+    public var isUnschedulable: Bool { node == nil && !isEnding && details?.unschedulable != nil }
+    public var belongsToJob: Bool { controller?.kind == "Job" }
 
     /// A reference to exactly this pod, in the form that `ClusterAccess.delete` takes.
     public var reference: JSONValue {

@@ -6,10 +6,10 @@ import Synchronization
 /// Keeps applications up while a plan runs. All steps of the run share one guard, which enforces two rules from the pods that the cluster
 /// has at that moment:
 ///
-/// - No step ends the last ready pod of an application that wants more than one.
+/// - No step takes an application below the minimum of its `Availability`.
 /// - A node isn't done until the pods that it ended are ready again.
 ///
-/// Nothing outlasts the run, so the damage of a stopped run can't become the next one's permission to do more.
+/// `HarmedApplications` holds the run to what was available before earlier runs of the same change.
 package final class ApplicationGuard: Sendable {
     /// The way in which a step ends a node's pods.
     enum Action {
@@ -42,6 +42,12 @@ package final class ApplicationGuard: Sendable {
     let returnPoints: ReturnPoints
     /// The nodes that were running pods when the plan was created.
     let servingNodes: Set<String>
+    let harmed: HarmedApplications
+    /// The machines that accepted a login when the plan was created. Removing any other is a repair.
+    let reachedMachines: Set<String>
+    /// The working nodes that no earlier run has begun to drain. The return of any other node may be what an application waits for.
+    private let untouchedNodes: Set<String>
+    private let budgeted: Set<Application>
     private let isForced: Bool
     /// The outages that can't be avoided. The preview has shown them.
     private let announced: [Application: Outage]
@@ -49,7 +55,7 @@ package final class ApplicationGuard: Sendable {
 
     /// Returns nil if the user has waived the guard, or if the plan takes the cluster down on purpose.
     /// - Parameter seen: the observation that the plan was based on.
-    package init?(for plan: Plan, seen: Observation?, drain: DrainOverrides) {
+    package init?(for plan: Plan, seen: Observation?, baseline: Baseline?, drain: DrainOverrides) {
         guard drain.skipsPodWait != true, !plan.takesClusterDown else { return nil }
         let running = Set((seen?.cloud.machines ?? []).filter { $0.status == .running }.map(\.name))
         let nodes = seen?.cluster.api.status == .ready ? seen?.cluster.nodes ?? [] : []
@@ -62,6 +68,11 @@ package final class ApplicationGuard: Sendable {
             uniquingKeysWith: { first, _ in first })
         let known = Set((seen?.cloud.machines ?? []).map(\.name)).union(plan.targets(of: .deleteMachine))
         let withoutKubelet = servingNodes.filter { seen?.hosts[$0]?.facts?.lacksKubelet == true }
+        harmed = HarmedApplications(baseline, pods: seen?.cluster.workload?.pods)
+        reachedMachines = running.filter { seen?.hosts[$0]?.facts != nil }
+        untouchedNodes = servingNodes.intersection(reachedMachines).subtracting(withoutKubelet)
+            .subtracting(nodes.filter { $0.annotations[DesiredNode.cordonAnnotation] != nil }.map(\.name))
+        budgeted = Set((seen?.cluster.workload?.allowedDisruptions ?? [:]).keys)
         let ledger = PodLedger(
             stoppedNodes: known.subtracting(running), nodesWithoutKubelet: withoutKubelet, pods: seen?.cluster.workload?.pods ?? [])
         state = Mutex(State(ledger: ledger))
@@ -95,10 +106,11 @@ package final class ApplicationGuard: Sendable {
         let groups = state.withLock { state in
             pods.filter { action == .restart ? state.ledger.mayServe($0) : state.ledger.isUp($0) }
         }.guarded
+        if action == .drain || action == .change && !groups.isEmpty, untouchedNodes.contains(node) { try await harmed.awaitRecovery(wait) }
         guard !groups.isEmpty else { return }
         if action == .drain, !isForced { try await checkNewPods(of: groups, wait) }
         let isReserved = try await wait.until("checking that applications keep a ready pod", givesUp: isForced) {
-            let statuses = try await read(groups.mapValues(\.count), from: wait.cluster)
+            let statuses = try await read(groups.mapValues(\.count), wait)
             let found: ApplicationWait.Obstacle? = state.withLock { state in
                 if let obstacle = obstacle(to: action, statuses, on: node, in: state) { return obstacle }
                 for status in statuses { state.ledger.reserve(groups[status.application] ?? [], status, on: node) }
@@ -121,7 +133,9 @@ package final class ApplicationGuard: Sendable {
             if let failed = holders.intersection(state.failed).min() {
                 return .final(status, "the pods of \(status.application) that were on \(failed) are still missing")
             }
-            guard state.ledger.isLast(status, on: node), !isAnnounced(status.application, on: node) else { continue }
+            let isLast = state.ledger.isLast(status, on: node)
+            let takesTurns = action != .restart && (status.needs.losesOneAtATime || status.needs.isOrdered)
+            guard isLast || takesTurns, !isAnnounced(status.application, on: node) else { continue }
             // A step that keeps its slot in the engine may wait only for steps that are already running.
             let awaitable = action == .drain ? holders.subtracting(returnPoints.dependent) : holders.intersection(state.inStep)
             let restarting = state.restarting.filter { $0.key != node && $0.value.contains(status.application) }
@@ -129,7 +143,7 @@ package final class ApplicationGuard: Sendable {
                 return .turn(state.change, "\(status.application) has its other pods on \(other), which goes first")
             }
             // An eviction holds back the last pod by itself, until a replacement is ready. A DaemonSet's pod has none.
-            if !holders.isEmpty || status.application.isDaemonSet && action != .restart {
+            if isLast, !holders.isEmpty || status.application.isDaemonSet && action != .restart {
                 return .pods(status, Self.lastPodProblem(status, on: node), isProgressing: !holders.isEmpty)
             }
         }
@@ -140,7 +154,11 @@ package final class ApplicationGuard: Sendable {
     }
 
     private func needsRoom(_ statuses: [ApplicationStatus], on node: String, in state: State) -> Bool {
-        !returnPoints.removed.contains(node) && statuses.contains { state.ledger.isLast($0, on: node) }
+        !returnPoints.removed.contains(node)
+            && statuses.contains { status in
+                state.ledger.isLast(status, on: node)
+                    || status.needs.losesOneAtATime && (status.pods ?? []).count(where: { $0.node == node }) > 1
+            }
     }
 
     /// Waits for a pod that is still starting, and refuses if an application's new pods can't start: each eviction would cost it one more.
@@ -151,7 +169,7 @@ package final class ApplicationGuard: Sendable {
         guard !unchecked.isEmpty else { return }
         let start = wait.context.run.now()
         try await wait.until("checking that evicted pods can start again") {
-            let statuses = try await read(unchecked.mapValues(\.count), from: wait.cluster)
+            let statuses = try await read(unchecked.mapValues(\.count), wait)
             let now = wait.context.run.now()
             for var status in statuses {
                 let own = unchecked[status.application] ?? []
@@ -166,13 +184,13 @@ package final class ApplicationGuard: Sendable {
         }
     }
 
-    /// Splits the pods into those that may be evicted now, and those that are the last ready ones of their applications.
+    /// Splits the pods into those that may be evicted now, and those that their applications can't do without yet.
     func evictable(
         among due: [PodObservation], _ wait: ApplicationWait
     ) async throws -> (allowed: [PodObservation], held: [(pod: PodObservation, obstacle: ApplicationWait.Obstacle)]) {
         let node = wait.node
         let groups = state.withLock { state in due.filter(state.ledger.mayServe) }.guarded
-        let statuses = try await read(groups.mapValues(\.count), from: wait.cluster)
+        let statuses = try await read(groups.mapValues(\.count), wait)
         try await checkSurvivors(of: statuses, wait)
         var held: [(pod: PodObservation, obstacle: ApplicationWait.Obstacle)] = state.withLock { state in
             var held: [(pod: PodObservation, obstacle: ApplicationWait.Obstacle)] = []
@@ -185,12 +203,16 @@ package final class ApplicationGuard: Sendable {
                 let staying = status.pods?.contains { pod in
                     pod.node == node && state.ledger.isUp(pod) && !pods.contains { $0.uid == pod.uid }
                 }
-                guard state.ledger.isLast(status, on: node), staying != true, !isAnnounced(status.application, on: node),
-                    let last = pods.max(by: { $0.name < $1.name })
-                else { continue }
+                guard !isAnnounced(status.application, on: node) else { continue }
                 // A replacement may have to wait for a node that this run has cordoned.
                 let isBusy = state.ledger.hasReservations(besides: state.failed.union([node]))
-                held.append((last, .pods(status, Self.lastPodProblem(status, on: node), isProgressing: isBusy)))
+                let last = state.ledger.isLast(status, on: node) && staying != true ? pods.max { $0.name < $1.name } : nil
+                let usual = harmed.entries[status.application]?.ready ?? 0
+                for pod in pods {
+                    let problem =
+                        pod.uid == last?.uid ? Self.lastPodProblem(status, on: node) : state.ledger.claimTurn(of: pod, status, usual: usual)
+                    if let problem { held.append((pod, .pods(status, problem, isProgressing: isBusy))) }
+                }
             }
             return held
         }
@@ -207,7 +229,7 @@ package final class ApplicationGuard: Sendable {
         try await wait.until("checking that applications keep a ready pod") {
             guard try await wait.cluster.node(node)?.isReady == true else { return nil }
             let groups = try await wait.cluster.pods(onNode: node).guarded
-            let statuses = try await read(groups.mapValues(\.count), from: wait.cluster)
+            let statuses = try await read(groups.mapValues(\.count), wait)
             try await checkSurvivors(of: statuses, wait)
             let found: ApplicationWait.Obstacle? = state.withLock { state in
                 if let last = statuses.first(where: { state.ledger.isLast($0, on: node) && !isAnnounced($0.application, on: node) }) {
@@ -269,6 +291,7 @@ package final class ApplicationGuard: Sendable {
     // MARK: After pods have ended
 
     func recordEnded(_ pod: PodObservation, on node: String) {
+        harmed.recordEvicted(pod)
         change { state in
             state.ledger.recordEnded(pod)
             guard let application = pod.application, let outage = announced[application], outage.cause == .nowhereToGo,
@@ -283,7 +306,21 @@ package final class ApplicationGuard: Sendable {
         change { if $0.needsRoom == wait.node { $0.needsRoom = nil } }
         try await awaitStartingReplacements(wait)
         guard returnPoints.removed.contains(wait.node) else { return }
-        try await settle(applications(on: wait.node).filter { !$0.isDaemonSet && announced[$0]?.cause != .noOtherNode }, wait)
+        try await settle(movingApplications(on: wait.node), isNodeLeaving: true, wait)
+        if state.withLock({ !$0.ledger.nodesWithoutKubelet.contains(wait.node) }), servingNodes.contains(wait.node) {
+            try await harmed.awaitRecovery(isNodeLeaving: true, wait)
+        }
+    }
+
+    /// Waits for the pods that could move only once their Node was deleted. The machine still exists, so the change can be taken back.
+    func finishRemoval(_ wait: ApplicationWait) async throws {
+        let left = movingApplications(on: wait.node)
+        if !left.isEmpty { try await settle(left, wait) }
+        forget(applications(on: wait.node), on: wait.node, areLost: true)
+    }
+
+    private func movingApplications(on node: String) -> Set<Application> {
+        applications(on: node).filter { !$0.isDaemonSet && announced[$0]?.cause != .noOtherNode }
     }
 
     /// Gives the replacements for the pods of a node without kubelet time to start. The wait never fails, and it leaves out pods that have
@@ -293,7 +330,7 @@ package final class ApplicationGuard: Sendable {
         let start = wait.context.run.now()
         try await wait.until("waiting for the node's pods to be ready again") {
             guard wait.context.run.now().timeIntervalSince(start) < NewestPod.startTimeout else { return nil }
-            for status in try await read(earlier.mapValues { _ in 0 }, from: wait.cluster) {
+            for status in try await read(earlier.mapValues { _ in 0 }, wait) {
                 let new = (status.pods ?? []).filter { earlier[status.application]?.contains($0.uid) == false && !$0.isEnding }
                 if let pod = new.first(where: { !$0.isReady && $0.node != nil && $0.claims == nil }) {
                     return .delay("\(pod.title) is starting")
@@ -305,14 +342,17 @@ package final class ApplicationGuard: Sendable {
 
     /// Waits until the applications have as many ready pods as before, or as many as they now want if that is fewer.
     /// - Parameter keepsExpectation: whether they are checked again when the node is back in service.
+    /// - Parameter isNodeLeaving: whether the Node is deleted next. Applications that only wait for that keep their reservations.
     /// - Throws: `.refused` on timeout, with the reason why the pods aren't ready.
-    func settle(_ applications: Set<Application>, keepsExpectation: Bool = false, _ wait: ApplicationWait) async throws {
+    func settle(_ applications: Set<Application>, keepsExpectation: Bool = false, isNodeLeaving: Bool = false, _ wait: ApplicationWait)
+        async throws
+    {
         let node = wait.node
         let left = Mutex(applications)
         let start = wait.context.run.now()
         try await wait.until("waiting for the node's pods to be ready again") {
             let open = left.withLock { $0 }
-            let statuses = try await read(Dictionary(uniqueKeysWithValues: open.map { ($0, 0) }), from: wait.cluster)
+            let statuses = try await read(Dictionary(uniqueKeysWithValues: open.map { ($0, 0) }), wait)
             // In an application where only some pods are ever ready, a replacement may never be.
             let awaitsReplacements = wait.context.run.now().timeIntervalSince(start) < NewestPod.startTimeout
             let found: ApplicationWait.Obstacle? = change { state in
@@ -321,8 +361,11 @@ package final class ApplicationGuard: Sendable {
                 for status in statuses {
                     let application = status.application
                     if let count = state.ledger.shortfall(status, on: node) {
-                        let problem = "\(count.ready) of \(count.least) pods of \(application) are ready"
-                        obstacles.append(.pods(status, problem, isProgressing: false, controller: state.ledger.controller(of: application)))
+                        let problem = "\(count.ready) of \(max(count.least, status.wanted)) pods of \(application) are ready"
+                        if !isNodeLeaving || !status.awaitsEmptyDomain {
+                            obstacles.append(
+                                .pods(status, problem, isProgressing: false, controller: state.ledger.controller(of: application)))
+                        }
                     } else if awaitsReplacements, let pod = state.ledger.startingReplacement(status, on: node) {
                         obstacles.append(.delay("\(pod.title) is starting"))
                     } else {
@@ -341,6 +384,7 @@ package final class ApplicationGuard: Sendable {
             return await namingDownNode(in: found, isAboutNewest: true, wait)
         }
         change { _ = $0.inStep.remove(node) }
+        try await harmed.findPreempted(wait) { application in state.withLock { $0.ledger.reservedCount(of: application) > 0 } }
     }
 
     /// Ends the node's reservations without waiting.
@@ -370,10 +414,14 @@ package final class ApplicationGuard: Sendable {
     }
 
     /// - Parameter ending: the number of each application's pods that the caller is about to end.
-    private func read(_ ending: [Application: Int], from cluster: any ClusterAccess) async throws -> [ApplicationStatus] {
+    private func read(_ ending: [Application: Int], _ wait: ApplicationWait) async throws -> [ApplicationStatus] {
         let discounts = state.withLock { state in ending.map { ($0.key, $0.value + state.ledger.reservedCount(of: $0.key)) } }
         return try await discounts.sorted { $0.0 < $1.0 }
-            .concurrentMap(atOnce: 8) { try await ApplicationStatus.read($0.0, discounting: $0.1, from: cluster) }
-            .compactMap(\.self)
+            .concurrentMap(atOnce: 8) { try await ApplicationStatus.read($0.0, discounting: $0.1, from: wait.cluster) }
+            .compactMap { found in
+                guard var status = found else { return nil }
+                status.needs.hasBudget = budgeted.contains(status.application)
+                return status.proven(since: harmed.entries[status.application], now: Int(wait.context.run.now().timeIntervalSince1970))
+            }
     }
 }

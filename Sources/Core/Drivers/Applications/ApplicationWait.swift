@@ -1,5 +1,7 @@
 import ClusterModel
 import Foundation
+import Planning
+import Synchronization
 
 /// A step's wait for applications, with its timeouts, progress and errors.
 struct ApplicationWait: Sendable {
@@ -20,6 +22,12 @@ struct ApplicationWait: Sendable {
         }
     }
 
+    /// The subjects whose waits the step has explained.
+    private final class Explained: Sendable {
+        let subjects = Mutex<Set<String>>([])
+    }
+
+    private let explained = Explained()
     let node: String
     let state: ClusterState
     let cluster: any ClusterAccess
@@ -68,9 +76,22 @@ struct ApplicationWait: Sendable {
             throw await status.refusal(doing: doing, problem: problem, controller: nil, state: state, cluster: cluster)
         case .pods(let status, let problem, let isProgressing, let controller):
             let isStarting = isProgressing || status.pods?.contains { !$0.isReady && $0.isStarting } != false
-            guard waited >= (isStarting ? ClusterDriver.pullTimeout : ClusterDriver.readyTimeout) / .seconds(1) else { return }
-            throw await status.refusal(
-                doing: doing, problem: problem, controller: controller ?? status.pods?.first?.controller, state: state, cluster: cluster)
+            let timeout = (isStarting ? ClusterDriver.pullTimeout : ClusterDriver.readyTimeout) / .seconds(1)
+            let left = timeout + Double(status.needs.minReadySeconds) - waited
+            let controller = controller ?? status.pods?.first?.controller
+            guard left > 0 else {
+                throw await status.refusal(doing: doing, problem: problem, controller: controller, state: state, cluster: cluster)
+            }
+            let wayOut = "to go on without it: \(status.application.exemption(using: state.kubectl))"
+            await explain("\(status.application)", waited: waited, left: left, wayOut: wayOut) {
+                await status.explaining(problem, controller: controller, cluster: cluster)
+            }
         }
+    }
+
+    /// Says once why the step is still waiting, and for how long. Unlike progress, the message isn't cut off at the terminal's edge.
+    func explain(_ subject: String, waited: TimeInterval, left: TimeInterval, wayOut: String, cause: () async -> String) async {
+        guard waited >= WaitNotice.delay, explained.subjects.withLock({ $0.insert(subject).inserted }) else { return }
+        context.warn(WaitNotice.text("\(node) is waiting: \(await cause())", left: left, wayOut: wayOut))
     }
 }

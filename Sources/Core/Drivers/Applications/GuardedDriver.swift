@@ -21,6 +21,12 @@ private struct GuardedDriver: Driver {
             return try await restart(step, in: context)
         case .terminates, .restarts, .evicts, .none: break
         }
+        // Without a surge, the deletion makes way for the machine that the pods need.
+        if step.action.name == .deleteMachine, applications.harmed.hasSuspects, applications.reachedMachines.contains(node),
+            !points.replacedLater.contains(node)
+        {
+            try await applications.harmed.awaitRecovery(cluster.wait(on: node, context))
+        }
         let outcome = try await base.perform(step, in: context)
         if step.terminatesPods { applications.recordDown(node) }
         if step.action.name == .admitNode { applications.recordUp(node) }
@@ -28,7 +34,7 @@ private struct GuardedDriver: Driver {
             applications.recordKubeletStarted(on: node)
         }
         if step.action.name == .deleteNode, points.removed.contains(node) {
-            applications.forget(applications.applications(on: node), on: node, areLost: true)
+            try await applications.finishRemoval(cluster.wait(on: node, context))
         }
         for node in points.nodes(returningAfter: step) where !applications.applications(on: node).isEmpty {
             // A DaemonSet's status counts a new node only a moment after it is admitted.

@@ -1,5 +1,6 @@
 import ClusterModel
 import Foundation
+import Planning
 
 /// An application's newest pod, if it was created after all ready ones and isn't ready itself. It shows what would become of the
 /// replacement for an evicted pod.
@@ -14,16 +15,11 @@ struct NewestPod {
     /// Returns nil if no such pod stands in the way of evicting `pods`.
     /// - Parameter waited: the seconds that the caller has waited, which bound the wait if the API server's clock is ahead.
     init?(of status: ApplicationStatus, evicting pods: [PodObservation], now: Date, waited: TimeInterval) {
-        let ready = status.pods?.filter(\.isServing) ?? []
-        // An unscheduled pod may fit once the plan has run, and one on this node may be failing because of the node.
-        guard let pod = status.unreadyPod, let node = pod.node, node != pods.first?.node, ready.count < status.wanted,
-            ready.allSatisfy({ $0.created < pod.created })
-        else { return nil }
+        // A pod on this node may be failing because of the node.
+        guard let pod = status.needs.unreadyNewest(among: status.pods ?? []), pod.node != pods.first?.node else { return nil }
         let age = max(now.timeIntervalSince1970 - Double(pod.created), waited)
-        // Only the pods of one ReplicaSet are alike.
-        let isAlike = pod.controller?.kind == "ReplicaSet" && pods.contains { $0.controller == pod.controller }
-        let cannotStart = isAlike && (pod.phase == "Pending" || pod.crash != nil)
-        let counts = "\(ready.count) of \(status.wanted) pods of \(status.application) are ready"
+        let cannotStart = pod.predictsFailure(of: pods)
+        let counts = "\(status.ready) of \(status.wanted) pods of \(status.application) are ready"
         if age < (cannotStart && pod.isStarting ? Self.pullTimeout : Self.startTimeout) {
             obstacle = .delay("\(counts), and \(pod.name) is starting")
         } else if cannotStart {

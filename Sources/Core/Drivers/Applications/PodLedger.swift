@@ -1,4 +1,5 @@
 import ClusterModel
+import Planning
 
 /// The pods that the steps of one run are ending, so that two nodes never count each other's pods as the ones that stay.
 struct PodLedger: Sendable {
@@ -10,6 +11,8 @@ struct PodLedger: Sendable {
         /// The UIDs of the pods that weren't ready then. They replace none of the reserved pods.
         var unready: Set<String>
         var controller: PodObservation.Controller?
+        /// The UID of the member whose eviction was allowed last, in an application that loses one at a time.
+        var leaving: String?
 
         func pods(besides node: String) -> Set<String> { Set(reserved.lazy.filter { $0.key != node }.flatMap(\.value)) }
     }
@@ -31,7 +34,7 @@ struct PodLedger: Sendable {
     init(stoppedNodes: Set<String>, nodesWithoutKubelet: Set<String>, pods: [PodObservation]) {
         self.stoppedNodes = stoppedNodes
         self.nodesWithoutKubelet = nodesWithoutKubelet
-        unscheduled = pods.filter(\.hasNoRoom).byApplication.mapValues(\.count)
+        unscheduled = pods.filter(\.isUnschedulable).byApplication.mapValues(\.count)
     }
 
     func applications(on node: String) -> Set<Application> { applicationsByNode[node] ?? [] }
@@ -52,6 +55,22 @@ struct PodLedger: Sendable {
         wanted(status) > 1 && available(status, to: node)?.contains { $0.node != node } == false
     }
 
+    /// Returns why a StatefulSet's member can't be evicted yet. Otherwise it counts as gone for the other members from now on.
+    /// - Parameter usual: the number of pods that were ready when the change began.
+    mutating func claimTurn(of pod: PodObservation, _ status: ApplicationStatus, usual: Int) -> String? {
+        guard let account = accounts[status.application], let pods = status.pods, isUp(pod) else { return nil }
+        if let lower = status.needs.member(holdingUp: pod, among: pods) {
+            return "\(status.application) wouldn't create \(pod.name) again until \(lower.name) is ready"
+        }
+        guard status.needs.losesOneAtATime else { return nil }
+        let least = status.needs.minimum(usual: max(usual, account.expected))
+        guard pods.count(where: { isUp($0) && $0.uid != pod.uid && $0.uid != account.leaving }) >= least else {
+            return "\(status.application) has no disruption budget, so \(least) of its \(status.wanted) members must stay ready"
+        }
+        accounts[status.application]?.leaving = pod.uid
+        return nil
+    }
+
     /// Returns another node with a pod that keeps the application up while this node's pods end.
     func survivor(of status: ApplicationStatus, besides node: String) -> String? {
         available(status, to: node)?.first { $0.node != node }?.node
@@ -61,7 +80,7 @@ struct PodLedger: Sendable {
     /// concern, so each pod that becomes ready lets exactly one node move on.
     func shortfall(_ status: ApplicationStatus, on node: String) -> (ready: Int, least: Int)? {
         guard let account = accounts[status.application] else { return nil }
-        let withoutRoom = min(unscheduled[status.application] ?? 0, status.pods?.count(where: \.hasNoRoom) ?? .max)
+        let withoutRoom = min(unscheduled[status.application] ?? 0, status.pods?.count(where: \.isUnschedulable) ?? .max)
         let least = min(account.expected, wanted(status) - withoutRoom) - account.pods(besides: node).count
         let ready = available(status, to: node)?.count ?? status.reportedReady
         return ready < least ? (ready, least) : nil
@@ -72,7 +91,7 @@ struct PodLedger: Sendable {
         guard let account = accounts[status.application], let ready = available(status, to: node),
             ready.contains(where: { account.unready.contains($0.uid) }), ready.count + account.pods(besides: node).count < wanted(status)
         else { return nil }
-        return status.pods?.first { !$0.isReady && !$0.isEnding && !$0.hasNoRoom && !account.unready.contains($0.uid) }
+        return status.pods?.first { !$0.isReady && !$0.isEnding && !$0.isUnschedulable && !account.unready.contains($0.uid) }
     }
 
     /// Does nothing for a node without kubelet. No other node counts its pods, and no step may wait for them to come back: that can take
@@ -127,10 +146,6 @@ struct PodLedger: Sendable {
 
     /// An operator may take a moment to replace a pod, and meanwhile seems to want fewer.
     private func wanted(_ status: ApplicationStatus) -> Int {
-        status.application.path == nil ? max(status.wanted, accounts[status.application]?.expected ?? 0) : status.wanted
+        status.isCountGuessed ? max(status.wanted, accounts[status.application]?.expected ?? 0) : status.wanted
     }
-}
-
-extension PodObservation {
-    fileprivate var hasNoRoom: Bool { node == nil && !isEnding && details?.unschedulable != nil }
 }

@@ -11,6 +11,7 @@ struct ReturnPoints: Sendable {
     let dependent: Set<String>
     /// The node that is deleted to make way for each new one.
     let predecessors: [String: String]
+    let replacedLater: Set<String>
     private let nodesByStep: [String: [String]]
 
     init(_ plan: Plan) {
@@ -18,6 +19,7 @@ struct ReturnPoints: Sendable {
         let validated = plan.targets(of: .validateNode)
         func lastStep(of node: String) -> String { Step.id(Address(.node, node), validated.contains(node) ? .validateNode : .admitNode) }
         predecessors = Dictionary(late.map { ($0.value, $0.key) }, uniquingKeysWith: { first, _ in first })
+        replacedLater = Set(late.keys)
         drained = plan.targets(of: .drainNode)
         removed = drained.intersection(plan.targets(of: .deleteMachine)).subtracting(late.keys)
         let deletions = Set(plan.steps.filter { $0.action.name == .deleteMachine }.map(\.id))

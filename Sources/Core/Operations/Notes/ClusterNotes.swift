@@ -1,5 +1,6 @@
 import ClusterModel
 import Foundation
+import Planning
 
 /// Cluster data stored beside the state file, because earlier releases refuse a state with unknown keys.
 /// Only the holder of the cluster's lock changes it, through a `NoteChange`.
@@ -17,6 +18,8 @@ struct ClusterNotes: Codable, Equatable, Sendable {
     var upgradeTarget: KubernetesVersion?
     /// The request of the last rolling update that changed something.
     var lastRoll: RollRequest?
+    /// What was available before an unfinished change evicted pods.
+    var baseline: Baseline?
     /// The applications that `start` has to bring back. A stopped cluster can't be asked for them.
     var stoppedApplications: [Application]?
     /// True from the first step of a plan that was created while the API was down until the nodes have been checked for stale ones.

@@ -1,4 +1,5 @@
 import ClusterModel
+import Planning
 
 /// Every way in which a command changes the notes.
 enum NoteChange: Sendable {
@@ -14,6 +15,7 @@ enum NoteChange: Sendable {
     case stateRebuilt(appliedSerial: Int, knowsAppliedSpec: Bool)
     case upgradeTarget(KubernetesVersion?)
     case rollRequested(RollRequest?)
+    case baseline(Baseline?)
     /// A stop that is resumed no longer sees the applications that it has already taken down.
     case stopping(running: Set<Application>, isResumed: Bool)
     /// The cluster is back, so a later `start` isn't to blame for an application that has failed since.
@@ -42,6 +44,7 @@ extension ClusterNotes {
             if !knowsAppliedSpec { appliedSpec = nil }
         case .upgradeTarget(let release): upgradeTarget = release
         case .rollRequested(let request): lastRoll = request
+        case .baseline(let new): baseline = new
         case .stopping(let running, let isResumed):
             let all = running.union(isResumed ? stoppedApplications ?? [] : [])
             stoppedApplications = all.isEmpty ? nil : all.sorted()

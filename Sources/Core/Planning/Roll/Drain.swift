@@ -56,11 +56,15 @@ public struct Drain: Sendable {
     public var hasKubelet = true
 
     private let options: DrainOptions
-    private var deadline: Date
+    public private(set) var deadline: Date
     private var hasForced = false
     /// The time of each eviction, by pod UID.
     private var evictedAt: [String: Date] = [:]
     private var blocked: [String: (until: Date, reason: String, isBroken: Bool)] = [:]
+    /// The UIDs of the pods that the drain has set out to evict.
+    private var known: Set<String> = []
+    /// The applications with an evicted pod that tolerates the cordon.
+    private var mayReturn: Set<Application> = []
     /// The time at which the node stopped being ready.
     private var silentSince: Date?
     private var unevictable: (pod: PodObservation, reason: String)?
@@ -88,7 +92,12 @@ public struct Drain: Sendable {
             case .evict: going.append(pod)
             }
         }
-        guard refused.isEmpty else { return .refuse(refused) }
+        // A Job's pod loses nothing once it has finished.
+        let awaitsJobs = nodeIsReady && now < deadline && refused.allSatisfy(\.pod.belongsToJob)
+        guard refused.isEmpty || awaitsJobs else { return .refuse(refused) }
+        // Evicting a replacement that came back despite the cordon would only bring another. It ends with the machine.
+        going.removeAll { !known.contains($0.uid) && $0.application.map(mayReturn.contains) == true }
+        known.formUnion(going.map(\.uid))
         for pod in going where pod.isEnding && evictedAt[pod.uid] == nil { evictedAt[pod.uid] = now }
         silentSince = nodeIsReady ? nil : silentSince ?? now
         if let silentSince {
@@ -101,7 +110,7 @@ public struct Drain: Sendable {
         if !hasKubelet {
             going.removeAll { pod in evictedAt[pod.uid].map { now.timeIntervalSince($0) >= Double(Drain.withdrawal) } == true }
         }
-        guard !going.isEmpty else { return .done }
+        guard !going.isEmpty else { return refused.isEmpty ? .done : .wait }
         if !hasKubelet, going.allSatisfy({ evictedAt[$0.uid] != nil }) { return .wait }
         let stuck = going.filter { pod in evictedAt[pod.uid].map { pod.isStuck(terminatingFor: now.timeIntervalSince($0)) } == true }
         if !stuck.isEmpty, now < deadline { return .forceDelete(stuck) }
@@ -146,6 +155,7 @@ public struct Drain: Sendable {
         case .accepted, .gone:
             evictedAt[pod.uid] = now
             blocked[pod.uid] = nil
+            if pod.toleratesCordon, let application = pod.application { mayReturn.insert(application) }
         case .blocked(let reason): blocked[pod.uid] = (now.addingTimeInterval(Drain.pause), reason, false)
         case .failed(let reason): blocked[pod.uid] = (now.addingTimeInterval(Drain.pause), reason, true)
         case .impossible(let reason):
@@ -161,7 +171,10 @@ public struct Drain: Sendable {
         if let held = left.first(where: { blocked[$0.uid] != nil }) {
             return "\(count); \(held.title) is blocked: \(blocked[held.uid]?.reason ?? "")"
         }
-        guard let first = left.first else { return count }
+        guard let first = left.first else {
+            return pods.first(where: \.belongsToJob).map { "waiting for the Job's pod \($0.title) to finish, because of its emptyDir" }
+                ?? count
+        }
         if !hasKubelet { return "kubelet isn't running: waiting \(Drain.withdrawal) seconds for Services to stop using the evicted pods" }
         if silentSince != nil {
             return "\(count); the node isn't ready, but may still be stopping \(first.title): "
@@ -169,5 +182,13 @@ public struct Drain: Sendable {
         }
         guard let finalizer = first.finalizers?.first else { return "\(count); waiting for \(first.title) to terminate" }
         return "\(count); waiting for \(first.title) and its finalizer \(finalizer)"
+    }
+}
+
+extension PodObservation {
+    /// Whether the scheduler may put the pod's replacement on a cordoned node.
+    public var toleratesCordon: Bool {
+        PodPlacement(tolerations: placement.tolerations).allows(
+            labels: [:], taints: [Taint(key: "node.kubernetes.io/unschedulable", effect: .noSchedule)])
     }
 }

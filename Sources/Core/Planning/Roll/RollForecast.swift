@@ -210,6 +210,9 @@ struct RollForecast {
             switch DrainVerdict(pod, options: options) {
             case .leave: break
             case .evict: if !pod.isFinished { moving.append(pod) }
+            case .refuse(let why, let flag) where pod.belongsToJob:
+                warnings.append(
+                    "pod \(pod.title) on \(node): \(why); without \(flag), the drain waits up to \(options.timeout) for its Job")
             case .refuse(let why, let flag): warnings.append("pod \(pod.title) on \(node): \(why); the drain needs \(flag)")
             }
         }

@@ -26,4 +26,5 @@ struct ConditionObject: Decodable, Sendable {
     var status: String
     var reason: String?
     var message: String?
+    var lastTransitionTime: String?
 }

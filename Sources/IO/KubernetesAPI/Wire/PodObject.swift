@@ -7,6 +7,7 @@ struct PodObject: Decodable, Sendable {
         struct Volume: Decodable, Sendable {
             struct Claim: Decodable, Sendable { var claimName: String }
 
+            var name: String?
             var emptyDir: JSONValue?
             var persistentVolumeClaim: Claim?
         }
@@ -106,6 +107,7 @@ struct PodObject: Decodable, Sendable {
         var name: String?
         var state: State?
         var lastState: State?
+        var restartCount: Int?
 
         /// The last crash, if the container has just failed or is waiting to restart.
         var crash: PodObservation.Crash? {
@@ -142,7 +144,24 @@ extension PodObject {
                 tolerations: spec?.tolerations ?? [], nodeSelector: spec?.nodeSelector ?? [:], affinity: spec?.affinity?.selectors ?? []),
             requests: requests)
         traits.rules = schedulingRules
+        traits.readySince = readySince
+        if status?.containerStatuses?.contains(where: { $0.restartCount ?? 0 > 0 }) == true { traits.hasRestarted = true }
         return traits
+    }
+
+    /// A container without a probe can restart so quickly that the condition never changes.
+    private var readySince: Int? {
+        guard let ready = status?.conditions?.first(where: { $0.type == "Ready" && $0.status == "True" }) else { return nil }
+        let times: [String?] = [ready.lastTransitionTime] + containers.map { $0.state?.running?["startedAt"]?.text }
+        return times.compactMap(\.self).max().flatMap { try? Int(Date($0, strategy: .iso8601).timeIntervalSince1970) }
+    }
+
+    /// Honors the annotations with which owners tell cluster-autoscaler that the data is expendable.
+    private var hasEmptyDirData: Bool {
+        let key = "cluster-autoscaler.kubernetes.io/safe-to-evict"
+        let expendable = metadata.annotations?["\(key)-local-volumes"]?.components(separatedBy: ",") ?? []
+        return metadata.annotations?[key] != "true"
+            && (spec?.volumes ?? []).contains { $0.emptyDir != nil && !expendable.contains($0.name ?? "") }
     }
 
     /// Scheduling details, or nil for an ordinary pod that has a node.
@@ -165,7 +184,7 @@ extension PodObject {
                 .init(apiVersion: $0.apiVersion, kind: $0.kind, name: $0.name)
             },
             isMirror: metadata.annotations?["kubernetes.io/config.mirror"] != nil,
-            usesEmptyDir: spec?.volumes?.contains { $0.emptyDir != nil } ?? false, claims: claims.isEmpty ? nil : claims, waiting: waiting,
+            usesEmptyDir: hasEmptyDirData, claims: claims.isEmpty ? nil : claims, waiting: waiting,
             isEnding: metadata.deletionTimestamp != nil,
             gracePeriod: Seconds(metadata.deletionGracePeriodSeconds ?? spec?.terminationGracePeriodSeconds ?? 30),
             finalizers: metadata.finalizers)

@@ -1,0 +1,75 @@
+import ClusterModel
+import Planning
+import Synchronization
+
+/// The applications that lack pods although no step of this run has reserved them: an earlier run evicted the pods, or a moved pod has
+/// preempted them. Until they recover, no further node is drained and no machine is deleted.
+final class HarmedApplications: Sendable {
+    let entries: [Application: Baseline.Entry]
+    private let baseline: Baseline?
+    private let suspects: Mutex<Set<Application>>
+    private let lowestPriority: Int
+    private let mayPreempt = Mutex(false)
+
+    /// - Parameter pods: the cluster's pods when the plan was created, if they could be read.
+    init(_ baseline: Baseline?, pods: [PodObservation]?) {
+        self.baseline = baseline
+        let entries = baseline?.byApplication ?? [:]
+        self.entries = entries
+        // An earlier run's replacements may be ready without having been so for long enough.
+        let replaced = (pods ?? []).compactMap { pod in pod.application.flatMap { entries[$0]?.isReplacement(pod) == true ? $0 : nil } }
+        suspects = Mutex(Set((pods.flatMap { baseline?.suspects(among: $0) } ?? []).map(\.application) + replaced))
+        lowestPriority = pods?.map(\.priority).min() ?? 0
+    }
+
+    var hasSuspects: Bool { suspects.withLock { !$0.isEmpty } }
+
+    func recordEvicted(_ pod: PodObservation) {
+        if pod.priority > lowestPriority { mayPreempt.withLock { $0 = true } }
+    }
+
+    /// Looks for the victims of preemption, after the evicted pods have found their nodes.
+    /// - Parameter isReserved: whether a step is already waiting for the application.
+    func findPreempted(_ wait: ApplicationWait, isReserved: @Sendable (Application) -> Bool) async throws {
+        guard mayPreempt.withLock({ $0 }) else { return }
+        try await wait.until("looking for preempted pods") {
+            let waiting = try await wait.cluster.pods(onNode: "").compactMap(\.application).filter { !isReserved($0) }
+            suspects.withLock { $0.formUnion(waiting) }
+            return nil
+        }
+    }
+
+    /// - Parameter isNodeLeaving: whether the Node is deleted next, which may be all that some pods wait for.
+    /// - Throws: `.refused` if an application doesn't recover in time.
+    func awaitRecovery(isNodeLeaving: Bool = false, _ wait: ApplicationWait) async throws {
+        do {
+            try await wait.until("waiting for applications to recover from the change") {
+                let open = suspects.withLock { $0 }
+                let found = try await Harm.find(
+                    among: open.sorted().compactMap { entries[$0] }, in: wait.cluster, now: wait.context.run.now())
+                suspects.withLock { $0.subtract(open.subtracting(found.map(\.entry.application))) }
+                return found.first { !isNodeLeaving || !$0.status.awaitsEmptyDomain }.map {
+                    .pods($0.status, $0.problem, isProgressing: false)
+                }
+            }
+        } catch var error as SlipwayError where error.code == .refused {
+            if let back = baseline?.commandTakingBack(wait.state.desired) {
+                error.hint = "\(error.hint ?? ""); to go back, first run: \(back)"
+            }
+            throw error
+        }
+    }
+}
+
+extension ApplicationStatus {
+    /// Whether all missing pods are held back by a spread constraint for which a drained node is an empty domain. They can start only once
+    /// that Node is deleted.
+    var awaitsEmptyDomain: Bool {
+        let missing = (pods ?? []).filter { !$0.isReady && !$0.isEnding }
+        return isRunning && !missing.isEmpty
+            && missing.allSatisfy { pod in
+                pod.isUnschedulable && pod.traits?.rules?.spread.contains { !$0.honorsTaints } == true
+                    && pod.details?.unschedulable?.contains("topology spread") == true
+            }
+    }
+}

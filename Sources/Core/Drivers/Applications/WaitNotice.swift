@@ -1,0 +1,11 @@
+import ClusterModel
+
+/// The message about a wait for pods that is taking a while.
+package enum WaitNotice {
+    /// The seconds after which it is due. With the pause between two checks, that is within half a minute.
+    package static let delay = 25.0
+
+    package static func text(_ cause: String, left: Double, wayOut: String) -> String {
+        "\(cause); Slipway gives up in \(Seconds(max(0, Int(left)))), and Ctrl-C is safe; \(wayOut)"
+    }
+}

@@ -1,0 +1,81 @@
+import ClusterModel
+import Drivers
+import Foundation
+import Planning
+import StateStore
+
+/// Holds every command to the baseline of an unfinished change.
+extension Phases {
+    /// Call this before a plan's first step.
+    func recordBaseline(before plan: Plan, seen: Observation) async throws {
+        // A delete must work whatever has become of the notes.
+        guard ![.stop, .delete].contains(run.command) else { return }
+        let own = Baseline(before: plan, towards: desired.spec, state: try await open.session.known(), seen: seen)
+        let stored = try await open.notes().baseline
+        let baseline = isBaselineWaived ? nil : binding(stored)?.including(own) ?? own
+        if baseline != stored { try await open.note(.baseline(baseline)) }
+        await open.memory.hold(to: baseline)
+    }
+
+    /// Waits until no application is below the baseline, and then drops it.
+    /// - Throws: `.failed` if one stays there.
+    func verifyBaseline() async throws {
+        guard let stored = try await open.notes().baseline else { return }
+        if let baseline = binding(stored), !isBaselineWaived {
+            let state = try await open.session.known()
+            let cluster = try await open.clusterAccess(state)
+            let harms = try await open.awaitingApplications(in: cluster) { [clock = open.context.run] in
+                try await baseline.harms(in: cluster, now: clock.now()).map { ($0.status, $0.problem) }
+            }
+            if let first = harms.first {
+                let more = harms.count > 1 ? " (and \(harms.count - 1) more applications lack pods)" : ""
+                throw SlipwayError(
+                    .failed, doing: "checking that applications run again",
+                    cause: await first.status.explaining(first.problem, cluster: cluster) + more,
+                    hint: "all steps are done; \(baseline.remedy(for: first.status.application, in: state))")
+            }
+        }
+        try await open.note(.baseline(nil))
+    }
+
+    /// Drops the baseline if the run has harmed nothing, so that the change isn't blamed for later failures. In doubt, it stays.
+    func dropBaselineIfUnharmed() async {
+        guard let baseline = await open.memory.baseline, !open.context.interrupt.isRequested,
+            let cluster = try? await open.clusterAccess(open.session.known()),
+            (try? await baseline.harms(in: cluster, now: open.context.run.now()))?.isEmpty == true
+        else { return }
+        try? await open.note(.baseline(nil))
+    }
+
+    /// A restore brings back other pods than the baseline knows.
+    private var isBaselineWaived: Bool { run.drain.skipsPodWait == true || run.command == .restore }
+
+    private func binding(_ stored: Baseline?) -> Baseline? {
+        run.command.appliesSpec && stored?.isTakenBack(by: desired.spec) == true ? nil : stored
+    }
+}
+
+extension Baseline {
+    fileprivate func harms(in cluster: any ClusterAccess, now: Date) async throws -> [Harm] {
+        try await Harm.find(among: suspects(among: try await cluster.pods(namespace: nil)), in: cluster, now: now)
+    }
+
+    /// Returns the condition of `validate` that fails while an application is below the baseline.
+    func condition(among pods: [PodObservation], state: ClusterState, cluster: any ClusterAccess, now: Date) async throws
+        -> ValidationReport.Condition
+    {
+        let problems = try await Harm.find(among: suspects(among: pods), in: cluster, now: now).concurrentMap(atOnce: 8) { harm in
+            ValidationReport.Problem(
+                Address(.cluster, state.name), await harm.status.explaining(harm.problem, cluster: cluster),
+                remedy(for: harm.entry.application, in: state))
+        }
+        return ValidationReport.Condition(
+            name: "applications", summary: "the unfinished change has cost no application a pod", problems: problems)
+    }
+
+    fileprivate func remedy(for application: Application, in state: ClusterState) -> String {
+        let back = commandTakingBack(state.desired).map { "; to go back: \($0), then slipway reconcile cluster \(state.name) --yes" }
+        return
+            "fix the pods, or scale the application down\(back ?? ""); to accept the loss: \(application.exemption(using: state.kubectl))"
+    }
+}
