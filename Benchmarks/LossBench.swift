@@ -28,6 +28,29 @@ enum LossBench {
             ).show()
             previous = (workers, time)
         }
+        try forecastResize()
+    }
+
+    /// Measures the rehearsal of a roll of all workers, which uses the same model of the scheduler.
+    private static func forecastResize() throws {
+        var previous: (workers: Int, seconds: Double)?
+        for workers in [Size.few / 5, Size.rolled] {
+            let cluster = try loaded(workers: workers)
+            let resized = cluster.resized
+            let plan = try Planner.roll(cluster.input(resized), .differing)
+            var input = ForecastInput(plan, seen: cluster.observation, state: cluster.state, spec: resized.spec, drain: DrainOverrides())
+            for name in input.unknownTypes {
+                input.hardware[name] = Hardware(type: InstanceType(name: name, cpus: 8, memoryMiB: 32768), architecture: .amd64)
+            }
+            var outages = 0
+            let time = shortest(of: 1) { outages = OutageForecast.outages(input).count }
+            Row(
+                what: "forecast of a resize at \(workers) workers, \(outages) outages", value: seconds(time),
+                peer: previous.map { "\($0.workers) workers \(seconds($0.seconds))" } ?? "", ratio: previous.map { time / $0.seconds },
+                goal: "at most 10 s", isMet: time <= 10
+            ).show()
+            previous = (workers, time)
+        }
     }
 
     private static func digest(_ cluster: SettledCluster) -> String {

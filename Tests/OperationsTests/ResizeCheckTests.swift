@@ -1,4 +1,5 @@
 import ClusterModel
+import Planning
 import TestSupport
 import Testing
 

@@ -5,55 +5,12 @@ import Planning
 import StateStore
 import Synchronization
 
-/// What a command says about applications before it starts, and checks when it is done.
+/// What a command checks about applications when it is done.
 extension ClusterSession {
     /// The time that applications get to run again after the last step.
     private static let recoveryTimeout: Duration = .seconds(300)
     /// The seconds that unwatched pods get to start.
     private static let startTimeout = 120
-
-    /// Adds the applications that the plan takes down, and the consents that it carries.
-    func addingOutages(to plan: Plan, towards desired: Cluster, seen: Observation, drain: DrainOverrides) async throws -> Plan {
-        var plan = plan
-        let state = try await session.known()
-        var outages = OutageForecast.outages(of: plan, seen: seen, state: state, spec: desired.spec, drain: drain)
-        // Only the controller shows whether the user has exempted an application.
-        for (index, outage) in outages.enumerated() where outage.needsConsent && outage.cause != .limit && outage.application.path != nil {
-            let cluster = try await clusterAccess(state.refreshed(by: seen.cloud))
-            outages[index].needsConsent = try await ApplicationStatus.read(outage.application, from: cluster) != nil
-        }
-        let stranding = Set(outages.filter { $0.cause == .nowhereToGo }.flatMap(\.nodes))
-        plan.notes?.removeAll { note in stranding.contains(String(note.prefix { $0 != ":" })) }
-        plan.warnings += Planner.refusedPods(taintedBy: plan, seen: seen, drain: drain).map {
-            "pod \($0.pod.title) doesn't tolerate its node's new taint: \($0.why); its eviction needs \($0.flag)"
-        }
-        plan.outages = outages.isEmpty ? nil : outages
-        plan.consents = plan.isEmpty || drain.consents.isEmpty ? nil : drain.consents
-        return plan
-    }
-
-    /// - Parameter accepting: the command that takes the flag, or nil for the running command.
-    /// - Throws: `.refused` if the plan takes an application down without the user's consent.
-    func refuseOutages(_ plan: Plan, accepting: String?) async throws {
-        let refused = (plan.outages ?? []).filter(\.needsConsent)
-        guard let first = refused.first else { return }
-        let state = try await session.known()
-        let named = refused.prefix(5).map { "\($0.application): \($0.explanation)" }
-        let remedy =
-            switch first.cause {
-            case .taint: "give the pods a toleration without tolerationSeconds, or add a pool that can take them"
-            case .label: "keep the label, or change the pods' node selector first"
-            case .limit: "move the pods, or correct the spec with slipway edit cluster \(state.name)"
-            case .noOtherNode: "uncordon or repair another node"
-            case .nowhereToGo, .singleReplica: "add a node that can take the pods, or scale the application to zero"
-            }
-        let flag = ([accepting].compactMap(\.self) + [Plan.Consent.skipPodWait.rawValue]).joined(separator: " ")
-        throw SlipwayError(
-            .refused, at: first.nodes.first.map { Address(.node, $0) }, doing: "checking that applications stay up",
-            cause: named.joined(separator: "; ") + (refused.count > named.count ? "; and \(refused.count - named.count) more" : ""),
-            hint: "\(remedy); to allow the downtime: \(flag)"
-                + (first.cause == .limit ? "" : "; to exempt only this one: \(first.application.exemption(using: state.kubectl))"))
-    }
 
     /// Checks that the applications which ran before the command run again, and reports their number after a rolling update.
     /// - Parameters:

@@ -67,10 +67,9 @@ extension Phases {
         } else {
             var outages = current?.outages ?? []
             if !returning.isEmpty {
-                // Only a real plan has checked whether the user has exempted an application.
-                let checked = (first.outages ?? []) + outages
+                let known = (first.outages ?? []) + outages
                 outages = try await expectedOutages(of: [first] + later, returning: returning).map { expected in
-                    checked.first { $0.application == expected.application && $0.cause == expected.cause } ?? expected
+                    known.first { $0.application == expected.application && $0.cause == expected.cause } ?? expected
                 }
                 if predicted != nil, let note = Self.note(onMachinesCreatedBy: later) { plan.notes = (first.notes ?? []) + [note] }
             }
@@ -103,7 +102,9 @@ extension Phases {
 
     private func expectedOutages(of plans: [Plan], returning: Set<String>) async throws -> [Outage] {
         let (seen, state) = (try await open.lastObservation(), try await open.session.known())
-        return OutageForecast.outages(ofPhases: plans, returning: returning, seen: seen, state: state, spec: desired.spec, drain: run.drain)
+        guard var input = ForecastInput(phases: plans, returning: returning, seen: seen, state: state, spec: desired.spec, drain: run.drain)
+        else { return [] }
+        return try await open.outages(completing: &input, state: state.refreshed(by: seen.cloud))
     }
 
     /// Plans what follows a phase, each plan against what the earlier ones leave. Returns nil if the observation doesn't allow that.

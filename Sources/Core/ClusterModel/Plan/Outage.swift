@@ -1,4 +1,4 @@
-/// An application that a plan takes down, or takes pods from for good.
+/// An application that a plan takes down, takes pods from for good, or gets stuck on.
 public struct Outage: Codable, Sendable, Equatable {
     public enum Cause: String, Codable, Sendable, CaseIterable {
         /// The application has one pod, and is down until its replacement is ready.
@@ -13,6 +13,12 @@ public struct Outage: Codable, Sendable, Equatable {
         case label
         /// A restarted kubelet would reject the pods, usually because its new settings leave no room for them.
         case limit
+        /// The nodes that could take the pods have no room for them, or their other pods keep them out.
+        case noRoom = "no-room"
+        /// Pods with a higher priority move onto the application's nodes, and displace its pods.
+        case preempted
+        /// The application can't spare a pod that has to move, so the drain would wait until it gives up.
+        case blocked
     }
 
     public var application: Application
@@ -24,6 +30,8 @@ public struct Outage: Codable, Sendable, Equatable {
     public var explanation: String
     /// True if the command refuses to start, because the plan lacks the user's consent.
     public var needsConsent: Bool
+    /// A change that avoids the outage, if the forecast has found one.
+    public var remedy: String?
 
     public init(application: Application, cause: Cause, pods: [String], nodes: [String], explanation: String, needsConsent: Bool) {
         self.application = application

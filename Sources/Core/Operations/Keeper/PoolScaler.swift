@@ -5,11 +5,6 @@ import Synchronization
 
 /// Connects cluster-autoscaler to a cluster's keeper. Responds from memory, and wakes the keeper on a scale request.
 public final class PoolScaler: Sendable {
-    private struct Hardware: Sendable {
-        var type: InstanceType
-        var architecture: Architecture
-    }
-
     private struct Memory: Sendable {
         var state: ClusterState?
         var status: KeeperStatus?
@@ -171,11 +166,7 @@ public final class PoolScaler: Sendable {
     func loadInstanceTypes(of state: ClusterState, by context: OperationContext) async {
         let known = memory.withLock { $0.hardware }
         let missing = Set(state.desired.spec.pools.filter(\.scales).map(\.instanceType)).subtracting(known.keys)
-        guard !missing.isEmpty, let cloud = try? context.infrastructure(state.place).cloud, let offers = try? await cloud.instanceTypes()
-        else { return }
-        for offer in offers where missing.contains(offer.type.name) {
-            guard let architecture = try? await cloud.architecture(of: offer.type.name) else { continue }
-            memory.withLock { $0.hardware[offer.type.name] = Hardware(type: offer.type, architecture: architecture) }
-        }
+        guard !missing.isEmpty, let found = try? await context.infrastructure(state.place).cloud.hardware(of: missing) else { return }
+        memory.withLock { $0.hardware.merge(found) { $1 } }
     }
 }

@@ -37,7 +37,7 @@ public struct KubeletAdmission: Sendable {
         return rejected.isEmpty ? nil : (rejected, "its reservations leave only \(room.words) for pods")
     }
 
-    private func podLimit(of node: NodeObservation) -> (count: Int, field: String)? {
+    func podLimit(of node: NodeObservation) -> (count: Int, field: String)? {
         // Zero turns the limit per core off.
         let perCore = settings["podsPerCore"]?.number.flatMap { count in
             node.capacity.flatMap { count > 0 ? min(count, 1 << 20) * max(1, $0.milliCPUs / 1000) : nil }
@@ -47,7 +47,7 @@ public struct KubeletAdmission: Sendable {
     }
 
     /// Returns the most that the user's reservations leave for pods, or nil if the user has left them to Slipway.
-    private func room(on node: NodeObservation) -> ComputeResources? {
+    func room(on node: NodeObservation) -> ComputeResources? {
         func quantities(_ field: String) -> [String: String] {
             (settings[field]?.members ?? [:]).compactMapValues { $0.text ?? $0.number.map(String.init) }
         }

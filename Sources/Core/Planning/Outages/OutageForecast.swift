@@ -16,22 +16,39 @@ public struct OutageForecast {
     private let leavesNoWorker: Bool
     /// The applications that also have a pod on a node that is down. The guard keeps their last ready pod until another one is ready.
     private let degraded: Set<Application>
+    private let exempt: Set<Application>
+    private let needs: [Application: Availability]
+    private let unready: [Application: [PodObservation]]
     private var destinations: Destinations
 
-    /// - Parameter spec: the spec that the plan leads to.
-    public static func outages(of plan: Plan, seen: Observation, state: ClusterState, spec: ClusterSpec, drain: DrainOverrides) -> [Outage]
-    {
-        guard !plan.takesClusterDown, plan.mayEndPods, seen.cluster.workload?.pods.isEmpty == false else { return [] }
-        var forecast = OutageForecast(plan, seen: seen, state: state, spec: spec, drain: drain)
-        var outages = forecast.rejections
+    public static func outages(_ input: ForecastInput) -> [Outage] {
+        guard !input.plan.takesClusterDown, input.plan.mayEndPods, input.seen.cluster.workload?.pods.isEmpty == false else { return [] }
+        var forecast = OutageForecast(input)
+        var outages: [Outage] = []
         for (application, pods) in forecast.pods.filter(\.isServing).byApplication {
             if let outage = forecast.outage(of: application, pods: pods) { outages.append(outage) }
         }
-        return outages.sorted { ($0.application, $0.cause.rawValue) < ($1.application, $1.cause.rawValue) }
+        if !forecast.drains.isEmpty {
+            let stranded = outages.filter { $0.cause == .nowhereToGo || $0.cause == .noOtherNode && input.plan.isDeferred }
+            let pausing = Set(outages.filter { $0.cause == .noOtherNode }.map(\.application))
+            let budgets = input.seen.cluster.workload?.allowedDisruptions ?? [:]
+            let more = RoomForecast(input, destinations: forecast.destinations, ignoring: Set(stranded.map(\.application))).outages
+            // The guard holds back no pod of an application whose outage it has announced, but a budget does.
+            outages += more.filter { outage in
+                let isGuarded = !pausing.contains(outage.application) && input.drain.skipsPodWait != true
+                return outage.cause != .blocked || isGuarded || budgets[outage.application] != nil
+            }
+            let lasting = Set(more.filter(\.needsConsent).map(\.application))
+            outages.removeAll { $0.cause == .singleReplica && lasting.contains($0.application) }
+        }
+        return (forecast.rejections + outages).sorted { ($0.application, $0.cause.rawValue) < ($1.application, $1.cause.rawValue) }
     }
 
-    private init(_ plan: Plan, seen: Observation, state: ClusterState, spec: ClusterSpec, drain: DrainOverrides) {
-        (self.plan, self.state, self.spec, self.drain) = (plan, state, spec, drain)
+    private init(_ input: ForecastInput) {
+        let (plan, seen, state, drain) = (input.plan, input.seen, input.state, input.drain)
+        (self.plan, self.state, self.spec, self.drain, self.exempt) = (plan, state, input.spec, drain, input.exempt)
+        needs = input.availabilities
+        unready = input.pods.filter { !$0.isReady }.byApplication
         let running = Set(seen.cloud.machines.filter { $0.status == .running }.map(\.name))
         let working = seen.cluster.nodes.filter { $0.isServing && running.contains($0.name) }
         let nodes = Dictionary(working.map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
@@ -57,13 +74,14 @@ public struct OutageForecast {
         }
         degraded = Set(stuck.compactMap(\.application))
         destinations = Destinations(after: plan, seen: seen)
+        if !drains.isEmpty { destinations.equip(input) }
     }
 
     private func evictingTaint(of pod: PodObservation) -> Taint? { changes[pod.node ?? ""]?.evictingTaint(of: pod) }
 
     /// - Parameter all: the application's ready pods.
     private mutating func outage(of application: Application, pods all: [PodObservation]) -> Outage? {
-        let isWaived = drain.skipsPodWait == true || all.allSatisfy { $0.traits?.allowsDowntime == true }
+        let isWaived = drain.skipsPodWait == true || exempt.contains(application) || all.allSatisfy { $0.traits?.allowsDowntime == true }
         func outage(_ cause: Outage.Cause, _ pods: [PodObservation], _ explanation: String, needsConsent: Bool = false) -> Outage {
             Outage(application, cause, pods: pods, explanation, needsConsent: needsConsent && !isWaived)
         }
@@ -110,8 +128,33 @@ public struct OutageForecast {
             return found
         }
         if let intolerance { return outage(.taint, tainted, "\(intolerance), and move to other nodes") }
+        if !isWaived, drain.isForced != true, !degraded.contains(application),
+            let blocker = blocker(of: application, ready: all, evicted: ended)
+        {
+            // A pod that is replaced or still starting may become ready in time.
+            let isCertain = unready[application]?.allSatisfy { $0.crash != nil && drains[$0.node ?? ""] == nil } == true
+            var found = outage(
+                .blocked, ended, "a drain gets stuck unless more pods become ready, because \(blocker)", needsConsent: isCertain)
+            found.remedy = "fix the pods, or annotate the application with \(Application.exemptionAnnotation)=true if they are standbys"
+            return found
+        }
         guard all.count == 1, isWaived || !degraded.contains(application) else { return nil }
         return outage(.singleReplica, ended, "down until the only ready pod has been replaced")
+    }
+
+    /// Returns why the guard would evict none of these pods while the application stays as it is.
+    private func blocker(of application: Application, ready: [PodObservation], evicted: [PodObservation]) -> String? {
+        guard let needs = needs[application], let others = unready[application] else { return nil }
+        let counts = "\(ready.count) of \(needs.wanted) pods are ready"
+        if let lower = evicted.lazy.compactMap({ needs.member(holdingUp: $0, among: others) }).first {
+            return "\(counts), and no member after \(lower.name) would be created again"
+        }
+        if let newest = needs.unreadyNewest(among: ready + others), newest.waiting != nil || newest.crash != nil,
+            newest.predictsFailure(of: evicted)
+        {
+            return "\(counts), and its new pods don't start"
+        }
+        return ready.count > needs.minimum(usual: ready.count) ? nil : "\(counts), and it can't spare another"
     }
 
     /// The pods that a restarted kubelet would reject.
@@ -132,7 +175,7 @@ public struct OutageForecast {
 }
 
 extension Outage {
-    fileprivate init(_ application: Application, _ cause: Cause, pods: [PodObservation], _ explanation: String, needsConsent: Bool) {
+    init(_ application: Application, _ cause: Cause, pods: [PodObservation], _ explanation: String, needsConsent: Bool) {
         self.init(
             application: application, cause: cause, pods: pods.map(\.name).sorted(), nodes: Set(pods.compactMap(\.node)).sorted(),
             explanation: explanation, needsConsent: needsConsent)

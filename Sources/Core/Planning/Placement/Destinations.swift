@@ -1,7 +1,7 @@
+import Bootstrap
 public import ClusterModel
 
-/// The nodes that can take pods once a plan has been applied. It considers taints, node selectors, required node affinity and volumes,
-/// but not room or other pods.
+/// The nodes that exist once a plan has been applied.
 struct Destinations {
     /// The nodes that can take one pod.
     enum Choice: Equatable {
@@ -11,13 +11,15 @@ struct Destinations {
         case several
     }
 
-    private struct Node {
+    struct Node {
+        /// The node as it will be. Its resources are nil if they are unknown.
+        var model: NodeObservation
         /// The name of the node, or of the one that is deleted to make way for it.
-        var name: String
-        var labels: [String: String]
-        var taints: [Taint]
+        var place: String
         var isOpen: Bool
         var isNew = false
+        /// Nil before `equip`, and for a node that Slipway doesn't manage.
+        var machine: DesiredMachine?
     }
 
     private struct Key: Hashable {
@@ -25,9 +27,10 @@ struct Destinations {
         var claims: [String]
     }
 
-    private static let zoneLabel = "topology.kubernetes.io/zone"
+    static let architectureLabel = "kubernetes.io/arch"
+    static let hostnameLabel = "kubernetes.io/hostname"
 
-    private var nodes: [Node] = []
+    var nodes: [Node] = []
     private let zones: [String: String]
     private let volumes: [String: BoundVolume]
     private var cache: [Key: Choice] = [:]
@@ -37,7 +40,7 @@ struct Destinations {
         let designs = plan.admissions
         let deleted = plan.targets(of: .deleteNode).subtracting(designs.keys)
         let stopped = Set(seen.cloud.machines.filter { $0.status != .running }.map(\.name))
-        zones = observed.compactMapValues { $0.labels[Self.zoneLabel] }
+        zones = observed.compactMapValues { $0.labels[DesiredNodes.zoneLabel] }
         volumes = Dictionary(
             (seen.cluster.workload?.boundVolumes ?? []).map { ("\($0.namespace)/\($0.claim)", $0) }, uniquingKeysWith: { first, _ in first }
         )
@@ -49,29 +52,55 @@ struct Destinations {
                 !$0.key.hasPrefix("node.kubernetes.io/") && $0 != DesiredNode.startupTaint && !staleTaints.contains($0)
             }
             let isCordonedByHand = node.unschedulable && node.annotations[DesiredNode.cordonAnnotation] == nil
+            var model = node
+            model.labels = design.map { NodeChange(of: node, to: $0).labels } ?? node.labels
+            model.taints = taints + (design?.taints ?? [])
             nodes.append(
                 Node(
-                    name: node.name, labels: design.map { NodeChange(of: node, to: $0).labels } ?? node.labels,
-                    taints: taints + (design?.taints ?? []),
+                    model: model, place: node.name,
                     isOpen: !isCordonedByHand && (design != nil || node.isServing && !stopped.contains(node.name))))
         }
         let replaced = Dictionary(plan.newMachines.map { ($0.name, $0.replaces) }, uniquingKeysWith: { first, _ in first })
         let predecessors = Dictionary(plan.lateSuccessors.map { ($0.value, $0.key) }, uniquingKeysWith: { first, _ in first })
-        let common = (seen.cluster.nodes.first?.labels ?? [:]).filter { ["kubernetes.io/os", "kubernetes.io/arch"].contains($0.key) }
+        let common = (seen.cluster.nodes.first?.labels ?? [:]).filter { ["kubernetes.io/os", Self.architectureLabel].contains($0.key) }
         for (name, design) in designs.sorted(by: { $0.key < $1.key }) where observed[name] == nil {
             // Kubelet and controllers add labels that the plan doesn't know, most likely those of the node that is replaced.
             var labels = (replaced[name] ?? nil).flatMap { observed[$0]?.labels } ?? common
-            labels["kubernetes.io/hostname"] = name
-            nodes.append(
-                Node(
-                    name: predecessors[name] ?? name, labels: labels.merging(design.labels) { $1 }, taints: design.taints, isOpen: true,
-                    isNew: true))
+            labels[Self.hostnameLabel] = name
+            let model = NodeObservation(name: name, labels: labels.merging(design.labels) { $1 }, taints: design.taints)
+            nodes.append(Node(model: model, place: predecessors[name] ?? name, isOpen: true, isNew: true))
+        }
+    }
+
+    /// Gives the new and resized nodes their resources and architecture. A running node of the same pool and type is the best model.
+    /// Otherwise the type's nominal size is, which is a little more than a real machine has.
+    mutating func equip(_ input: ForecastInput) {
+        let changed = Dictionary(input.changedMachines.map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
+        let samples = input.samples
+        for (index, node) in nodes.enumerated() {
+            guard let machine = changed[node.model.name] ?? input.state.machines[node.model.name]?.design else { continue }
+            nodes[index].machine = machine
+            // Each host has a size of its own.
+            guard node.isNew || changed[machine.name] != nil, machine.host == nil else { continue }
+            let (sample, hardware) = (samples[machine.pool]?[machine.instanceType], input.hardware[machine.instanceType])
+            let settings = KubeletAdmission(of: machine, in: input.spec)
+            let nominal = hardware?.type.allocatable(machine.role, sharesHost: input.spec.cloud.provider.traits.sharesHost)
+            var model = node.model
+            model.capacity = sample?.capacity ?? hardware?.type.resources
+            model.allocatable = settings.room(on: model) ?? sample?.allocatable ?? nominal
+            model.podLimit = settings.podLimit(of: model)?.count ?? 110
+            if let architecture = sample?.labels[Self.architectureLabel] ?? hardware?.architecture.rawValue {
+                model.labels[Self.architectureLabel] = architecture
+                model.labels["beta.\(Self.architectureLabel)"] = architecture
+            }
+            nodes[index].model = model
         }
     }
 
     /// Returns the pod's volumes that only some nodes can mount.
     func boundVolumes(of pod: PodObservation) -> [BoundVolume] { (pod.claims ?? []).compactMap { volumes["\(pod.namespace)/\($0)"] } }
 
+    /// Returns the nodes that the pod's selectors, tolerations and volumes allow, whether or not they have room.
     mutating func choice(for pod: PodObservation) -> Choice {
         let bound = boundVolumes(of: pod)
         let key = Key(placement: pod.placement, claims: bound.map { "\($0.namespace)/\($0.claim)" })
@@ -79,19 +108,20 @@ struct Destinations {
         var open: [String] = []
         var isAvoidable = false
         for node in nodes where open.count < 2 {
-            guard key.placement.allows(labels: node.labels, taints: node.taints), bound.allSatisfy({ canMount($0, on: node) }) else {
+            guard key.placement.allows(labels: node.model.labels, taints: node.model.taints), bound.allSatisfy({ canMount($0, on: node) })
+            else {
                 continue
             }
-            if node.isOpen { open.append(node.name) } else { isAvoidable = true }
+            if node.isOpen { open.append(node.place) } else { isAvoidable = true }
         }
         let choice: Choice = open.count > 1 ? .several : open.first.map { .only($0, isAvoidable: isAvoidable) } ?? .none
         cache[key] = choice
         return choice
     }
 
-    private func canMount(_ volume: BoundVolume, on node: Node) -> Bool {
-        guard node.isNew else { return volume.nodes.contains(node.name) }
-        return !volume.isOfMachine && volume.nodes.contains { zones[$0] == node.labels[Self.zoneLabel] }
+    func canMount(_ volume: BoundVolume, on node: Node) -> Bool {
+        guard node.isNew else { return volume.nodes.contains(node.place) }
+        return !volume.isOfMachine && volume.nodes.contains { zones[$0] == node.model.labels[DesiredNodes.zoneLabel] }
     }
 }
 

@@ -1,8 +1,8 @@
-import ClusterModel
+public import ClusterModel
 
 extension Plan {
     /// Returns the machines whose type changes in place, each with its new type.
-    func resizedMachines(of state: ClusterState) -> [DesiredMachine] {
+    public func resizedMachines(of state: ClusterState) -> [DesiredMachine] {
         steps.compactMap { step -> DesiredMachine? in
             guard case .cloud(.resizeMachine(let instanceType)) = step.action, var design = state.machines[step.address.name]?.design else {
                 return nil

@@ -1,19 +1,19 @@
 public import ClusterModel
 
-extension OutageForecast {
-    /// Finds the applications that the consecutive plans of one command take down.
+extension ForecastInput {
+    /// Combines the consecutive plans of one command. Returns nil if there are none.
     /// - Parameter returning: machines that are down, and that are started or replaced before the last plan. Their pods count as ready.
-    public static func outages(
-        ofPhases plans: [Plan], returning: Set<String>, seen: Observation, state: ClusterState, spec: ClusterSpec, drain: DrainOverrides
-    ) -> [Outage] {
-        guard var whole = plans.last else { return [] }
+    public init?(
+        phases plans: [Plan], returning: Set<String>, seen: Observation, state: ClusterState, spec: ClusterSpec, drain: DrainOverrides
+    ) {
+        guard var whole = plans.last else { return nil }
         let deleted = whole.targets(of: .deleteMachine)
         // A machine that is admitted only to be deleted is no destination, and the drain of one that is down ends no ready pod.
         let earlier = plans.dropLast().flatMap(\.steps).filter { step in
             !deleted.contains(step.machineName) && !(step.action.name == .drainNode && returning.contains(step.machineName))
         }
         whole.steps = earlier + whole.steps
-        return outages(of: whole, seen: seen.reviving(returning, of: state), state: state, spec: spec, drain: drain)
+        self.init(whole, seen: seen.reviving(returning, of: state), state: state, spec: spec, drain: drain)
     }
 }
 

@@ -1,0 +1,119 @@
+import ClusterModel
+
+/// Turns a rehearsal of the drains into outages, and finds the smallest count that avoids them.
+struct RoomForecast {
+    /// A proof reads all pods, and one is enough to refuse.
+    private static let proofLimit = 20
+
+    private let input: ForecastInput
+    private let destinations: Destinations
+    private let ignored: Set<Application>
+    private let layout: RollLayout
+
+    /// - Parameter ignored: applications whose outage has another cause than room.
+    init(_ input: ForecastInput, destinations: Destinations, ignoring ignored: Set<Application>) {
+        (self.input, self.destinations, self.ignored) = (input, destinations, ignored)
+        layout = RollLayout(input, destinations: destinations, ignoring: ignored)
+    }
+
+    var outages: [Outage] {
+        let findings = DrainRehearsal.findings(in: layout, input: input)
+        let broken = input.seen.brokenMachines(of: input.state)
+        let isRepair = layout.turns.allSatisfy { broken.contains(layout.nodes[$0.drained].place) }
+        var remedies: [String: String?] = [:]
+        func remedy(for pod: Int) -> String? {
+            let pools = layout.destinations(of: pod).compactMap { layout.nodes[$0].machine?.pool }
+            let changed = Set(layout.turns.compactMap { layout.nodes[$0.drained].machine?.pool })
+            guard let pool = pools.first(where: changed.contains) ?? pools.first else { return nil }
+            if let known = remedies[pool] { return known }
+            let command = smallestCount(of: pool).map {
+                "make room with: slipway set cluster \(input.state.name) pools.\(pool).count=\($0)"
+            }
+            remedies[pool] = .some(command)
+            return command
+        }
+        var outages: [Outage] = []
+        for (application, (pod, obstacle)) in findings.pending.sorted(by: { $0.key < $1.key }) {
+            let shortage = outages.count < Self.proofLimit ? Shortage(around: pod, in: layout) : nil
+            var outage = Outage(
+                application, .noRoom, pods: [layout.pods[pod]],
+                shortage.map { explanation(of: $0, pod: pod) } ?? "pods may stay pending and stop the command, because \(obstacle.reason)",
+                needsConsent: shortage.map { !mayGrow(outOf: $0, pod: pod) } == true && !isRepair && input.drain.skipsPodWait != true)
+            if case .size = shortage {
+                outage.remedy = "choose a larger type, or lower the requests"
+            } else {
+                outage.remedy = remedy(for: pod)
+            }
+            outages.append(outage)
+        }
+        for (application, pod) in findings.held.sorted(by: { $0.key < $1.key }) where findings.pending[application] == nil {
+            let explanation = "a drain may get stuck, because the pods have to move in turn and no other node can take them meanwhile"
+            outages.append(Outage(application, .blocked, pods: [layout.pods[pod]], explanation, needsConsent: false))
+            outages[outages.count - 1].remedy = remedy(for: pod)
+        }
+        for (application, (pod, other)) in findings.preempted where findings.pending[application] == nil {
+            let name = layout.pods[other].application?.description ?? layout.pods[other].title
+            let explanation = "may be down for a while, because \(name) has a higher priority and needs the room"
+            outages.append(Outage(application, .preempted, pods: [layout.pods[pod]], explanation, needsConsent: false))
+        }
+        return outages
+    }
+
+    private func explanation(of shortage: Shortage, pod: Int) -> String {
+        switch shortage {
+        case .size:
+            let types = Set(
+                layout.destinations(of: pod).compactMap { layout.nodes[$0].machine }.map { $0.host == nil ? $0.instanceType : nil })
+            let subject: String? = types.count == 1 ? types.first ?? nil : nil
+            return
+                "\(subject ?? "every remaining node") is too small for the pod \(layout.pods[pod].name), which requests \(layout.pods[pod].requests.words)"
+        case .places(let needed, let available): return "the remaining nodes can take only \(available) of \(needed) such pods"
+        case .total(let requested, let available):
+            let amounts =
+                requested.memory > available.memory
+                ? "\(requested.memory >> 20) MiB of memory, and those offer \(available.memory >> 20) MiB"
+                : "\(requested.milliCPUs)m of CPU, and those offer \(available.milliCPUs)m"
+            return "the pods that need the remaining nodes request \(amounts)"
+        }
+    }
+
+    /// Returns whether nodes that the plan doesn't know may end the shortage.
+    private func mayGrow(outOf shortage: Shortage, pod: Int) -> Bool {
+        let counts = Dictionary(destinations.nodes.map { ($0.machine?.pool, 1) }, uniquingKeysWith: +)
+        let allowed = Set(layout.destinations(of: pod).map { layout.nodes[$0].machine?.pool })
+        return input.plan.isDeferred
+            || input.spec.pools.contains { pool in
+                guard let count = counts[pool.name] else { return pool.scales }
+                let needsMore = if case .size = shortage { false } else { true }
+                return allowed.contains(pool.name) && (pool.instanceTypes.count > 1 || needsMore && count < pool.maximum ?? 0)
+            }
+    }
+
+    /// Returns the smallest count of the pool with which no rehearsal gets stuck.
+    private func smallestCount(of pool: String) -> Int? {
+        guard let spec = input.spec.pools.first(where: { $0.name == pool }), spec.hosts == nil, !spec.scales else { return nil }
+        let members = destinations.nodes.filter { $0.machine?.pool == pool && $0.machine?.instanceType == spec.instanceType }
+        func fits(adding count: Int) -> Bool {
+            var larger = destinations
+            larger.nodes += (0..<count).map { number in
+                var node = members[number % members.count]
+                (node.place, node.isNew, node.isOpen) = ("\(pool)/\(number)", true, true)
+                node.model.name = node.place
+                node.model.labels[Destinations.hostnameLabel] = node.place
+                return node
+            }
+            return DrainRehearsal.findings(in: RollLayout(input, destinations: larger, ignoring: ignored), input: input).stuckCount == 0
+        }
+        guard !members.isEmpty, var enough = [1, 4, 16].map({ $0 * layout.turns.count }).first(where: fits) else { return nil }
+        var tooFew = 0
+        while enough - tooFew > 1 {
+            let middle = (tooFew + enough) / 2
+            if fits(adding: middle) { enough = middle } else { tooFew = middle }
+        }
+        return spec.count + enough
+    }
+}
+
+extension Rescheduler.Obstacle {
+    fileprivate var reason: String { LossAnalysis.Cause.unschedulable(self).reason }
+}

@@ -1,0 +1,145 @@
+import ClusterModel
+
+/// Plays a plan's drains through in order, with the rules of the guard and the scheduler.
+struct DrainRehearsal {
+    struct Findings {
+        /// One pod of each application that finds no node.
+        var pending: [Application: (pod: Int, obstacle: Rescheduler.Obstacle)] = [:]
+        /// One pod of each application that can't be evicted, because those evicted before it find no node until the drain is over.
+        var held: [Application: Int] = [:]
+        /// The applications that may be preempted, each with a pod of its own and the one that displaces it.
+        var preempted: [Application: (pod: Int, by: Int)] = [:]
+
+        var stuckCount: Int { pending.count + held.count }
+    }
+
+    /// The choices that are chance in a real cluster.
+    private struct Luck {
+        var placesLargeFirst: Bool
+        var packs: Bool
+        var startsWithLastPool: Bool
+    }
+
+    /// A pod that finds no node has tried them all, so a hopeless plan isn't played to its end.
+    private static let failureLimit = 200
+
+    private let layout: RollLayout
+    private let applications: [Application?]
+    /// The number of pods that each application can spare at a time.
+    private let allowances: [Application: Int]
+    private let lowestPriority: Int
+    private var scheduler: Rescheduler
+    private var scenario = Rescheduler.Scenario()
+    private var findings = Findings()
+    private var placesLargeFirst = false
+    private var failures = 0
+    /// The protected pods that have no node now.
+    private var waiting: [Int: Rescheduler.Obstacle] = [:]
+    /// The other pods without a node. Nothing waits for them, but they take the room of a new node first.
+    private var queued: [Int] = []
+
+    /// Returns what goes wrong in any of several rehearsals.
+    static func findings(in layout: RollLayout, input: ForecastInput) -> Findings {
+        var rehearsal = DrainRehearsal(layout, input: input)
+        let hasPools = Set(layout.turns.map { layout.nodes[$0.drained].machine?.pool }).count > 1
+        for variant in 0..<(hasPools ? 8 : 4) {
+            rehearsal.play(Luck(placesLargeFirst: variant & 1 != 0, packs: variant & 2 != 0, startsWithLastPool: variant & 4 != 0))
+        }
+        return rehearsal.findings
+    }
+
+    private init(_ layout: RollLayout, input: ForecastInput) {
+        self.layout = layout
+        applications = layout.pods.map(\.application)
+        lowestPriority = layout.pods.map(\.priority).min() ?? 0
+        scheduler = Rescheduler(
+            PodIndex(layout.pods), places: layout.places, nodes: layout.nodes.map(\.model), isOpen: layout.nodes.map(\.isOpen),
+            reaches: layout.reaches)
+        let ready = Dictionary(zip(applications, layout.isProtected).map { ($0, $1 ? 1 : 0) }, uniquingKeysWith: +)
+        let budgets = input.seen.cluster.workload?.allowedDisruptions ?? [:]
+        allowances = input.availabilities.mapValues { needs in
+            let count = ready[needs.application] ?? 0
+            // An application that can't spare any has a warning of its own.
+            return max(1, min(count - needs.minimum(usual: count), budgets[needs.application] ?? .max))
+        }
+    }
+
+    private mutating func play(_ luck: Luck) {
+        (scenario, waiting, placesLargeFirst) = (Rescheduler.Scenario(), [:], luck.placesLargeFirst)
+        scenario.packs = luck.packs
+        queued = Array(layout.pods.indices.filter { layout.places[$0] == nil }.prefix(Self.failureLimit))
+        let later = Set(layout.turns.flatMap { [$0.surge, $0.successor] }.compactMap(\.self))
+        for node in later { scheduler.set(node, .absent, in: &scenario) }
+        for turn in layout.turns where (turn.surge ?? turn.successor).map({ layout.nodes[$0].isNew }) == true {
+            scheduler.set(turn.drained, .avoided, in: &scenario)
+        }
+        for node in layout.remaining where layout.nodes[node].isNew && !later.contains(node) { open(node) }
+        // Pools change at the same time, and surplus machines leave last.
+        let isSurplus = { (turn: RollLayout.Turn) in turn.surge == nil && turn.successor == nil }
+        let pools = Dictionary(grouping: layout.turns.filter { !isSurplus($0) }) { layout.nodes[$0.drained].machine?.pool ?? "" }
+        let ordered = pools.sorted { luck.startsWithLastPool ? $0.key > $1.key : $0.key < $1.key }.flatMap(\.value)
+        for turn in ordered + layout.turns.filter(isSurplus) where failures < Self.failureLimit { play(turn) }
+    }
+
+    private mutating func play(_ turn: RollLayout.Turn) {
+        if let surge = turn.surge { open(surge) }
+        scheduler.set(turn.drained, .closed, in: &scenario)
+        var left = scheduler.residents(of: turn.drained, in: scenario).filter { layout.pods[$0].isMovable }
+        while case let due = evictable(among: left), !due.isEmpty {
+            left.removeAll(where: due.contains)
+            for pod in due { scheduler.remove(pod, from: turn.drained, in: &scenario) }
+            schedule(due + waiting.keys)
+        }
+        for pod in left { if let application = applications[pod] { findings.held[application] = pod } }
+        for pod in scheduler.residents(of: turn.drained, in: scenario) { scheduler.remove(pod, from: turn.drained, in: &scenario) }
+        scheduler.set(turn.drained, .absent, in: &scenario)
+        if let successor = turn.successor { open(successor) }
+        schedule(left + waiting.keys)
+        for (pod, obstacle) in waiting.sorted(by: { $0.key < $1.key }) {
+            if let application = applications[pod] { findings.pending[application] = findings.pending[application] ?? (pod, obstacle) }
+        }
+        failures += waiting.count
+        waiting = [:]
+    }
+
+    private func evictable(among pods: [Int]) -> [Int] {
+        var missing = Dictionary(waiting.keys.map { (applications[$0], 1) }, uniquingKeysWith: +)
+        return pods.filter { pod in
+            guard layout.isProtected[pod], let application = applications[pod] else { return true }
+            missing[application, default: 0] += 1
+            return missing[application, default: 0] <= allowances[application] ?? 1
+        }
+    }
+
+    private mutating func open(_ node: Int) {
+        scheduler.set(node, .open, in: &scenario)
+        let all = queued
+        queued = all.filter { scheduler.place(layout.request($0), onlyOnNewest: true, in: &scenario) != nil }
+    }
+
+    private mutating func schedule(_ pods: [Int]) {
+        let keyed = pods.map { pod in
+            var key = scheduler.order(pod)
+            // Evicted pods reach the scheduler one by one, so a high priority doesn't put them first.
+            key.1 = placesLargeFirst ? key.1 : -key.1
+            if placesLargeFirst { (key.2, key.3) = (-key.2, -key.3) }
+            return (key: key, pod: pod)
+        }
+        var displaced: [Int] = []
+        for (_, pod) in keyed.sorted(by: { $0.key < $1.key }) {
+            waiting[pod] = nil
+            guard let obstacle = scheduler.place(layout.request(pod), in: &scenario) else { continue }
+            if layout.pods[pod].priority > lowestPriority, let result = scheduler.preempt(for: layout.request(pod), in: &scenario) {
+                displaced += result.victims.filter { layout.pods[$0].isMovable }
+                for other in result.candidates where layout.pods[other].isServing {
+                    if let application = applications[other] { findings.preempted[application] = (other, pod) }
+                }
+            } else if layout.isProtected[pod] {
+                waiting[pod] = obstacle
+            } else if queued.count < Self.failureLimit {
+                queued.append(pod)
+            }
+        }
+        if !displaced.isEmpty { schedule(displaced) }
+    }
+}
