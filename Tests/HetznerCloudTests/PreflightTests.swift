@@ -47,4 +47,14 @@ struct PreflightTests {
         #expect(warnings[0].contains("6 servers") && warnings[0].hasSuffix("about 123 EUR a month, without VAT, volumes, load balancers"))
         #expect(warnings[1].hasPrefix("control-plane: cpx22 is sold out in nbg1,") && warnings[1].hasSuffix("such as ccx13"))
     }
+
+    @Test func `A pool has a price only if each of its servers has one`() async throws {
+        let project = try await Project()
+        let range = try #require(IPv4CIDR("10.244.0.0/24"))
+        let servers = ["cpx22", "cpx22", "unknown"].map {
+            DesiredMachine(name: "a", pool: "nodes", zone: "nbg1", role: .worker, ordinal: 1, instanceType: $0, podCIDR: range)
+        }
+        #expect(try await project.cloud.price(of: servers.dropLast()) == MonthlyPrice(39, currency: "EUR", basis: "without VAT"))
+        #expect(try await project.cloud.price(of: servers) == nil)
+    }
 }

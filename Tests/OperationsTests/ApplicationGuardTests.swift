@@ -3,6 +3,7 @@ import Engine
 import Foundation
 import Planning
 import SimulatedCloud
+import StateStore
 import Synchronization
 import TestSupport
 import Testing
@@ -260,7 +261,7 @@ import Testing
             harness.simulator.network(try await harness.uid) { $0.pods[0].controller = .init(kind: "Job", name: "import") }
             let plan = try await roll(harness, Self.spec(Self.resize), yes: false)
             #expect(plan.warnings.contains { $0.hasPrefix("Job default/import loses its pod") }, "\(plan.warnings)")
-            #expect(plan.notes?.contains { $0.contains("default/import") } != true)
+            #expect(plan.turns?.flatMap(\.applications) == [])
         }
     }
 
@@ -338,13 +339,17 @@ import Testing
 
     // MARK: The outcome
 
-    @Test func rerunWithNothingLeftToDoNamesTheApplicationThatIsDown() async throws {
+    @Test func rerunWithNothingLeftToDoFailsUntilTheChangeIsTakenBack() async throws {
         try await Self.one.copy { harness in
             try await deploy(harness, replicas: 1) { $0.canStart = false }
             let spec = Self.spec(workers: 1, Self.resizeInPlace)
             _ = try await refusal { try await roll(harness, spec) }
-            #expect(try await roll(harness, spec).isEmpty)
-            #expect(harness.events.all.last?.message.hasSuffix("these applications have no ready pod: Deployment default/web") == true)
+            let error = try await expectError(.failed) { try await roll(harness, spec) }
+            #expect(error.cause.hasPrefix("0 of 1 pods of Deployment default/web are ready, down from 1"), "\(error)")
+            #expect(error.hint?.contains("slipway set cluster demo pools.nodes.instanceType=local.small") == true, "\(error)")
+            try await roll(harness, Self.spec(workers: 1) { $0.update.strategy = .inPlace })
+            #expect(try await harness.state().machines["demo-nodes-a-1"]?.instanceType == "local.small")
+            #expect(try await harness.store.notes(of: harness.state()).baseline == nil)
         }
     }
 
@@ -358,7 +363,8 @@ import Testing
             try await start(harness)
             // After the first two minutes, one ready pod ends the wait.
             #expect(startSeconds == 60 ? readyPods(harness).count == 2 : !readyPods(harness).isEmpty)
-            #expect(!harness.events.all.contains { $0.message.contains("no ready pod") })
+            #expect(!harness.events.all.contains { $0.message.hasPrefix("warning:") })
+            #expect(harness.events.all.contains { $0.message.contains("gives up in") } == (startSeconds == 300))
         }
     }
 
@@ -495,7 +501,7 @@ import Testing
                 }
             }
             let error = try await expectError(.failed) { try await roll(harness, Self.spec(Self.resize)) }
-            #expect(error.cause.hasPrefix("1 application was running before, and 1 is not running now: Deployment default/web"), "\(error)")
+            #expect(error.cause.hasPrefix("0 of 2 pods of Deployment default/web are ready, down from 2"), "\(error)")
         }
     }
 }

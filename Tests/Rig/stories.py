@@ -84,9 +84,11 @@ def break_first_replacement(cluster: Cluster, replicas: int) -> App:
 @story
 def rerun_keeps_the_machine(cluster: Cluster) -> None:
     app = break_first_replacement(cluster, 1)
+    warnings = cluster.preview()["warnings"]
     run = cluster.roll()
     assert run.code == 77, f"the rerun exited with {run.code} while {cluster.monitor.harmed()} lacked pods"
     assert "small" in cluster.workers().values() and run.says('configmap "app" not found')
+    assert any("0 of 1 pods" in warning for warning in warnings)
     report = cluster.slipway("validate")
     assert report.code == 2 and report.says("0 of 1 pods")
     cluster.scale(app, 0)

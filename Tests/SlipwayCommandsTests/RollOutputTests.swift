@@ -17,7 +17,7 @@ import Testing
             try await shell.require("set pools.nodes.instanceType=local.medium")
             let roll = await shell.run(Shell.arguments("rolling-update")).output.replacing(/\s+/, with: " ")
             #expect(roll.contains("1 of 1 machines replaced, and 1 more removed;"), "\(roll)")
-            #expect(roll.contains(/order: demo-nodes-a-[12] -> demo-nodes-a-3, demo-nodes-a-[12] \(removed\)/), "\(roll)")
+            #expect(roll.contains(/demo-nodes-a-[12] +demo-nodes-a-3 +-\s+demo-nodes-a-[12] +\(none\)/), "\(roll)")
             #expect(roll.contains("and 1 more drain; drains alone may take up to 30m"), "\(roll)")
         }
     }

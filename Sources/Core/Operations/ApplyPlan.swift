@@ -176,7 +176,7 @@ public struct ApplyPlan: Sendable {
         if let started, !differences.isEmpty { throw refusal("\(started.summary), and the cluster now needs steps that it doesn't have") }
         guard differences.isEmpty else { throw refusal(file.staleness(differences, stored: now.stored, serial: now.serial)) }
         var plan = file.plan
-        (plan.outages, plan.consents) = (now.plan.outages, now.plan.consents)
+        (plan.outages, plan.pools, plan.consents) = (now.plan.outages, now.plan.pools, now.plan.consents)
         return plan
     }
 }

@@ -11,19 +11,44 @@ extension ClusterSession {
         let state = try await session.known()
         var input = ForecastInput(plan, seen: seen, state: state, spec: desired.spec, drain: drain)
         let outages = try await outages(completing: &input, state: state.refreshed(by: seen.cloud))
-        let stranding = Set(outages.filter { $0.cause == .nowhereToGo }.flatMap(\.nodes))
-        plan.notes?.removeAll { note in stranding.contains(String(note.prefix { $0 != ":" })) }
+        let stranded = Set(outages.filter { $0.cause == .nowhereToGo }.map { "\($0.application.namespace)/\($0.application.name)" })
+        let disrupted = plan.targets(of: .drainNode).union(plan.disruptions.map(\.machine))
+        // A narrow command keeps only some of its planner's steps.
+        var turns = (plan.turns ?? []).filter { disrupted.contains($0.machine) }
+        for index in turns.indices { turns[index].applications.removeAll(where: stranded.contains) }
+        plan.turns = turns.isEmpty ? nil : turns
+        for var pool in ResizedPool.all(input) {
+            // No decision depends on the price.
+            pool.usage.before.price = try? await cloud.price(of: pool.before)
+            pool.usage.after.price = try? await cloud.price(of: pool.after)
+            plan.pools = (plan.pools ?? []) + [pool.usage]
+            plan.warnings += pool.warnings
+        }
         plan.warnings += Planner.refusedPods(taintedBy: plan, seen: seen, drain: drain).map {
             "pod \($0.pod.title) doesn't tolerate its node's new taint: \($0.why); its eviction needs \($0.flag)"
         }
+        plan.warnings += try await warnings(onHarmBefore: plan, towards: desired, seen: seen, drain: drain)
         plan.outages = outages.isEmpty ? nil : outages
         plan.consents = plan.isEmpty || drain.consents.isEmpty ? nil : drain.consents
         return plan
     }
 
+    /// Names the applications that an earlier run has harmed, and that the plan would wait for.
+    private func warnings(onHarmBefore plan: Plan, towards desired: Cluster, seen: Observation, drain: DrainOverrides) async throws
+        -> [String]
+    {
+        guard plan.mayEndPods, !plan.takesClusterDown, drain.skipsPodWait != true, let pods = seen.cluster.workload?.pods,
+            let baseline = try await notes().baseline, !baseline.isTakenBack(by: desired.spec)
+        else { return [] }
+        let cluster = try await clusterAccess(try await session.known().refreshed(by: seen.cloud))
+        return try await Harm.find(among: baseline.suspects(among: pods), in: cluster, now: context.run.now())
+            .map { "\($0.problem); no further node is drained, and no machine deleted, until that is fixed" }
+    }
+
     /// Reads the instance types and the controllers that the forecast depends on, and returns its outages.
     func outages(completing input: inout ForecastInput, state: ClusterState) async throws -> [Outage] {
-        input.hardware = try await cloud.hardware(of: input.unknownTypes)
+        // A repair mustn't depend on the cloud's catalog. The plan of a resize warns if a size is unknown.
+        input.hardware = (try? await cloud.hardware(of: input.unknownTypes)) ?? [:]
         var unread = input.degradedApplications
         while true {
             let statuses = try await unread.concurrentMap(atOnce: 8) { try await ApplicationStatus.read($0, from: clusterAccess(state)) }

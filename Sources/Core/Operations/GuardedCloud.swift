@@ -107,6 +107,9 @@ private struct GuardedReads: CloudChecks, CloudAdvice, CloudFacts, CloudLookups 
     func warnings(onDeleting cluster: ClusterIdentity) async throws -> [String] {
         try await cloud.interruptibleRead { try await base.advice.warnings(onDeleting: cluster) }
     }
+    func price(of machines: [DesiredMachine]) async throws -> MonthlyPrice? {
+        try await cloud.interruptibleRead { try await base.advice.price(of: machines) }
+    }
     func newerImages(_ cluster: ClusterIdentity, spec: ClusterSpec) async throws -> [String: String] {
         try await cloud.interruptibleRead { try await base.advice.newerImages(cluster, spec: spec) }
     }

@@ -75,6 +75,7 @@ extension Phases {
             }
             outages.removeAll { first.outages?.contains($0) == true }
             if !outages.isEmpty { plan.outages = (first.outages ?? []) + outages }
+            plan.pools = current?.pools ?? first.pools
             plan.consents = first.consents ?? current?.consents
             if isRollPhase, all.count > own.count {
                 let known = Set(first.warnings)

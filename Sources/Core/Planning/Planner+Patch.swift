@@ -74,7 +74,7 @@ private struct Patch {
         return Plan(
             intent: .patch, cluster: input.state.identity, steps: builder.steps,
             warnings: warnings + downtime(machines) + EvenControlPlane.warnings(for: builder.steps, input) + forecast.warnings,
-            notes: machines.isEmpty ? nil : notes(machines) + forecast.notes)
+            notes: machines.isEmpty ? nil : notes(machines), turns: forecast.turns)
     }
 
     private func rank(_ machine: MachineEntry) -> Int {

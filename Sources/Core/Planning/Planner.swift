@@ -108,7 +108,7 @@ public enum Planner {
             tokens: [
                 TokenGrant(.etcdMembership, count: 1), TokenGrant(.unavailable(pool: MachineRole.controlPlanePool), count: 1),
             ] + converge.grants, warnings: release + converge.warnings + fleet.controlPlaneChanges.warnings + forecast.warnings,
-            notes: forecast.notes.isEmpty ? nil : forecast.notes,
+            notes: forecast.notes.isEmpty ? nil : forecast.notes, turns: forecast.turns,
             deferrals: deferrals,
             deletesVolumes: input.drain.deletesVolumes, needsRoll: fleet.needsRoll, givesHostsBack: input.usesExistingHosts,
             networkSummary: converge.networkSummary)

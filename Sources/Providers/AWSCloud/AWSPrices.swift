@@ -1,4 +1,4 @@
-import ClusterModel
+public import ClusterModel
 
 /// List prices in US dollars for us-east-1 as of January 2025, used to estimate the bill before creating anything. Other regions charge up
 /// to twice as much.
@@ -30,5 +30,13 @@ enum AWSPrices {
         if let share = sizes[parts[1]] { return price * share }
         guard parts[1].hasSuffix("xlarge"), let count = Double(parts[1].dropLast("xlarge".count)) else { return nil }
         return price * 2 * count
+    }
+}
+
+extension AWSCloud {
+    public func price(of machines: [DesiredMachine]) async throws -> MonthlyPrice? {
+        let hourly = machines.compactMap { $0.market == .spot ? nil : AWSPrices.instance($0.instanceType) }
+        guard hourly.count == machines.count else { return nil }
+        return MonthlyPrice(hourly.reduce(0, +) * AWSPrices.hoursOfMonth, currency: "USD", basis: "\(AWSPrices.region), \(AWSPrices.date)")
     }
 }

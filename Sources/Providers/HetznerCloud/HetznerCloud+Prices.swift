@@ -9,14 +9,28 @@ extension HetznerCloud {
         }
     }
 
+    public func price(of machines: [DesiredMachine]) async throws -> MonthlyPrice? {
+        try await at(nil, doing: "reading Hetzner's prices") { () async throws -> MonthlyPrice? in
+            let response: JSONValue = try await api.send("GET", "/pricing")
+            let pricing = response["pricing"]
+            let prices = machines.compactMap { Self.monthlyPrice(pricing?["server_types"], "name", $0.instanceType, in: $0.zone) }
+            guard prices.count == machines.count else { return nil }
+            return MonthlyPrice(prices.reduce(0, +), currency: pricing?["currency"]?.text ?? "EUR", basis: "without VAT")
+        }
+    }
+
+    private static func monthlyPrice(_ list: JSONValue?, _ key: String, _ name: String, in location: String) -> Double? {
+        let prices = list?.elements.first { $0[key]?.text == name }?["prices"]?.elements ?? []
+        let text = prices.first { $0["location"]?.text == location }?["price_monthly"]?["net"]?.text
+        return text.flatMap { Double($0) }.flatMap { $0.isFinite ? $0 : nil }
+    }
+
     /// Returns an estimate of the monthly cost, at the project's own prices.
     private static func bill(_ groups: [ServerGroup], pricing: JSONValue) -> String {
         var total = 0.0
         var unknown: Set<String> = []
         func add(_ list: String, _ key: String, _ name: String, in location: String, as title: String) {
-            let prices = pricing[list]?.elements.first { $0[key]?.text == name }?["prices"]?.elements ?? []
-            let text = prices.first { $0["location"]?.text == location }?["price_monthly"]?["net"]?.text
-            if let price = text.flatMap({ Double($0) }), price.isFinite { total += price } else { unknown.insert(title) }
+            if let price = monthlyPrice(pricing[list], key, name, in: location) { total += price } else { unknown.insert(title) }
         }
         for group in groups where !group.zones.isEmpty {
             for index in 0..<group.count {

@@ -308,7 +308,7 @@ import Testing
         let plan = try Planner.roll(model.input, .differing)
         let notes = try #require(plan.notes).joined(separator: "\n")
         #expect(notes.contains("1 of 1 machines replaced; instanceType: local.small -> local.medium"))
-        #expect(notes.contains("demo-nodes-a-1: 1 pod moves: shop/web-1"))
+        #expect(plan.turns == [MachineTurn(machine: "demo-nodes-a-1", successor: "demo-nodes-a-2", applications: ["shop/web"])])
         let warnings = plan.warnings.joined(separator: "\n")
         #expect(warnings.contains("PodDisruptionBudget shop/web allows no eviction right now: web-1 on demo-nodes-a-1"))
         #expect(

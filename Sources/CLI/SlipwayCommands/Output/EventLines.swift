@@ -16,6 +16,8 @@ struct EventLines: Sendable {
         guard LogLevel(of: event) <= level else { return }
         let event = event.completed(by: console.invocation)
         guard !json else { return console.emit(JSONLines.encoded(event)) }
+        // One failure skips dozens of steps, and the run's summary counts them.
+        if event.kind == .stepSkipped, event.duration == nil, level != .debug { return }
         func write(at seconds: Double) {
             let line = EventLines.text(event, at: seconds, page: console.messages, reasons: level == .debug, mentionsCtrlC: mentionsCtrlC)
             if let line { console.quote(line) }

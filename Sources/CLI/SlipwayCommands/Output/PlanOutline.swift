@@ -50,7 +50,8 @@ struct PlanOutline {
         var lines: [String] = [page.styled(whole.title, .bold), ""]
         lines += entries.map(whole.line(for:))
         lines.append("")
-        lines += notes
+        lines += whole.resize(isBrief: true)
+        lines += (plan.notes ?? []).map { wrap(cut(names.shortened($0)), width: page.textWidth) }
         lines += whole.warnings(plan.warnings.map(names.shortened) + whole.outages(naming: 5))
         // The totals count the lines above. Counting steps would include some that those lines don't show.
         let steps = plan.steps.count == 1 ? "the step" : "all \(plan.steps.count) steps"
@@ -72,15 +73,6 @@ struct PlanOutline {
         case .markEtcd, .waitForAPI: false
         default: true
         }
-    }
-
-    /// The plan's notes. More than three notes about individual machines are collapsed into one.
-    private var notes: [String] {
-        let all = plan.notes ?? []
-        let single = all.filter { names.isMachine(String($0.prefix { $0 != ":" })) }
-        let shown = single.count <= 3 ? all : all.filter { !single.contains($0) }
-        let more = single.count <= 3 ? [] : ["pods move from \(single.count) nodes"]
-        return (shown.map { cut(names.shortened($0)) } + more).map { wrap($0, width: page.textWidth) }
     }
 
     /// Truncates a long list after the last item that fits. Summaries, whose parts are separated by semicolons, aren't truncated.

@@ -19,6 +19,7 @@ struct PlanText {
             lines += section == .software ? software(steps) : steps.flatMap { [line($0)] + objects($0).map(line(for:)) }
             lines.append("")
         }
+        lines += resize(isBrief: false)
         lines += (plan.notes ?? []).map { wrap($0, width: page.textWidth) }
         lines += warnings(plan.warnings + outages())
         lines.append(summary)

@@ -36,6 +36,10 @@ public struct Plan: Codable, Sendable, Equatable {
     public var location: String?
     /// The applications that the plan takes down, going by the pods at planning time. Nil if there are none.
     public var outages: [Outage]?
+    /// The machines that are replaced, changed in place or removed, in each pool's order. Nil if there are none.
+    public var turns: [MachineTurn]?
+    /// The pools that are drained for another size. Nil if there are none.
+    public var pools: [PoolUsage]?
     /// The losses that the user has allowed. Nil if there are none.
     public var consents: [Consent]?
     /// Set only in the preview of a saved plan that covers later phases too.
@@ -43,12 +47,12 @@ public struct Plan: Codable, Sendable, Equatable {
 
     private enum CodingKeys: String, CodingKey {
         case formatVersion, intent, cluster, steps, tokens, warnings, notes, deletesVolumes, needsRoll, givesHostsBack, networkSummary
-        case deferrals, forecast, opensTheWay, location, outages, consents, limits
+        case deferrals, forecast, opensTheWay, location, outages, turns, pools, consents, limits
     }
 
     public init(
         intent: Intent, cluster: ClusterIdentity, steps: [Step], tokens: [TokenGrant] = [], warnings: [String] = [],
-        notes: [String]? = nil, deferrals: [Deferral] = [], deletesVolumes: Bool? = nil, needsRoll: Bool = false,
+        notes: [String]? = nil, turns: [MachineTurn] = [], deferrals: [Deferral] = [], deletesVolumes: Bool? = nil, needsRoll: Bool = false,
         givesHostsBack: Bool = false, networkSummary: String? = nil
     ) {
         self.intent = intent
@@ -57,6 +61,7 @@ public struct Plan: Codable, Sendable, Equatable {
         self.tokens = tokens
         self.warnings = warnings
         self.notes = notes
+        self.turns = turns.isEmpty ? nil : turns
         opensTheWay = deferrals.isEmpty ? nil : true
         self.deferrals = deferrals.isEmpty ? nil : deferrals
         self.deletesVolumes = deletesVolumes

@@ -24,6 +24,7 @@ extension Cloud {
     public func warnings(onDeleting cluster: ClusterIdentity) async throws -> [String] {
         try await services.advice.warnings(onDeleting: cluster)
     }
+    public func price(of machines: [DesiredMachine]) async throws -> MonthlyPrice? { try await services.advice.price(of: machines) }
     public func newerImages(_ cluster: ClusterIdentity, spec: ClusterSpec) async throws -> [String: String] {
         try await services.advice.newerImages(cluster, spec: spec)
     }

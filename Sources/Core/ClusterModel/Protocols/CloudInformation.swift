@@ -21,6 +21,8 @@ public protocol CloudAdvice: Sendable {
     func warnings(onCreating spec: Cluster) async throws -> [String]
     /// Returns warnings about other resources that are deleted with the cluster's network, or left behind.
     func warnings(onDeleting cluster: ClusterIdentity) async throws -> [String]
+    /// Returns the price of the machines alone, or nil if it is unknown.
+    func price(of machines: [DesiredMachine]) async throws -> MonthlyPrice?
     /// Returns the name of the image that each machine would get today, for the machines that were created from another one.
     func newerImages(_ cluster: ClusterIdentity, spec: ClusterSpec) async throws -> [String: String]
     /// Returns the last lines of the machine's console output, oldest first.

@@ -30,6 +30,7 @@ extension CloudWithDefaults {
     public func warnings(on spec: Cluster) async throws -> [String] { [] }
     public func warnings(onCreating spec: Cluster) async throws -> [String] { [] }
     public func warnings(onDeleting cluster: ClusterIdentity) async throws -> [String] { [] }
+    public func price(of machines: [DesiredMachine]) async throws -> MonthlyPrice? { nil }
     public func newerImages(_ cluster: ClusterIdentity, spec: ClusterSpec) async throws -> [String: String] { [:] }
     public func consoleTail(_ cluster: ClusterIdentity, name: String, lines: Int) async throws -> [String] { [] }
 

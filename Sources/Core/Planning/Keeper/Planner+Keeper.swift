@@ -32,7 +32,7 @@ extension Planner {
         plan.steps += giveUp(input, made: input.discarded.sorted()).steps.filter { input.discarded.contains($0.machineName) }
         guard !plan.isEmpty else { throw refusal("the remaining changes are for other machines", input) }
         plan.warnings = []
-        plan.notes = nil
+        (plan.notes, plan.turns) = (nil, nil)
         return plan
     }
 

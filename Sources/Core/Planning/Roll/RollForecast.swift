@@ -4,8 +4,10 @@ public import ClusterModel
 struct RollForecast {
     private(set) var warnings: [String] = []
     private(set) var notes: [String] = []
+    private(set) var turns: [MachineTurn] = []
+    /// The owners whose long grace period has been mentioned.
+    private var slowOwners: Set<String> = []
 
-    private static let namedPods = 5
     private static let downtime = "the API does not answer while the only control plane node is stopped and started again"
 
     init(_ fleet: Fleet, input: PlanningInput) {
@@ -13,7 +15,8 @@ struct RollForecast {
         describeMarks(fleet, input: input)
         for changeSet in fleet.poolChanges {
             let spec = input.desired.spec.pools.first { $0.name == changeSet.pool }
-            describeRoll(changeSet, spec, cluster: input.state.name)
+            describeRoll(changeSet, spec, input: input)
+            describeTurns(changeSet, input: input)
             let leaving = (changeSet.leaving + changeSet.swaps.map(\.old) + changeSet.changes.map(\.machine)).filter {
                 $0.condition == .alive
             }
@@ -29,6 +32,7 @@ struct RollForecast {
         let volumes = Dictionary(
             grouping: (input.observation.cluster.workload?.boundVolumes ?? []).filter { $0.nodes.count == 1 }, by: \.nodes)
         for (name, options) in machines {
+            addTurn(of: name, successor: name, input: input)
             describePods(name, options: options, input: input)
             let claims = Set((volumes[[name]] ?? []).map { "\($0.namespace)/\($0.claim)" })
             let bound = (input.seen.pods[name] ?? []).filter { pod in
@@ -71,7 +75,8 @@ struct RollForecast {
         }
     }
 
-    private mutating func describeRoll(_ changeSet: PoolChanges, _ spec: PoolSpec?, cluster: String) {
+    private mutating func describeRoll(_ changeSet: PoolChanges, _ spec: PoolSpec?, input: PlanningInput) {
+        let cluster = input.state.name
         let surplus = changeSet.leaving.filter(\.isCreated)
         let removed = surplus.isEmpty ? "" : ", and \(surplus.count) more removed"
         if let budget = changeSet.budget, let reason = changeSet.changes.first?.machine.reason {
@@ -81,7 +86,6 @@ struct RollForecast {
                     + "\(changeSet.swaps.isEmpty ? removed : ""); \(reason); "
                     + "at most \(budget.unavailable) at a time"
                     + (changeSet.needsCanary && order.count > 1 ? "; \(order[0]) first and alone until it is healthy" : ""))
-            if !order.isEmpty { notes.append("order: " + order.joined(separator: ", ")) }
             if !changeSet.broken.isEmpty {
                 notes.append("broken, and changed without blocking the others: " + changeSet.broken.sorted().joined(separator: ", "))
             }
@@ -90,16 +94,17 @@ struct RollForecast {
             let number = changeSet.swaps.count
             var parts = ["pool \(changeSet.pool): \(number) of \(changeSet.count) machines replaced\(removed)"]
             for swap in changeSet.swaps.prefix(1) { parts.append("\(swap.old.reason)") }
-            parts.append("at most \(budget.surge) more and \(budget.unavailable) fewer at a time")
+            parts.append(
+                "\(budget.surge + budget.unavailable) at a time"
+                    + (budget.unavailable == 0 ? "" : ", and \(budget.unavailable) of them may go before the new one is there"))
             if changeSet.needsCanary, number > 1 { parts.append("\(changeSet.swaps[0].new.name) first and alone until it is healthy") }
             notes.append(parts.joined(separator: "; "))
-            notes.append("order: " + Self.order(of: changeSet).joined(separator: ", "))
             let turns = (number + budget.surge + budget.unavailable - 1) / (budget.surge + budget.unavailable)
             let drains = surplus.count { $0.condition == .alive }
             let more = drains == 0 ? "" : ", and \(TerminalText.counted(drains, "more drain"))"
-            let longest = Seconds((turns + drains) * spec.update.drainTimeout.value)
+            let longest = Seconds((turns + drains) * input.drain.options(spec).timeout.value)
             notes.append(
-                "time: \(TerminalText.counted(turns, "turn")) of a machine's start and a drain\(more); "
+                "time: \(TerminalText.counted(turns, "turn"))\(more); "
                     + "drains alone may take up to \(longest)")
         }
         if !changeSet.waiting.isEmpty {
@@ -111,17 +116,20 @@ struct RollForecast {
     }
 
     /// Lists a pool's replacements and removals. Machines that are down or already replaced don't wait for the replacements.
-    private static func order(of changeSet: PoolChanges) -> [String] {
-        var first: [String] = []
-        var last: [String] = []
-        for (index, machine) in changeSet.leaving.enumerated() where machine.isCreated {
-            let text = "\(machine.entry.name) (removed)"
-            if machine.isDown || index < changeSet.succeeded { first.append(text) } else { last.append(text) }
+    private mutating func describeTurns(_ changeSet: PoolChanges, input: PlanningInput) {
+        let leaving = changeSet.leaving.enumerated().filter(\.element.isCreated).map {
+            ($1.entry.name, $1.isDown || $0 < changeSet.succeeded)
         }
-        let swaps: [String] = changeSet.swaps.map {
-            "\($0.old.entry.name) -> \($0.new.name)\($0.style == .unavailable ? " (old one goes first)" : "")"
-        }
-        return first + swaps + last
+        for (name, isFirst) in leaving where isFirst { addTurn(of: name, successor: nil, input: input) }
+        for swap in changeSet.swaps { addTurn(of: swap.old.entry.name, successor: swap.new.name, input: input) }
+        for name in changeSet.changes.map(\.machine.entry.name) { addTurn(of: name, successor: name, input: input) }
+        for (name, isFirst) in leaving where !isFirst { addTurn(of: name, successor: nil, input: input) }
+    }
+
+    private mutating func addTurn(of machine: String, successor: String?, input: PlanningInput) {
+        let moving = (input.seen.pods[machine] ?? []).filter { $0.isMovable && !$0.isEnding && !$0.isFinished }
+        let names = Set(moving.compactMap(\.application).map { "\($0.namespace)/\($0.name)" })
+        turns.append(MachineTurn(machine: machine, successor: successor, applications: names.sorted()))
     }
 
     /// Describes the labels and taints that users added to replaced nodes. Replacements only inherit the labels.
@@ -173,7 +181,6 @@ struct RollForecast {
             notes.append(
                 "control plane: \(changeSet.swaps.count) of \(changeSet.kept.count) machines replaced, one after the other; \(first.old.reason); "
                     + "the new one is a healthy member before the old one goes")
-            notes.append("order: " + changeSet.swaps.map { "\($0.old.entry.name) -> \($0.new.name)" }.joined(separator: ", "))
         }
         if let first = changeSet.changes.first {
             let names = changeSet.changes.map(\.machine.entry.name).joined(separator: ", ")
@@ -183,6 +190,9 @@ struct RollForecast {
                 notes.append("control plane: \(names) changed in place, one after the other; \(first.machine.reason)")
             }
         }
+        for swap in changeSet.swaps { addTurn(of: swap.old.entry.name, successor: swap.new.name, input: input) }
+        for name in changeSet.changes.map(\.machine.entry.name) { addTurn(of: name, successor: name, input: input) }
+        for machine in changeSet.leaving { addTurn(of: machine.entry.name, successor: nil, input: input) }
         for machine in changeSet.leaving + changeSet.swaps.map(\.old) + changeSet.changes.map(\.machine) where machine.condition == .alive {
             describePods(machine.entry.name, options: input.drain.options(nil), input: input)
         }
@@ -216,13 +226,6 @@ struct RollForecast {
             case .refuse(let why, let flag): warnings.append("pod \(pod.title) on \(node): \(why); the drain needs \(flag)")
             }
         }
-        // The drain waits for a pod that is already terminating, but doesn't move it.
-        let titles = moving.filter { !$0.isEnding && $0.controller?.kind != "Job" }.map(\.title)
-        if !titles.isEmpty {
-            let names = titles.prefix(Self.namedPods).joined(separator: ", ")
-            let more = titles.count > Self.namedPods ? " and \(titles.count - Self.namedPods) more" : ""
-            notes.append("\(node): \(titles.count == 1 ? "1 pod moves" : "\(titles.count) pods move"): \(names)\(more)")
-        }
         let jobs = Set(
             moving.filter { !$0.isEnding && $0.controller?.kind == "Job" }.map { "\($0.namespace)/\($0.controller?.name ?? "")" })
         for job in jobs.sorted() {
@@ -231,7 +234,7 @@ struct RollForecast {
         // On a node that isn't ready, the drain neither waits for budgets nor gives up on a slow pod.
         guard input.seen.nodes[node]?.isReady == true else { return }
         if let slow = moving.max(by: { $0.gracePeriod.value < $1.gracePeriod.value }), slow.gracePeriod.value > options.timeout.value,
-            options.isForced != true
+            options.isForced != true, slowOwners.insert(slow.application?.description ?? slow.title).inserted
         {
             warnings.append(
                 "pod \(slow.title) on \(node) may take \(slow.gracePeriod) to stop, and the drain gives up after \(options.timeout): "

@@ -1,0 +1,26 @@
+import Foundation
+import TestSupport
+import TestTiers
+import Testing
+
+/// Runs `Tests/Rig`, in which a real scheduler and real controllers judge Slipway's rolls.
+@Suite("RigTests", .tier(.sampled), .serialized, .harness("rig"), .needsMachines)
+struct RigTests {
+    /// None of these waits for a timeout.
+    private static let dailyStories = [
+        "type-too-small", "suggested-count", "members-in-two-pools", "strict-spread", "rerun-keeps-the-quorum",
+    ]
+
+    @Test("rolls keep applications available, or say beforehand that they won't")
+    func rollsMatchTheirPreviews() async throws {
+        try await withHarness { harness in
+            let trials =
+                TestDepth.isLong ? ["--lanes", "2", "stories"] + (1...300).map(String.init) : ["--speed", "4"] + Self.dailyStories
+            let places = ["--program", "\(harness.binary)-simulated", "--mirror", Setup.mirror, "--logs", harness.artifacts]
+            let result = try await harness.run(
+                "\(Manual.root.path)/Tests/Rig/run", places + trials, limit: .seconds(TestDepth.isLong ? 10_800 : 900))
+            harness.say(result.output)
+            try result.expect(0)
+        }
+    }
+}
