@@ -8,8 +8,8 @@ struct PodLedger: Sendable {
         var expected: Int
         /// The UIDs of the reserved pods, by node.
         var reserved: [String: Set<String>] = [:]
-        /// The UIDs of the pods that weren't ready then. They replace none of the reserved pods.
-        var unready: Set<String>
+        /// The nodes of the pods that weren't ready then, by UID. Those pods replace none of the reserved ones.
+        var unready: [String: String]
         var controller: PodObservation.Controller?
         /// The UID of the member whose eviction was allowed last, in an application that loses one at a time.
         var leaving: String?
@@ -86,12 +86,16 @@ struct PodLedger: Sendable {
         return ready < least ? (ready, least) : nil
     }
 
-    /// Returns a replacement that is still starting. An older pod that became ready meanwhile can hide it from `shortfall`.
+    /// Returns a replacement that is still starting. A pod that wasn't ready before hides it from `shortfall` if it has become ready, or
+    /// if the drain of another node has replaced it with one that has.
     func startingReplacement(_ status: ApplicationStatus, on node: String) -> PodObservation? {
-        guard let account = accounts[status.application], let ready = available(status, to: node),
-            ready.contains(where: { account.unready.contains($0.uid) }), ready.count + account.pods(besides: node).count < wanted(status)
+        guard let account = accounts[status.application], let pods = status.pods, let ready = available(status, to: node),
+            ready.count + account.pods(besides: node).count < wanted(status)
         else { return nil }
-        return status.pods?.first { !$0.isReady && !$0.isEnding && !$0.isUnschedulable && !account.unready.contains($0.uid) }
+        let remaining = Set(pods.filter { !$0.isEnding }.map(\.uid))
+        let mayBeHidden =
+            ready.contains { account.unready[$0.uid] != nil } || account.unready.contains { $1 != node && !remaining.contains($0) }
+        return mayBeHidden ? pods.first { !$0.isReady && !$0.isEnding && !$0.isUnschedulable && account.unready[$0.uid] == nil } : nil
     }
 
     /// Does nothing for a node without kubelet. No other node counts its pods, and no step may wait for them to come back: that can take
@@ -99,8 +103,8 @@ struct PodLedger: Sendable {
     mutating func reserve(_ pods: [PodObservation], _ status: ApplicationStatus, on node: String) {
         guard !nodesWithoutKubelet.contains(node) else { return }
         let ready = status.pods?.count(where: isUp) ?? status.reportedReady
-        let unready = status.pods?.filter { !isUp($0) }.map(\.uid) ?? []
-        var account = accounts[status.application] ?? Account(expected: ready, unready: Set(unready))
+        let unready = status.pods?.filter { !isUp($0) }.map { ($0.uid, $0.node ?? "") } ?? []
+        var account = accounts[status.application] ?? Account(expected: ready, unready: Dictionary(unready) { first, _ in first })
         account.expected = max(account.expected, ready)
         account.controller = pods.first?.controller ?? account.controller
         account.reserved[node, default: []].formUnion(pods.map(\.uid))
